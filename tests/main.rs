@@ -14,6 +14,8 @@ mod paste;
 mod questions;
 mod scene;
 mod search;
+mod search_coverage;
+mod search_verdicts;
 mod space_time;
 #[allow(dead_code)] // the tests of `kafka-lab` use the rest
 #[path = "../crates/lab/tests/stock_clients.rs"]

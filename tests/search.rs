@@ -3,15 +3,15 @@
 
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
-use kafka_playground::search::fault::{FaultKind, NodeClass, NodeSelector};
+use kafka_playground::search::counting::LossCount;
+use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use kafka_playground::search::job::{Job, JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, OddsSampler};
-use kafka_playground::search::remedy::remedies;
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::search::{FaultSearch, SearchError};
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
-use kafka_playground::text::odds::{confidence_interval_label, describe_result};
+use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run, describe_result};
 use kafka_playground::text::search::describe_remedy_result;
 use kafka_playground::world::command::{Command, Promise};
 use kafka_playground::world::error::ScenarioError;
@@ -25,8 +25,10 @@ fn commands(lines: &[&str]) -> Vec<Command> {
     lines.iter().map(|line| Command::parse(line).expect("a command")).collect()
 }
 
+/// Faults have all default durations if there is one per run. Two faults have a single duration, which is many times faster.
 fn search_spec(scenario: &str, kinds: &[FaultKind], faults: usize) -> SearchSpec {
-    SearchSpec { kinds: kinds.to_vec(), faults, ..SearchSpec::new(scenario) }
+    let lasts = if faults > 1 { vec![FaultDuration::For(5 * SECOND)] } else { Vec::new() };
+    SearchSpec { kinds: kinds.to_vec(), faults, lasts, ..SearchSpec::new(scenario) }
 }
 
 /// Runs the search to its end, or until it finds the first broken promise.
@@ -76,7 +78,7 @@ fn an_unclean_election_loses_records() {
             "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable={unclean}\nproducer p\nproduce p t value=x\nwait 2s\n"
         )
     };
-    assert_eq!(found_fault_kinds(search_spec(&scenario("true"), &[FaultKind::Kill], 2)), [FaultKind::Kill, FaultKind::Stop]);
+    assert_eq!(found_fault_kinds(search_spec(&scenario("true"), &[FaultKind::Kill], 2)), [FaultKind::Kill, FaultKind::Kill]);
     assert_eq!(found_fault_kinds(search_spec(&scenario("false"), &[FaultKind::Kill], 2)), []);
 }
 
@@ -153,7 +155,7 @@ fn no_two_crashes_restarts_pauses_or_cuts_lose_records_with_acks_all() {
     let scenario = format!(
         "cluster brokers=3 {SHORT_TIMEOUTS}\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
-    let report = search(search_spec(&scenario, &FaultKind::DEFAULTS, 2));
+    let report = search(search_spec(&scenario, &[FaultKind::Stop, FaultKind::Pause, FaultKind::Cut, FaultKind::Kill], 2));
     assert_eq!(report.found, None);
     let level = report.levels[2];
     assert!(level.is_done && level.cases > 500 && level.tally.tried_count() == level.cases, "{level:?}");
@@ -174,7 +176,8 @@ fn the_reduced_search_finds_the_same_faults_as_a_full_search() {
     // same faults.
     let scenario =
         format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
-    let usual = search_spec(&scenario, &[FaultKind::Stop, FaultKind::Pause, FaultKind::Kill], 1);
+    let lasts = vec![FaultDuration::For(SECOND), FaultDuration::For(5 * SECOND)];
+    let usual = SearchSpec { lasts, ..search_spec(&scenario, &[FaultKind::Stop, FaultKind::Pause, FaultKind::Kill], 1) };
     let (few, fewer_runs) = faults_that_lose_records(usual.clone());
     let (all, runs) = faults_that_lose_records(SearchSpec { every_step: true, equal_states: true, ..usual });
     assert_eq!(few, all);
@@ -234,8 +237,8 @@ fn a_report_lists_the_roles_and_topics_that_were_not_searched() {
     );
     let usual = search_spec(&scenario, &[FaultKind::LoseDisk], 1);
     let report = search(usual.clone());
-    assert_eq!((report.found, report.other_topics), (None, vec!["b".to_owned()]));
-    assert_eq!(report.other_roles, [NodeClass::Controllers, NodeClass::Clients]);
+    assert_eq!((report.found, report.left_out.topics), (None, vec!["b".to_owned()]));
+    assert_eq!(report.left_out.roles, [NodeClass::Controllers, NodeClass::Clients]);
     // A producer that has not written yet might write to any of the topics.
     assert_eq!(found_fault_kinds(SearchSpec { scenario: scenario.replace("produce p a value=x\n", ""), ..usual.clone() }).len(), 1);
     let other = SearchSpec { topic: Some("b".into()), ..usual };
@@ -253,11 +256,10 @@ fn records_of_compacted_topics_are_lost_as_well() {
 }
 
 #[test]
-fn equal_states_and_interchangeable_brokers_count_once() {
-    // Why: a state that is wrongly treated as equal to an earlier one could hide a loss. Brokers 3 and 4 have no replica, so they are
-    // interchangeable.
+fn equal_states_count_once() {
+    // Why: a state that is wrongly treated as equal to an earlier one could hide a loss.
     let scenario = format!(
-        "cluster brokers=4 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
+        "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
     let usual = search_spec(&scenario, &[FaultKind::Kill], 2);
     let (once, fewer_runs) = faults_that_lose_records(usual.clone());
@@ -326,8 +328,8 @@ fn a_job_reports_the_estimate_the_result_and_the_remedies() {
     }
     let answer = answer.expect("an answer");
     assert!(answer.found.is_some() && answer.levels[1].cases == price.cases[0], "{price:?} {:?}", answer.levels);
-    let helps =
-        |setting: &str| settings.iter().find(|tried| tried.setting == setting).and_then(|tried| tried.outcome).map(|(_, helps)| helps);
+    // min.insync.replicas has no effect on acks=1 writes, but users raise it anyway.
+    let helps = |setting: &str| settings.iter().find(|tried| tried.setting == setting).and_then(|tried| tried.helps());
     assert_eq!((helps("acks=all"), helps("min.insync.replicas=2")), (Some(true), Some(false)));
 
     // Each case opens a run that shows its result.
@@ -350,21 +352,7 @@ fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
     let mut inquiry = Job::new(JobRequest::Search(search_spec(&scenario, &[FaultKind::Stop, FaultKind::Kill], 2))).expect("a question");
     let Some(JobProgress::Remedies(tried)) = std::iter::from_fn(|| inquiry.advance(|| 0)).last() else { panic!("no remedies") };
     let all = tried.iter().find(|tried| tried.setting == "acks=all").expect("acks=all");
-    assert_eq!(describe_remedy_result(Lang::En, all), "helps, but not against 2 faults");
-}
-
-#[test]
-fn some_settings_that_people_trust_do_not_help() {
-    // Why: min.insync.replicas has no effect on acks=1 writes, but users raise it anyway.
-    let scenario =
-        format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
-    let helps = |setting: &str| {
-        let remedy = remedies(&scenario).into_iter().find(|remedy| remedy.setting == setting);
-        let remedy = remedy.unwrap_or_else(|| panic!("{setting} is not among {:?}", remedies(&scenario)));
-        found_fault_kinds(search_spec(&remedy.scenario, &[FaultKind::Stop], 1)).is_empty()
-    };
-    assert!(helps("acks=all"));
-    assert!(!helps("min.insync.replicas=2"));
+    assert_eq!(describe_remedy_result(Lang::En, all), "Saves this run. A new search breaks the promise with 2 faults.");
 }
 
 #[test]
@@ -431,7 +419,10 @@ fn the_bars_are_named_after_the_acks_that_producers_have_now() {
 #[test]
 fn a_result_says_how_precise_it_is() {
     // Why: "6 of 37" and "2 of 130" look like contradictory results, unless each shows its confidence interval.
-    assert_eq!(describe_result(Lang::En, [6, 37]), "16.2% of 37 runs lost a record");
+    let count = LossCount { runs: 37, acknowledged: 3_700, lost_at: vec![SECOND; 6], ..LossCount::default() };
+    assert_eq!(describe_result(Lang::En, &count), "16.2% of 37 runs lost a record");
+    assert_eq!(describe_records_per_run(Lang::En, &count), "about 100 records acknowledged per run");
+    assert_eq!(describe_result(Lang::En, &LossCount { runs: 50, ..LossCount::default() }), "Not tested: no record was acknowledged");
     assert_eq!(confidence_interval_label(Lang::En, [6, 37]), "95% confidence interval: 7.7% to 31.1%");
     assert_eq!(confidence_interval_label(Lang::Ko, [0, 1_000]), "95% 신뢰 구간: 0%~0.4%");
 }

@@ -3,6 +3,7 @@
 use super::say::say;
 use super::search::format_thousands;
 use super::{Arg, Lang, Rich, Word, format_clock};
+use crate::search::counting::LossCount;
 use crate::search::odds::{Disruption, FORKS_PER_INSTANT, OddsPlan};
 use crate::sim::Micros;
 
@@ -72,13 +73,23 @@ pub fn outcome_label(lang: Lang, loses: bool, runs: usize) -> &'static str {
 }
 
 /// Says how many of the finished runs lost a record, without generalizing to other runs.
-pub fn describe_result(lang: Lang, [lost, runs]: [usize; 2]) -> String {
+pub fn describe_result(lang: Lang, count: &LossCount) -> String {
+    if !count.is_tested() {
+        return lang.pick("Not tested: no record was acknowledged", "시험되지 않음: ack를 받은 레코드가 없음").to_owned();
+    }
+    let (lost, runs) = (count.lost_at.len(), count.runs);
     let args = [Arg::Text(&percent(lost as f64 / runs.max(1) as f64)), Arg::Text(&format_thousands(runs as u64))];
     let (en, ko) = match lost {
         0 => ("No loss in %1 run|s", "%1번 실행에서 유실 없음"),
         _ => ("%0 of %1 run|s lost a record", "%1번 실행 중 %0에서 레코드 유실"),
     };
     say(lang, en, ko, &args).text()
+}
+
+/// Says how many records were at risk in each run. Two results are comparable only if these numbers are similar.
+pub fn describe_records_per_run(lang: Lang, count: &LossCount) -> String {
+    let each = format_thousands(count.acknowledged.div_ceil(count.runs.max(1) as u64));
+    say(lang, "about %0 record|s acknowledged per run", "실행당 ack를 받은 레코드 약 %0개", &[Arg::Text(&each)]).text()
 }
 
 /// The name given to one of the sampled runs when the user opens it.

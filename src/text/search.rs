@@ -6,11 +6,13 @@ use super::{Arg, Lang, Rich, Word, describe_line_error, format_clock, format_dur
 use crate::kafka::record::TopicPartition;
 use crate::lab::review::RunReview;
 use crate::search::SearchError;
-use crate::search::fault::{FaultKind, NodeClass};
-use crate::search::job::RemedyResult;
-use crate::search::report::{CaseTally, FirstFaultCase, SearchLevel};
-use crate::search::schedule::FaultStep;
-use crate::sim::Micros;
+use crate::search::availability::{AckWaits, OUTAGE_DURATION, Situation};
+use crate::search::evidence::{NotTestedReason, SearchOutcome};
+use crate::search::fault::{FaultDuration, FaultKind, NodeClass};
+use crate::search::report::{CaseTally, FirstFaultCase, SearchLevel, SearchReport};
+use crate::search::schedule::{FaultStep, ReportedRun};
+use crate::search::trials::RemedyResult;
+use crate::sim::{Micros, SECOND};
 use crate::world::World;
 use crate::world::command::Promise;
 use crate::world::error::ScenarioError;
@@ -23,6 +25,7 @@ pub fn fault_kind_label(lang: Lang, kind: FaultKind) -> &'static str {
         FaultKind::Pause => lang.pick("long pause", "긴 일시 정지"),
         FaultKind::CutOneWay => lang.pick("link cut one way", "한 방향 단절"),
         FaultKind::Cut => lang.pick("cut link", "링크 단절"),
+        FaultKind::Isolate => lang.pick("cut off from all", "완전 고립"),
         FaultKind::Kill => lang.pick("crash", "프로세스 종료"),
         FaultKind::PowerLoss => lang.pick("power loss", "전원 꺼짐"),
         FaultKind::LoseDisk => lang.pick("lost disk", "디스크 유실"),
@@ -162,17 +165,19 @@ pub fn found_in_copy_note(lang: Lang, clock: &str) -> String {
 }
 
 /// Says that the promise can be broken, and which faults are enough to break it.
-pub fn describe_violation(lang: Lang, promised: &Promise, kinds: &[FaultKind]) -> String {
+pub fn describe_violation(lang: Lang, promised: &Promise, run: &ReportedRun) -> String {
     let yes = match promised {
         Promise::NothingLost => lang.pick("Yes.", "네, 잃을 수 있습니다."),
         _ => lang.pick("The promise can be broken.", "조건이 깨질 수 있습니다."),
     };
-    let enough = match kinds {
+    let enough = match &run.kinds[..] {
+        [_] if run.schedule.fails_a_rack() => lang.pick("The failure of one rack is enough.", "랙 하나의 장애로도 발생합니다.").to_owned(),
         [] => lang.pick("It happens without any fault.", "장애가 없어도 발생합니다.").to_owned(),
         [FaultKind::Slow] => lang.pick("A slow link is enough.", "링크 하나만 느려져도 발생합니다.").to_owned(),
         [FaultKind::Stop] => lang.pick("A planned restart is enough.", "계획된 재시작 한 번으로도 발생합니다.").to_owned(),
         [FaultKind::Pause] => lang.pick("A long pause is enough.", "긴 일시 정지 한 번으로도 발생합니다.").to_owned(),
         [FaultKind::CutOneWay | FaultKind::Cut] => lang.pick("A cut link is enough.", "링크 하나만 끊겨도 발생합니다.").to_owned(),
+        [FaultKind::Isolate] => lang.pick("Being cut off once is enough.", "한 번만 고립돼도 발생합니다.").to_owned(),
         [FaultKind::Kill] => lang.pick("A crash is enough.", "프로세스 하나만 죽어도 발생합니다.").to_owned(),
         [FaultKind::PowerLoss] => lang.pick("A power loss is enough.", "전원이 한 번만 꺼져도 발생합니다.").to_owned(),
         [FaultKind::LoseDisk] => lang.pick("A lost disk is enough.", "디스크 하나만 잃어도 발생합니다.").to_owned(),
@@ -201,14 +206,138 @@ pub fn found_run_name(lang: Lang, steps: &[FaultStep]) -> String {
     if steps.is_empty() { found.to_owned() } else { format!("{found}: {steps}") }
 }
 
-/// Says that no violation was found, without claiming that none exists.
-pub fn describe_no_violation(lang: Lang, promised: &Promise, is_done: bool) -> &'static str {
-    match (promised, is_done) {
-        (Promise::NothingLost, true) => lang.pick("No loss found", "유실이 발견되지 않음"),
-        (Promise::NothingLost, false) => lang.pick("Nothing lost so far", "지금까지 유실 없음"),
-        (_, true) => lang.pick("No violation found", "위반이 발견되지 않음"),
-        (_, false) => lang.pick("No violation so far", "지금까지 위반 없음"),
+/// Says that a running search has found no violation yet.
+pub fn describe_no_violation_so_far(lang: Lang, promised: &Promise) -> &'static str {
+    match promised {
+        Promise::NothingLost => lang.pick("Nothing lost so far", "지금까지 유실 없음"),
+        _ => lang.pick("No violation so far", "지금까지 위반 없음"),
     }
+}
+
+/// The headline of a search that has ended without a violation. It never claims that none exists, and it names the faults that destroy data
+/// if the search left them out.
+pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
+    if let SearchOutcome::NotTested(reason) = report.outcome() {
+        return format!("{}: {}", lang.pick("Not tested", "시험되지 않음"), describe_not_tested(lang, &reason));
+    }
+    let found = match report.question.promise {
+        Promise::NothingLost => lang.pick("No loss found", "유실이 발견되지 않음"),
+        _ => lang.pick("No violation found", "위반이 발견되지 않음"),
+    };
+    let left_out = match report.untried_destructive_kinds()[..] {
+        [] => "",
+        [FaultKind::PowerLoss] => {
+            lang.pick(", but power loss, which destroys data, was not tried", ". 단, 데이터를 파괴하는 전원 꺼짐은 시험하지 않음")
+        }
+        [_] => lang.pick(", but lost disks, which destroy data, were not tried", ". 단, 데이터를 파괴하는 디스크 유실은 시험하지 않음"),
+        _ => lang.pick(
+            ", but power loss and lost disks, which destroy data, were not tried",
+            ". 단, 데이터를 파괴하는 전원 꺼짐과 디스크 유실은 시험하지 않음",
+        ),
+    };
+    format!("{found}{left_out}")
+}
+
+/// Says why a search has not tested its promise. The text continues "Not tested:".
+pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
+    let plain = |en, ko| say(lang, en, ko, &[]);
+    let text = match reason {
+        NotTestedReason::Refused(line) => {
+            say(lang, "Kafka refused “%0” with %1", "Kafka가 ‘%0’ 명령을 거부함(%1)", &[Arg::Text(&line.command), Arg::Text(&line.error)])
+        }
+        NotTestedReason::NoTraffic => plain("no producer sends records", "레코드를 보내는 프로듀서가 없음"),
+        NotTestedReason::NoAcksRequested { missing: 0 } => {
+            plain("with acks=0, no record is acknowledged", "acks=0이면 ack를 받는 레코드가 없음")
+        }
+        NotTestedReason::NoAcksRequested { missing } => say(
+            lang,
+            "with acks=0, no record is acknowledged, and the faults lost up to %0 record|s that had been sent",
+            "acks=0이면 ack를 받는 레코드가 없으며, 보낸 레코드가 장애로 최대 %0개 유실됨",
+            &[Arg::Text(missing)],
+        ),
+        NotTestedReason::NothingAcknowledged { partitions } if partitions.is_empty() => {
+            plain("even without a fault, no record was acknowledged", "장애가 없어도 ack를 받은 레코드가 없음")
+        }
+        NotTestedReason::NothingAcknowledged { partitions } => say(
+            lang,
+            "even without a fault, no record was acknowledged in %0",
+            "장애가 없어도 %0에서 ack를 받은 레코드가 없음",
+            &[Arg::Text(&first_few(partitions))],
+        ),
+        NotTestedReason::NothingRead => plain("no consumer reads the records", "레코드를 읽는 컨슈머가 없음"),
+        NotTestedReason::Unfinished => {
+            plain("the search was stopped before it had tried all cases", "모든 경우를 시험하기 전에 탐색이 멈춤")
+        }
+        NotTestedReason::OtherShards => plain("these results cover only a part of the search", "이 결과는 탐색의 일부만 포함함"),
+        NotTestedReason::NoFaultStruck => {
+            plain("no fault struck a node that the records depend on", "레코드와 관련된 노드에 발생한 장애가 없음")
+        }
+        NotTestedReason::NotExercised => {
+            plain("nothing that the promise is about happened in any run", "어느 실행에서도 이 조건과 관련된 일이 일어나지 않음")
+        }
+    };
+    text.text()
+}
+
+/// Lists at most three names.
+fn first_few(names: &[String]) -> String {
+    format_list(names.iter().take(3).map(String::as_str).chain((names.len() > 3).then_some("…")))
+}
+
+/// Says what the result of a search rests on: its records, their partitions, and the faults that struck.
+pub fn describe_search_evidence(lang: Lang, report: &SearchReport) -> String {
+    let evidence = &report.evidence;
+    let (written, struck, all) = (first_few(&evidence.written), evidence.struck.len(), report.faults.len());
+    let args = [Arg::Text(&evidence.acknowledged), Arg::Text(&written), Arg::Text(&evidence.read), Arg::Text(&struck), Arg::Text(&all)];
+    let records = match evidence.acknowledged {
+        0 => say(lang, "Without a fault: no record acknowledged, %2 read.", "장애가 없을 때: ack를 받은 레코드 없음, 읽기 %2번.", &args),
+        _ => say(
+            lang,
+            "Without a fault: %0 record|s acknowledged in %1, %2 read.",
+            "장애가 없을 때: %1에서 레코드 %0개가 ack를 받음, 읽기 %2번.",
+            &args,
+        ),
+    };
+    let struck = say(lang, "%3 of %4 fault|s struck.", "장애 %4가지 중 %3가지가 발생했습니다.", &args);
+    let (en, ko) = (
+        "%0 run|s gave no verdict, for example because a fault prevented all writes.",
+        "실행 %0번은 장애로 쓰기가 모두 막히는 등의 이유로 판정할 수 없었습니다.",
+    );
+    let open = (evidence.open_runs > 0).then(|| say(lang, en, ko, &[Arg::Text(&evidence.open_runs)]));
+    Rich::join_sentences([records, struck].into_iter().chain(open)).text()
+}
+
+/// The entry in the "Not tried" list for brokers that did not fail because they add nothing new.
+pub fn untried_brokers_label(lang: Lang, count: usize) -> String {
+    let (en, ko) = (
+        "faults in %0 other broker|s, whose partitions are empty or placed like those that were examined",
+        "다른 브로커 %0대의 장애(파티션이 비어 있거나 시험한 파티션과 배치가 같음)",
+    );
+    say(lang, en, ko, &[Arg::Text(&count)]).text()
+}
+
+/// Says how long a fault lasts: "for 15 s" or "for good".
+pub fn fault_duration_label(lang: Lang, lasts: FaultDuration) -> String {
+    match lasts.finite() {
+        Some(lasts) => say(lang, "for %0", "%0 동안", &[Arg::Text(&exact_duration(lang, lasts))]).text(),
+        None => lang.pick("for good", "영구").to_owned(),
+    }
+}
+
+/// Like `format_duration_us`, but does not round 150 s down to 2 min.
+fn exact_duration(lang: Lang, duration: Micros) -> String {
+    if duration < 100 * SECOND { format_duration_us(lang, duration) } else { format!("{}{}", duration / SECOND, lang.pick(" s", "초")) }
+}
+
+/// Lists faults with their durations: "cut 1 2 for 50 s, kill 1 for good".
+pub fn describe_fault_steps(lang: Lang, steps: &[FaultStep]) -> String {
+    format_list(steps.iter().map(|step| format!("{} {}", step.line, fault_duration_label(lang, step.lasts))))
+}
+
+/// Introduces a variant of the found run with milder faults.
+pub fn describe_milder_form(lang: Lang, milder: &ReportedRun) -> String {
+    let (en, ko) = ("A milder form of this run breaks it too: %0.", "더 가벼운 장애로 바꿔도 발생합니다: %0.");
+    say(lang, en, ko, &[Arg::Text(&describe_fault_steps(lang, &milder.steps))]).text()
 }
 
 /// Says that a violation was found, and that the search continues to look for milder faults that also cause one.
@@ -221,21 +350,57 @@ pub fn describe_interim_violation(lang: Lang, promised: &Promise) -> &'static st
     }
 }
 
-/// Describes the result of repeating the search with one setting changed.
+/// Describes what a remedy does to the found run, and then the result of repeating the search with it.
 pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
-    let Some((count, is_kept)) = tried.outcome else { return Word::Running.of(lang).to_owned() };
-    let (en, ko) = match (is_kept, tried.goes_on) {
-        (true, true) => ("prevents it with %1 (%0); trying more faults", "%1까지 방지(%0). 더 많은 장애를 시험하는 중"),
-        (true, false) => ("prevents it with %1 (%0)", "%1까지 방지(%0)"),
-        (false, _) if tried.has_held => ("helps, but not against %1", "도움은 되지만 %1이면 막지 못함"),
-        (false, _) => ("does not prevent it", "막지 못함"),
+    let replay = match tried.replay {
+        SearchOutcome::Kept => lang.pick("Saves this run.", "이 실행은 막습니다."),
+        SearchOutcome::Broken => lang.pick("Does not save this run.", "이 실행을 막지 못합니다."),
+        SearchOutcome::NotTested(_) => lang.pick(
+            "With it, this run does not break the promise, but does not test it either.",
+            "이 실행에서 조건이 깨지지는 않지만 시험되지도 않습니다.",
+        ),
     };
-    say(lang, en, ko, &[Arg::Text(&case_count_label(lang, count)), Arg::Text(&fault_count_label(lang, tried.faults).to_lowercase())]).text()
+    let (cases, faults) = (case_count_label(lang, tried.cases), fault_count_label(lang, tried.faults).to_lowercase());
+    let reason = if let Some(SearchOutcome::NotTested(reason)) = &tried.search { describe_not_tested(lang, reason) } else { String::new() };
+    let (en, ko) = match (&tried.search, tried.faults) {
+        (None, 0) => ("The new search has not finished.", "재탐색이 끝나지 않았습니다."),
+        (None, _) => {
+            ("The new search found nothing with %1, and has not finished.", "재탐색은 %1까지 발견된 것이 없고, 아직 끝나지 않았습니다.")
+        }
+        (Some(SearchOutcome::Kept), _) => ("A new search finds nothing with up to %1 (%0).", "재탐색에서 %1까지 발견된 것이 없습니다(%0)."),
+        (Some(SearchOutcome::Broken), _) => ("A new search breaks the promise with %1.", "재탐색에서는 %1에 조건이 깨집니다."),
+        (Some(SearchOutcome::NotTested(_)), _) => ("A new search tests nothing: %2.", "재탐색으로는 시험되지 않습니다: %2."),
+    };
+    format!("{replay} {}", say(lang, en, ko, &[Arg::Text(&cases), Arg::Text(&faults), Arg::Text(&reason)]).text())
+}
+
+/// Says what a remedy costs: the situations in which a steady stream of writes waited longer for an ack with the remedy than without.
+pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
+    let outage = format_duration_us(lang, OUTAGE_DURATION);
+    let longer = |waits: &AckWaits| {
+        let (en, ko) = match waits.situation {
+            Situation::NoFault => ("%0 instead of %1 without a fault", "장애가 없을 때 %1 대신 %0"),
+            Situation::FollowerDown => ("%0 instead of %1 if a follower is down for %2", "팔로워가 %2 동안 죽으면 %1 대신 %0"),
+            Situation::LeaderDown => ("%0 instead of %1 if the leader is down for %2", "리더가 %2 동안 죽으면 %1 대신 %0"),
+            Situation::FoundFaults => ("%0 instead of %1 with the faults of this run", "이 실행의 장애에서 %1 대신 %0"),
+        };
+        let [with, without] = [waits.with, waits.without].map(|wait| exact_duration(lang, wait));
+        say(lang, en, ko, &[Arg::Text(&with), Arg::Text(&without), Arg::Text(&outage)]).text()
+    };
+    let longer: Vec<String> = tried.waits.iter().filter(|waits| waits.is_longer()).map(longer).collect();
+    let (en, ko) = match longer.len() {
+        0 => (
+            "Cost: writes waited no longer in the %1 situation|s measured.",
+            "대가: 측정한 %1가지 상황에서 쓰기 대기 시간이 늘지 않았습니다.",
+        ),
+        _ => ("Cost: writes wait up to %0.", "대가: 쓰기의 최대 대기 시간이 %0."),
+    };
+    say(lang, en, ko, &[Arg::Text(&longer.join("; ")), Arg::Text(&tried.waits.len())]).text()
 }
 
 /// Warns that the verdict doesn't cover writes to these topics.
 pub fn untested_topics_warning(lang: Lang, topics: &[String]) -> Rich {
-    let names = format_list(topics.iter().take(3).map(String::as_str).chain((topics.len() > 3).then_some("…")));
+    let names = first_few(topics);
     say(lang, "Writes to %0 were not tried.", "%0에 쓰는 경우는 시험하지 않았습니다.", &[Arg::Code(&names)])
 }
 
@@ -255,11 +420,15 @@ pub fn describe_cases_tried(lang: Lang, tried: u64) -> String {
     say(lang, "Tried the %0 below.", "아래 %0 경우를 시험했습니다.", &[Arg::Text(&tried)]).text()
 }
 
-/// Lists the kinds of faults that were tried, and how long each fault lasted.
-pub fn describe_tried_faults(lang: Lang, kinds: &[FaultKind], lasts: Micros) -> String {
+/// Lists the kinds of faults that were tried, and how long they lasted.
+pub fn describe_tried_faults(lang: Lang, kinds: &[FaultKind], lasts: &[FaultDuration]) -> String {
     let kinds = format_list(kinds.iter().map(|of| fault_kind_label(lang, *of)));
-    let args = [Arg::Text(&kinds), Arg::Text(&format_duration_us(lang, lasts))];
-    say(lang, "%0, each lasting %1", "%0(각각 %1 동안)", &args).text()
+    say(lang, "%0; each %1", "%0(각각 %1)", &[Arg::Text(&kinds), Arg::Text(&describe_durations(lang, lasts))]).text()
+}
+
+/// Lists how long the faults of a search last: "for 1 s, for 15 s, for good".
+pub fn describe_durations(lang: Lang, lasts: &[FaultDuration]) -> String {
+    format_list(lasts.iter().map(|lasts| fault_duration_label(lang, *lasts)))
 }
 
 /// The label for the maximum number of faults per run: "up to 2 per run".

@@ -74,9 +74,9 @@ fn playback_pauses_while_the_form_is_open() -> TestResult {
     // Why: the form once announced 119 cases on one partition, but the result had 141 cases on another. The run had advanced before the
     // search started.
     let (browser, _site) = open_paused()?;
-    browser.js("playground.apply('rate p1 orders 2/s key=a,b,c,d'); playground.play()")?;
+    browser.js("playground.apply('rate p1 orders 1/s key=a,b,c,d'); playground.play()")?;
     open_form(&browser)?;
-    let cases = browser.wait_for("return one('input', '1 fault').closest('label').textContent.match(/fault(\\d+ cases)/)?.[1]")?;
+    let cases = browser.wait_for("return one('input', '1 fault').closest('label').textContent.match(/fault([\\d,]+ cases)/)?.[1]")?;
     let traffic = browser.js("return section('Can this lose my data?').textContent.match(/p1 sends two records to orders-\\d/)[0]")?;
     browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
     verdict(&browser, "none")?;

@@ -37,7 +37,7 @@ spec:
               value: "20"
             - name: SCENARIO
               value: /scenario/scenario.txt
-          # Exit code 1 means that the search found data loss. It must not fail the pod.
+          # Exit code 1 means that the search found data loss, or that this shard alone is no all-clear. It must not fail the pod.
           command:
             - sh
             - -c

@@ -8,6 +8,6 @@
 #   SCENARIO=scenario.txt sbatch deploy/slurm.sh
 #   kafka-playground search merge search-*.json
 #
-# Exit code 1 means that the search found data loss. It must not fail the task.
+# Exit code 1 means that the search found data loss, or that this shard alone is no all-clear. It must not fail the task.
 kafka-playground search "$SCENARIO" --faults 2 --shard "$SLURM_ARRAY_TASK_ID/$SLURM_ARRAY_TASK_COUNT" --json \
   > "search-$SLURM_ARRAY_TASK_ID.json" || [ $? = 1 ]

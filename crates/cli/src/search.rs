@@ -1,30 +1,39 @@
 //! `kafka-playground search`: finds the fewest and mildest faults that lose data, using all cores or several machines.
 
+mod threads;
+
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
-use kafka_playground::search::fault::{FaultKind, NodeSelector};
+use kafka_playground::search::counting::LossCount;
+use kafka_playground::search::evidence::SearchOutcome;
+use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::odds::{FORKS_PER_INSTANT, OddsPlan, OddsSampler, TrialOutcome};
-use kafka_playground::search::remedy::remedies;
-use kafka_playground::search::report::{SearchLevel, SearchReport, SearchSpec, Shard};
-use kafka_playground::search::{self, SearchError};
+use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
+use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
+use kafka_playground::search::{self, FaultSearch, SearchError};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::{Lang, format_clock, format_duration_us, format_list};
+use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run};
+use kafka_playground::text::search::{
+    describe_durations, describe_milder_form, describe_no_violation, describe_remedy_cost, describe_remedy_result,
+    describe_search_evidence, fault_duration_label, time_left_label, untried_brokers_label,
+};
+use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::command::Command as Line;
 use kafka_playground::world::error::{LineError, ScenarioError};
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Barrier, Mutex};
-use std::thread;
+use std::time::{Duration, Instant};
+use threads::{Worker, on_all_cores};
 
-/// The number of simulation steps between a thread's checks for a violation found by another thread.
-const STEPS_PER_SLICE: usize = 10_000;
+/// The number of simulation steps between a thread's checks whether it should stop.
+const STEPS_PER_SLICE: usize = 2_000;
 /// The number of shards per CPU core. Several shards balance the load, because some shards take longer than others.
-const SHARDS_PER_CORE: usize = 4;
+const SHARDS_PER_CORE: u64 = 2;
 
 /// Find the fewest and mildest faults that lose an acknowledged record, or list the cases that were tried
 ///
 /// Injects each fault at every instant at which it could change the outcome. Tries runs with no fault first, then with one fault, then two,
-/// and so on. Exits with 1 if a record is lost.
+/// and so on. Exits with 1 if the promise is broken, or if the search has not tested it.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 pub(crate) struct SearchArgs {
@@ -40,18 +49,19 @@ pub(crate) struct SearchArgs {
     /// Maximum number of faults in one run
     #[arg(long, value_name = "N", default_value_t = 2)]
     faults: usize,
-    /// Kinds of fault to inject: slow, stop, pause, cut-one-way, cut, kill, power-loss, lose-disk [default: stop,pause,cut,kill]
+    /// Kinds of fault to inject: slow, stop, pause, cut-one-way, cut, isolate, kill, power-loss, lose-disk. The last four also strike
+    /// whole racks [default: stop,pause,cut,isolate,kill]
     #[arg(long, value_delimiter = ',', value_parser = kind)]
     kinds: Vec<FaultKind>,
     /// Nodes that can fail, along with the network links between them: brokers, controllers, clients, or node names
     #[arg(long, value_delimiter = ',', default_value = "brokers")]
     nodes: Vec<String>,
-    /// Exclude a fault by its command, or a node by its name: "cut 1 2", broker-3
+    /// Exclude a fault by its command, or a node or a rack by its name: "cut 1 2", broker-3, "rack a"
     #[arg(long, value_name = "WHAT")]
     without: Vec<String>,
-    /// How long each fault lasts [default: long enough for the controller to notice]
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
-    lasts: Option<Micros>,
+    /// How long a fault can last: 15s,2m,forever [default: shorter than all timeouts of the cluster, longer than each of them, and forever]
+    #[arg(long, value_name = "DURATIONS", value_delimiter = ',', value_parser = fault_duration)]
+    lasts: Vec<FaultDuration>,
     /// Client commands to run when fault injection starts: "send p1 orders", "after 10ms send p1 orders" [default: a producer sends two
     /// records]
     #[arg(long, value_name = "COMMAND")]
@@ -59,6 +69,9 @@ pub(crate) struct SearchArgs {
     /// Number of random runs after the systematic search, with more faults, slower links and different traffic
     #[arg(long, value_name = "N", default_value_t = 0)]
     random: usize,
+    /// Stop after this much real time, such as 5m. A search that is cut short has not tested the promise
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    time_limit: Option<Micros>,
     /// Inject faults at every step, including the steps that are normally skipped (slow)
     #[arg(long)]
     every_step: bool,
@@ -106,6 +119,10 @@ fn duration(text: &str) -> Result<Micros, String> {
     }
 }
 
+fn fault_duration(text: &str) -> Result<FaultDuration, String> {
+    if text == "forever" { Ok(FaultDuration::Forever) } else { duration(text).map(FaultDuration::For).map_err(|why| why + ", or forever") }
+}
+
 impl SearchArgs {
     pub(crate) fn run(self, out: &mut impl Write) -> io::Result<u8> {
         match self.command {
@@ -143,14 +160,15 @@ impl SearchArgs {
             ..usual
         };
         let share = Shard { index: self.shard.0 - 1, of: self.shard.1 };
-        let report = match search(&question, share, false, self.json) {
+        let deadline = self.time_limit.map(|limit| Instant::now() + Duration::from_micros(limit.unsigned_abs()));
+        let report = match search(question, share, deadline) {
             Ok(report) => report,
             Err(wrong) => return print_error(format_error(&file, wrong)),
         };
         let code = print(&report, self.json, out)?;
         if !self.json && report.found.is_some() {
             out.flush()?;
-            print_remedies(&report, share, out)?;
+            print_remedies(&try_remedies(&report, deadline), out)?;
         }
         Ok(code)
     }
@@ -174,27 +192,63 @@ fn format_error(file: &str, wrong: SearchError) -> String {
 /// Simulates `runs` rolling restarts on all cores. Returns a sampler for analyzing individual runs, and the outcomes of all runs.
 fn odds(scenario: &str, runs: usize) -> Result<(OddsSampler, Vec<TrialOutcome>), SearchError> {
     let all = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL)?;
-    let cores = thread::available_parallelism().map_or(1, usize::from);
-    let on_core = |core: usize| {
-        let share = Shard { index: core as u64, of: cores as u64 };
-        let Ok(mut odds) = OddsSampler::new(scenario, &OddsPlan::RESTART, share) else { return Vec::new() };
-        while core + odds.outcomes().len() * cores < runs {
+    let work = |worker: &mut Worker<Vec<TrialOutcome>>| {
+        let Ok(mut odds) = OddsSampler::new(scenario, &OddsPlan::RESTART, worker.core) else { return Vec::new() };
+        let Shard { index, of } = worker.core;
+        while index + odds.outcomes().len() as u64 * of < runs as u64 && worker.goes_on(|| odds.outcomes().to_vec()) {
             odds.advance(STEPS_PER_SLICE);
         }
         odds.outcomes().to_vec()
     };
-    let on_core = &on_core;
-    let outcomes = thread::scope(|scope| {
-        let threads: Vec<_> = (0..cores).map(|core| scope.spawn(move || on_core(core))).collect();
-        threads.into_iter().flat_map(|thread| thread.join().expect("no run panics")).collect()
-    });
-    Ok((all, outcomes))
+    let mut pace = Pace::new();
+    let progress = |outcomes: Vec<Vec<TrialOutcome>>| {
+        let done = outcomes.iter().map(Vec::len).sum::<usize>();
+        eprintln!("{done} of {runs} runs{}", pace.time_left(0, done as u64, runs as u64));
+    };
+    Ok((all, on_all_cores(None, work, progress).concat()))
+}
+
+/// Estimates the remaining time of a stage of the work from its speed so far.
+struct Pace {
+    stage: usize,
+    /// The time of the last report before this stage.
+    began_at: Instant,
+    reported_at: Instant,
+}
+
+impl Pace {
+    fn new() -> Pace {
+        Pace { stage: 0, began_at: Instant::now(), reported_at: Instant::now() }
+    }
+
+    /// Returns the end of a progress line, such as ". About 40 s left". It is empty if there is no estimate yet.
+    fn time_left(&mut self, stage: usize, done: u64, all: u64) -> String {
+        if stage != self.stage {
+            (self.stage, self.began_at) = (stage, self.reported_at);
+        }
+        self.reported_at = Instant::now();
+        // The first cases are the slowest, because no run can be skipped yet.
+        if done < all / 100 {
+            return String::new();
+        }
+        let left = (self.began_at.elapsed().as_micros() * u128::from(all.saturating_sub(done))).checked_div(u128::from(done));
+        left.map(|left| format!(". {}", time_left_label(Lang::En, left as Micros))).unwrap_or_default()
+    }
 }
 
 fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Write) -> io::Result<u8> {
+    let count = LossCount::new("", outcomes);
+    if !count.is_tested() {
+        writeln!(
+            out,
+            "Not tested: no record was acknowledged during the restarts. The scenario needs `rate`, and a producer that waits for acks."
+        )?;
+        return Ok(EXIT_CHECK_FAILED);
+    }
     let mut lost: Vec<(Micros, &TrialOutcome)> = outcomes.iter().filter_map(|of| Some((of.lost_at?, of))).collect();
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
+    writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, [lost.len(), count.runs]), describe_records_per_run(Lang::En, &count))?;
     let Some((_, first)) = lost.first() else { return Ok(EXIT_SUCCESS) };
     // Print at most ten of the loss times, always including the last one.
     let tenth = lost.len().div_ceil(10);
@@ -213,63 +267,83 @@ fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Writ
     Ok(EXIT_CHECK_FAILED)
 }
 
-/// Searches one shard on all cores, one level (number of faults) at a time. If `first` is true, stops at the first violation. Prints
-/// progress after each level unless `silent` is true.
-fn search(question: &SearchSpec, share: Shard, first: bool, silent: bool) -> Result<SearchReport, SearchError> {
-    // Creating a search also fills in the defaults that the spec leaves unset.
-    let question = search::FaultSearch::new(question.clone(), share)?.report().question.clone();
-    // Commands and worlds are not `Send`, so threads exchange JSON, as the shards on separate machines do.
-    let question = serde_json::to_string(&question).expect("a search can be written as JSON");
-    let cores = thread::available_parallelism().map_or(1, usize::from);
-    let parts: Vec<Shard> = share.split((cores * SHARDS_PER_CORE) as u64).collect();
-    let (barrier, lost_at, levels) = (Barrier::new(cores), AtomicUsize::new(usize::MAX), Mutex::new(Vec::<SearchLevel>::new()));
-    let on_core = |core: usize| {
-        let question: SearchSpec = serde_json::from_str(&question).expect("the JSON written above");
-        // A `World` is not `Send`, so each thread creates its own searches.
-        let own = parts.iter().skip(core).step_by(cores);
-        let mut searches: Vec<_> = own.filter_map(|part| search::FaultSearch::new(question.clone(), *part).ok()).collect();
-        for level in 0..=question.faults {
-            for search in &mut searches {
-                let is_open = || !first || lost_at.load(Ordering::Relaxed) > level;
-                while search.level().faults == level && is_open() && search.advance(STEPS_PER_SLICE) {
-                    if search.level().tally.broken > 0 || search.report().found.is_some() {
-                        lost_at.fetch_min(level, Ordering::Relaxed);
-                    }
-                }
-                if let Ok(mut levels) = levels.lock() {
-                    levels.extend(search.report().levels.get(level));
-                }
-            }
-            if barrier.wait().is_leader() && !silent {
-                print_level_progress(&levels, level);
-            }
-            if lost_at.load(Ordering::Relaxed) <= level {
-                break;
-            }
-        }
-        searches.iter().map(|search| serde_json::to_string(search.report()).expect("a report can be written as JSON")).collect::<Vec<_>>()
-    };
-    let reports: Vec<SearchReport> = thread::scope(|scope| {
-        let threads: Vec<_> = (0..cores).map(|core| scope.spawn(move || on_core(core))).collect();
-        let reports = threads.into_iter().flat_map(|thread| thread.join().expect("no search panics"));
-        reports.map(|report| serde_json::from_str(&report).expect("the JSON written above")).collect()
-    });
-    let merged = reports.into_iter().reduce(|mut all, part| {
+/// Reports hold commands, which are not `Send`, so threads exchange JSON, as the shards on separate machines do.
+fn to_json(report: &SearchReport) -> String {
+    serde_json::to_string(report).expect("a report can be written as JSON")
+}
+
+fn from_json(report: &str) -> SearchReport {
+    serde_json::from_str(report).expect("the JSON of a report")
+}
+
+fn merge_parts(parts: Vec<Vec<String>>) -> Option<SearchReport> {
+    parts.iter().flatten().map(|part| from_json(part)).reduce(|mut all, part| {
         all.merge(part).expect("parts of one search");
         all
-    });
-    let merged = merged.expect("a shard has at least one part");
+    })
+}
+
+/// Searches one shard on all cores until `deadline`, and prints its progress to stderr.
+fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Result<SearchReport, SearchError> {
+    // Creating a search also fills in the defaults that the spec leaves unset.
+    let empty = to_json(FaultSearch::new(question, share)?.report());
+    // The smallest number of faults that is known to break the promise. Runs with more faults are then of no interest.
+    let broken_by = AtomicUsize::new(usize::MAX);
+    let work = |worker: &mut Worker<Vec<String>>| {
+        let Shard { index, of } = worker.core;
+        let whole = FaultSearch::new(from_json(&empty).question, share).expect("the spec was accepted above");
+        let own = share.split(of * SHARDS_PER_CORE).skip(index as usize).step_by(of as usize);
+        let mut searches: Vec<FaultSearch> = own.map(|part| whole.clone().for_shard(part)).collect();
+        let reports = |searches: &[FaultSearch]| searches.iter().map(|search| to_json(search.report())).collect();
+        // Random runs come after all levels.
+        let stage = |search: &FaultSearch| search.level().faults + usize::from(search.level().is_done);
+        let mut open: Vec<usize> = (0..searches.len()).collect();
+        while let Some(at) = open.iter().copied().min_by_key(|at| stage(&searches[*at])).filter(|_| worker.goes_on(|| reports(&searches))) {
+            let search = &mut searches[at];
+            let is_done = stage(search) > broken_by.load(Ordering::Relaxed) || !search.advance(STEPS_PER_SLICE);
+            if search.level().tally.broken + search.report().random.broken > 0 {
+                broken_by.fetch_min(search.level().faults, Ordering::Relaxed);
+            }
+            open.retain(|other| !is_done || *other != at);
+        }
+        searches.iter_mut().for_each(FaultSearch::finish);
+        reports(&searches)
+    };
+    let mut pace = Pace::new();
+    let progress = |parts| {
+        let Some(report) = merge_parts(parts) else { return };
+        let random = report.planned_random_runs();
+        match report.levels.iter().find(|level| !level.is_done) {
+            Some(level) if level.faults == 0 => eprintln!("Running the scenario without faults"),
+            Some(level) => {
+                let (tried, all) = (level.tally.tried_count(), level.cases);
+                eprintln!("{}: {tried} of about {all} cases{}", faults(level.faults), pace.time_left(level.faults, tried, all));
+            }
+            None if random == 0 => {}
+            None => eprintln!("{} of {random} random runs{}", report.random.run, pace.time_left(usize::MAX, report.random.run, random)),
+        }
+    };
+    let merged = merge_parts(on_all_cores(deadline, work, progress)).expect("a shard has at least one part");
     Ok(SearchReport { shares: vec![share], ..merged })
 }
 
-/// Prints a progress line for a finished level to stderr.
-fn print_level_progress(levels: &Mutex<Vec<SearchLevel>>, faults: usize) {
-    let Ok(levels) = levels.lock() else { return };
-    let of = levels.iter().filter(|level| level.faults == faults);
-    let (tried, lost) = of.fold((0, 0), |(tried, lost), level| (tried + level.tally.tried_count(), lost + level.tally.broken));
-    if faults > 0 {
-        eprintln!("{}", level_line(faults, tried, lost));
-    }
+/// Tests the remedies for a broken promise on all cores until `deadline`, and prints the progress to stderr.
+fn try_remedies(report: &SearchReport, deadline: Option<Instant>) -> Vec<RemedyResult> {
+    let report = to_json(report);
+    let work = |worker: &mut Worker<Vec<RemedyResult>>| {
+        let mut trials = RemedyTrials::new(&from_json(&report), worker.core).expect("the spec of a search that has run");
+        while worker.goes_on(|| trials.results()) && trials.advance(STEPS_PER_SLICE) {}
+        trials.results()
+    };
+    let progress = |results: Vec<Vec<RemedyResult>>| {
+        let results = results.concat();
+        let done = results.iter().filter(|result| result.search.is_some()).count();
+        let cases: u64 = results.iter().map(|result| result.cases).sum();
+        eprintln!("Searching again with other settings: {done} of {} done, {cases} cases so far", results.len());
+    };
+    let mut results = on_all_cores(deadline, work, progress).concat();
+    results.sort_by_key(|result| result.index);
+    results
 }
 
 fn faults(count: usize) -> String {
@@ -281,7 +355,7 @@ fn faults(count: usize) -> String {
 }
 
 fn level_line(count: usize, tried: u64, broken: u64) -> String {
-    let what = if broken == 0 { "all keep the promise".into() } else { format!("{broken} break the promise") };
+    let what = if broken == 0 { "none breaks the promise".into() } else { format!("{broken} break the promise") };
     format!("{}: {tried} {}, {what}", faults(count), if tried == 1 { "case" } else { "cases" })
 }
 
@@ -304,7 +378,7 @@ fn merge(files: &[String]) -> Result<SearchReport, String> {
 
 /// Prints the search's findings and which cases were and were not tried. Returns the exit code.
 fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<u8> {
-    let code = if report.found.is_some() { EXIT_CHECK_FAILED } else { EXIT_SUCCESS };
+    let code = if report.outcome() == SearchOutcome::Kept { EXIT_SUCCESS } else { EXIT_CHECK_FAILED };
     if json {
         return writeln!(out, "{}", serde_json::to_string(report)?).map(|()| code);
     }
@@ -313,36 +387,43 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
         Some(found) => {
             writeln!(out, "`{}` is broken by {}:", question.promise, faults(found.steps.len()))?;
             for step in &found.steps {
-                writeln!(out, "  {}  {}", format_clock(step.at), step.line)?;
+                writeln!(out, "  {}  {} {}", format_clock(step.at), step.line, fault_duration_label(Lang::En, step.lasts))?;
             }
+            report.milder.iter().try_for_each(|milder| writeln!(out, "{}", describe_milder_form(Lang::En, milder)))?;
         }
-        None if question.promise == SearchSpec::new("").promise => writeln!(out, "No loss found.")?,
-        None => writeln!(out, "Nothing found that breaks `{}`.", question.promise)?,
+        None => writeln!(out, "{}.", describe_no_violation(Lang::En, report))?,
     }
-    writeln!(
-        out,
-        "\nFaults tried, each lasting {}: {}",
-        format_duration_us(Lang::En, question.lasts.unwrap_or_default()),
-        report.faults.join(", ")
-    )?;
-    writeln!(out, "Meanwhile: {}", format_list(&question.meanwhile))?;
+    writeln!(out, "\n{}", describe_search_evidence(Lang::En, report))?;
+    let or_none = |list: String| if list.is_empty() { "none".into() } else { list };
+    writeln!(out, "Faults: {}", or_none(report.faults.join(", ")))?;
+    writeln!(out, "Each lasts: {}", describe_durations(Lang::En, &question.lasts))?;
+    writeln!(out, "Traffic: {}", or_none(format_list(&question.meanwhile)))?;
     for level in &report.levels {
         let unfinished = if level.is_done { "" } else { " so far" };
         writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried_count(), level.tally.broken))?;
     }
-    if report.random.run > 0 {
-        writeln!(out, "  {} random runs, {} break the promise", report.random.run, report.random.broken)?;
+    if question.random > 0 {
+        writeln!(
+            out,
+            "  {} of {} random runs, {} break the promise",
+            report.random.run,
+            report.planned_random_runs(),
+            report.random.broken
+        )?;
     }
     if !report.covers_all_shards() {
         let shares: Vec<String> = report.shares.iter().map(|share| format!("{}/{}", share.index + 1, share.of)).collect();
         writeln!(out, "These results cover only the shards {}.", shares.join(", "))?;
     }
-    let left_out = FaultKind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind)).map(|(name, _)| name.to_string());
+    // Random runs slow links down, whatever the kinds.
+    let is_tried = |kind: &FaultKind| question.kinds.contains(kind) || (*kind == FaultKind::Slow && report.random.run > 0);
+    let left_out = FaultKind::ALL.iter().filter(|(_, kind)| !is_tried(kind)).map(|(name, _)| name.to_string());
     let mut left_out: Vec<String> = left_out.chain(question.spared.iter().cloned()).collect();
-    left_out.extend(report.other_roles.iter().map(|role| format!("faults of {}", role.name())));
-    left_out.extend(report.other_topics.iter().map(|topic| format!("writes to {topic}")));
-    left_out.extend(["more faults", "other traffic"].map(String::from));
-    writeln!(out, "Not tried: {}", left_out.join(", "))?;
+    left_out.extend(report.left_out.roles.iter().map(|role| format!("faults of {}", role.name())));
+    left_out.extend((report.left_out.brokers > 0).then(|| untried_brokers_label(Lang::En, report.left_out.brokers)));
+    left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| format!("writes to {name}")));
+    left_out.extend(["more faults", "other durations", "other traffic"].map(String::from));
+    writeln!(out, "Not tried: {}", left_out.join("; "))?;
     if let Some(found) = &report.found {
         writeln!(out)?;
         if let Ok(player) = Player::open(&found.scenario) {
@@ -353,19 +434,16 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     Ok(code)
 }
 
-/// Repeats the search once for each setting that might prevent the violation, and prints whether the promise holds with that setting.
-fn print_remedies(report: &SearchReport, share: Shard, out: &mut impl Write) -> io::Result<()> {
-    let level = report.levels.last().map_or(0, |level| level.faults);
+fn print_remedies(results: &[RemedyResult], out: &mut impl Write) -> io::Result<()> {
     writeln!(out, "Which setting would have prevented it?")?;
-    for remedy in remedies(&report.question.scenario) {
-        let question = SearchSpec { scenario: remedy.scenario, faults: level, random: 0, ..report.question.clone() };
-        let Ok(again) = search(&question, share, true, true) else { continue };
-        let tried = again.levels.last().map_or(0, |level| level.tally.tried_count());
-        match again.levels.iter().any(|level| level.tally.broken > 0) {
-            true => writeln!(out, "  {}: still broken", remedy.setting)?,
-            false => writeln!(out, "  {}: promise kept in {tried} cases with {}", remedy.setting, faults(level))?,
+    if results.is_empty() {
+        writeln!(out, "  None was tried.")?;
+    }
+    for result in results {
+        writeln!(out, "  {}: {}", result.setting, describe_remedy_result(Lang::En, result))?;
+        if result.replay != SearchOutcome::Broken {
+            writeln!(out, "    {}", describe_remedy_cost(Lang::En, result))?;
         }
-        out.flush()?;
     }
     Ok(())
 }

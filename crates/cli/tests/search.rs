@@ -1,4 +1,4 @@
-//! Tests that merging the shards of `kafka-playground search` gives the same result as a search on one machine.
+//! Tests `kafka-playground search`: its exit codes, its time limit, and that merged shards give the same result as one machine.
 
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -65,4 +65,21 @@ fn merged_shards_equal_a_full_search() {
     // The report points out a missing shard.
     let (_, text) = playground(&folder, &[&["merge"], &files[1..]].concat());
     assert!(text.contains("only the shards 2/3, 3/3"), "{text}");
+}
+
+#[test]
+fn only_a_complete_search_with_records_at_risk_exits_with_0() {
+    // Why: a pipeline takes exit code 0 for an all-clear.
+    let folder = folder("exit-codes");
+    let safe = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
+    std::fs::write(folder.join("safe.txt"), safe).expect("a scenario");
+    let check = |arguments: &str, code: i32, start: &str| {
+        let (found, text) = playground(&folder, &Vec::from_iter(arguments.split(' ')));
+        assert!(found == Some(code) && text.starts_with(start), "{arguments}: {found:?} {text}");
+    };
+    check("safe.txt --faults 1 --kinds kill", 0, "No loss found, but power loss and lost disks");
+    check("safe.txt --promise read-once", 1, "Not tested: no consumer reads the records.");
+    check("safe.txt --faults 4 --time-limit 200ms", 1, "Not tested: the search was stopped");
+    check("safe.txt --faults 1 --kinds kill --shard 1/2", 1, "Not tested: these results cover only a part");
+    check("odds safe.txt --runs 2", 1, "Not tested: no record was acknowledged");
 }

@@ -131,7 +131,7 @@ fn settings(commands: &[RecordedCommand]) -> Vec<String> {
 }
 
 /// The replication factor if the command creates a topic.
-pub(crate) fn replication_factor(command: &Command) -> Option<usize> {
+fn replication_factor(command: &Command) -> Option<usize> {
     let Command::Topic { placement, .. } = command else { return None };
     Some(match placement {
         Placement::Automatic { replication_factor, .. } => usize::try_from(*replication_factor).unwrap_or(0),

@@ -195,11 +195,17 @@ impl World {
     /// # Errors
     /// Returns the first line that cannot be parsed, is refused or does not finish. A scenario without `cluster` fails at line 1.
     pub fn from_scenario(scenario: &str) -> Result<World, ScenarioError> {
-        let ScenarioResult { world, stopped, .. } = run(scenario);
-        match stopped {
+        run(scenario).into_world()
+    }
+}
+
+impl ScenarioResult {
+    /// The world at the end of the scenario, or the error that [`World::from_scenario`] describes.
+    pub(crate) fn into_world(self) -> Result<World, ScenarioError> {
+        match self.stopped {
             Some(error) => Err(error),
-            None if world.created.is_none() => Err(LineError::Refused(Refusal::ClusterFirst).at_line(1)),
-            None => Ok(world),
+            None if self.world.created.is_none() => Err(LineError::Refused(Refusal::ClusterFirst).at_line(1)),
+            None => Ok(self.world),
         }
     }
 }

@@ -18,6 +18,8 @@ pub struct LossCount {
     /// The setting as text, such as `acks=all`. Empty if no producer is running.
     pub setting: String,
     pub runs: usize,
+    /// The number of records that were acknowledged in all runs together.
+    pub acknowledged: u64,
     /// The time of the first loss of an acknowledged record, with one entry per run that had a loss. The times are relative to the start of
     /// the run, and sorted.
     pub lost_at: Vec<Micros>,
@@ -91,7 +93,10 @@ impl LossCountJob {
                 odds.advance(STEPS_PER_CLOCK_CHECK);
             }
         }
-        Some(JobProgress::Counted { counts: self.settings.iter().map(count).collect(), goes_on: !self.is_done() })
+        Some(JobProgress::Counted {
+            counts: self.settings.iter().map(|(setting, odds)| LossCount::new(setting, odds.outcomes())).collect(),
+            goes_on: !self.is_done(),
+        })
     }
 
     fn is_done(&self) -> bool {
@@ -99,8 +104,16 @@ impl LossCountJob {
     }
 }
 
-fn count((setting, odds): &(String, OddsSampler)) -> LossCount {
-    let mut lost_at: Vec<Micros> = odds.outcomes().iter().filter_map(|outcome| outcome.lost_at).collect();
-    lost_at.sort_unstable();
-    LossCount { setting: setting.clone(), runs: odds.outcomes().len(), lost_at }
+impl LossCount {
+    pub fn new(setting: &str, outcomes: &[TrialOutcome]) -> LossCount {
+        let mut lost_at: Vec<Micros> = outcomes.iter().filter_map(|outcome| outcome.lost_at).collect();
+        lost_at.sort_unstable();
+        let acknowledged = outcomes.iter().map(|outcome| outcome.acknowledged).sum();
+        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, lost_at }
+    }
+
+    /// Whether the runs say anything about loss. They do not if no record was acknowledged, unless an earlier record was lost.
+    pub fn is_tested(&self) -> bool {
+        self.acknowledged > 0 || !self.lost_at.is_empty()
+    }
 }

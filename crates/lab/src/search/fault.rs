@@ -1,12 +1,11 @@
-//! The faults that a search injects. Each affects one node or link for a limited time.
+//! The faults that a search injects. Each affects one node, one link or one rack.
 
 use crate::kafka::zookeeper::ZOOKEEPER;
-use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
 use crate::world::command::Command;
 use serde::{Deserialize, Serialize};
 use std::fmt;
-use std::rc::Rc;
 
 /// The number of network hops that it takes for all brokers to react to a controlled shutdown.
 const REACTION_HOPS: Micros = 3;
@@ -24,6 +23,8 @@ pub enum FaultKind {
     /// A network link is cut in one direction.
     CutOneWay,
     Cut,
+    /// A server or a rack keeps running, but is cut off from all other nodes.
+    Isolate,
     /// A process is killed. No written data is lost, because its host keeps running.
     Kill,
     /// A host loses power, and with it all data that was not flushed.
@@ -33,21 +34,34 @@ pub enum FaultKind {
 
 impl FaultKind {
     /// All kinds, each with the name of its command.
-    pub const ALL: [(&str, FaultKind); 8] = [
+    pub const ALL: [(&str, FaultKind); 9] = [
         ("slow", FaultKind::Slow),
         ("stop", FaultKind::Stop),
         ("pause", FaultKind::Pause),
         ("cut-one-way", FaultKind::CutOneWay),
         ("cut", FaultKind::Cut),
+        ("isolate", FaultKind::Isolate),
         ("kill", FaultKind::Kill),
         ("power-loss", FaultKind::PowerLoss),
         ("lose-disk", FaultKind::LoseDisk),
     ];
     /// The kinds that a search tries by default. Power loss is excluded: if enough brokers lose power at once, every configuration loses
     /// records.
-    pub const DEFAULTS: [FaultKind; 4] = [FaultKind::Stop, FaultKind::Pause, FaultKind::Cut, FaultKind::Kill];
+    pub const DEFAULTS: [FaultKind; 5] = [FaultKind::Stop, FaultKind::Pause, FaultKind::Cut, FaultKind::Isolate, FaultKind::Kill];
+    /// The kinds that destroy data on a disk.
+    pub const DESTRUCTIVE: [FaultKind; 2] = [FaultKind::PowerLoss, FaultKind::LoseDisk];
 
-    fn affects_link(self) -> bool {
+    /// The name of this kind on the command line.
+    pub fn name(self) -> &'static str {
+        FaultKind::ALL.into_iter().find(|(_, kind)| *kind == self).map_or("", |(name, _)| name)
+    }
+
+    /// Whether a whole rack can fail in this way.
+    fn affects_rack(self) -> bool {
+        matches!(self, FaultKind::Isolate | FaultKind::Kill | FaultKind::PowerLoss | FaultKind::LoseDisk)
+    }
+
+    pub(super) fn affects_link(self) -> bool {
         matches!(self, FaultKind::Slow | FaultKind::Cut | FaultKind::CutOneWay)
     }
 }
@@ -79,7 +93,8 @@ impl NodeClass {
         match self {
             NodeClass::Brokers => world.brokers.keys().copied().map(NodeId).collect(),
             NodeClass::Controllers => {
-                world.controllers.keys().copied().map(NodeId).chain(world.zookeeper.is_some().then_some(ZOOKEEPER)).collect()
+                let processes = world.controllers.keys().map(|id| world.process_of(NodeId(*id)));
+                processes.chain(world.zookeeper.is_some().then_some(ZOOKEEPER)).collect()
             }
             NodeClass::Clients => {
                 world.clients.keys().copied().filter(|node| world.is_up(*node) && world.outside_client(*node).is_none()).collect()
@@ -111,41 +126,64 @@ impl From<NodeSelector> for String {
     }
 }
 
-/// A fault at a specific node or link, with the commands that start and end it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// How long a fault lasts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FaultDuration {
+    For(Micros),
+    /// The fault never ends.
+    Forever,
+}
+
+impl FaultDuration {
+    /// The duration, or `None` if the fault never ends.
+    pub fn finite(self) -> Option<Micros> {
+        if let FaultDuration::For(duration) = self { Some(duration) } else { None }
+    }
+}
+
+/// A fault at a specific node, link or rack, with the commands that start and end it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CandidateFault {
     pub(crate) kind: FaultKind,
-    /// The affected node, or the two ends of the affected link.
+    /// The affected node, the two ends of the affected link, or the nodes of the affected rack.
     pub(crate) nodes: Vec<NodeId>,
-    pub(crate) begin: Command,
-    pub(crate) end: Command,
+    pub(crate) rack: Option<String>,
+    pub(crate) begin: Vec<Command>,
+    pub(crate) end: Vec<Command>,
     /// How long other nodes take to react to the fault. Messages in flight during this time can arrive before or after the reaction.
     pub(super) reaction_time: Micros,
 }
 
-/// Formats the command that starts the fault, such as `kill 1`.
+/// Formats the command that starts the fault, such as `kill 1`. The fault of a rack is written as `kill rack a`.
 impl fmt::Display for CandidateFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.begin.fmt(f)
+        match &self.rack {
+            Some(rack) => write!(f, "{} rack {rack}", self.kind.name()),
+            None => self.begin.iter().try_for_each(|command| command.fmt(f)),
+        }
     }
 }
 
 impl CandidateFault {
-    /// Returns all candidate faults of the given kinds. Each fault affects one of `nodes`, or a network link between two of them. Only
-    /// links with a broker at one or both ends are included.
+    /// Returns all candidate faults of the given kinds. Each fault affects one of `nodes`, a network link between two of them, or a rack.
+    /// Clients talk only to brokers, so other links of clients are left out.
     pub(crate) fn all(world: &World, kinds: &[FaultKind], nodes: &[NodeId]) -> Vec<CandidateFault> {
         let mut kinds = kinds.to_vec();
         kinds.sort();
         kinds.dedup();
         let is_broker = |node: &NodeId| world.brokers.contains_key(&node.0);
+        let is_controller = |node: &NodeId| world.controllers.contains_key(&world.combined_controller(*node).unwrap_or(*node).0);
         let mut all = Vec::new();
         for kind in kinds {
             if !kind.affects_link() {
                 all.extend(nodes.iter().filter_map(|node| CandidateFault::of_node(world, kind, *node)));
+                let racks = world.racks().into_iter().filter(|_| kind.affects_rack());
+                all.extend(racks.filter_map(|rack| CandidateFault::of_rack(world, kind, &rack, nodes)));
                 continue;
             }
             for (at, a) in nodes.iter().enumerate() {
-                for b in nodes[at + 1..].iter().filter(|b| is_broker(a) || is_broker(b)) {
+                for b in nodes[at + 1..].iter().filter(|b| is_broker(a) || is_broker(b) || (is_controller(a) && is_controller(b))) {
                     all.push(CandidateFault::of_link(world, kind, *a, *b));
                     if kind == FaultKind::CutOneWay {
                         all.push(CandidateFault::of_link(world, kind, *b, *a));
@@ -156,10 +194,10 @@ impl CandidateFault {
         all
     }
 
-    fn of_node(world: &World, kind: FaultKind, id: NodeId) -> Option<CandidateFault> {
+    pub(super) fn of_node(world: &World, kind: FaultKind, id: NodeId) -> Option<CandidateFault> {
         let node = || world.node_name(id);
         let client = world.clients.get(&id);
-        let has_disk = world.brokers.contains_key(&id.0);
+        let has_disk = world.brokers.contains_key(&id.0) || world.controllers.contains_key(&id.0);
         let start = match client {
             Some(client) => client.to_command()?,
             None => Command::Start { node: node(), configs: Vec::new() },
@@ -168,12 +206,54 @@ impl CandidateFault {
             FaultKind::Stop if client.is_some() => (Command::Close { client: world.name(id) }, start),
             FaultKind::Stop => (Command::Stop { node: node() }, start),
             FaultKind::Pause => (Command::Pause { node: node() }, Command::Resume { node: node() }),
+            FaultKind::Isolate if client.is_none() => {
+                (Command::Isolate { nodes: vec![node()] }, Command::HealNodes { nodes: vec![node()] })
+            }
             FaultKind::Kill => (Command::Kill { node: node() }, start),
             FaultKind::PowerLoss if has_disk => (Command::PowerLoss { node: node(), keep: None }, start),
             FaultKind::LoseDisk if has_disk => (Command::LoseDisk { node: node() }, start),
             _ => return None,
         };
-        Some(CandidateFault { kind, nodes: vec![id], begin, end, reaction_time: reaction_time(world, kind) })
+        Some(CandidateFault {
+            kind,
+            nodes: vec![id],
+            rack: None,
+            begin: vec![begin],
+            end: vec![end],
+            reaction_time: reaction_time(world, kind),
+        })
+    }
+
+    /// The fault of a whole rack, if all its brokers are among `allowed`. Its controllers fail with it in any case, as those of a site do.
+    fn of_rack(world: &World, kind: FaultKind, rack: &str, allowed: &[NodeId]) -> Option<CandidateFault> {
+        let nodes = world.rack_nodes(rack);
+        let may_fail = |node: &NodeId| allowed.contains(node) || !world.brokers.contains_key(&node.0);
+        if nodes.len() < 2 || !nodes.iter().all(may_fail) || !nodes.iter().any(|node| allowed.contains(node)) {
+            return None;
+        }
+        let (begin, end) = if kind == FaultKind::Isolate {
+            let names = || nodes.iter().map(|node| world.node_name(*node)).collect();
+            (vec![Command::Isolate { nodes: names() }], vec![Command::HealNodes { nodes: names() }])
+        } else {
+            let each = nodes.iter().filter_map(|node| CandidateFault::of_node(world, kind, *node));
+            each.flat_map(|fault| fault.begin.into_iter().zip(fault.end)).unzip()
+        };
+        Some(CandidateFault { kind, nodes, rack: Some(rack.to_owned()), begin, end, reaction_time: 0 })
+    }
+
+    /// Whether one of `names` excludes this fault: its own name, one of its commands, its rack (`rack a`), or one of its nodes.
+    pub(super) fn is_excluded_by(&self, world: &World, names: &[String]) -> bool {
+        let nodes = self.nodes.iter().map(|node| world.name(*node).to_string());
+        let rack = self.rack.iter().map(|rack| format!("rack {rack}"));
+        !names.is_empty()
+            && self
+                .begin
+                .iter()
+                .map(Command::to_string)
+                .chain([self.to_string()])
+                .chain(rack)
+                .chain(nodes)
+                .any(|name| names.contains(&name))
     }
 
     fn of_link(world: &World, kind: FaultKind, a: NodeId, b: NodeId) -> CandidateFault {
@@ -186,19 +266,20 @@ impl CandidateFault {
             let heal = Command::Heal { between: Some((from.clone(), to.clone())) };
             (Command::Cut { from, to, one_way: kind == FaultKind::CutOneWay }, heal)
         };
-        CandidateFault { kind, nodes: vec![a, b], begin, end, reaction_time: reaction_time(world, kind) }
+        CandidateFault {
+            kind,
+            nodes: vec![a, b],
+            rack: None,
+            begin: vec![begin],
+            end: vec![end],
+            reaction_time: reaction_time(world, kind),
+        }
     }
 
     /// The interval between injection times while messages can race with the fault. It is one message latency. A run's first fault uses
     /// half that interval, because jitter can shorten the window for a loss and first faults are few.
     pub(super) fn injection_spacing(&self, is_first: bool) -> Micros {
         (self.reaction_time / REACTION_HOPS / if is_first { 2 } else { 1 }).max(1)
-    }
-
-    /// Returns the commands that start the fault now and end it after `lasts`.
-    pub(crate) fn commands(&self, lasts: Micros) -> impl Iterator<Item = Command> {
-        let end = Command::After { delay: lasts, command: Rc::new(self.end.clone()) };
-        [self.begin.clone(), end].into_iter()
     }
 }
 
@@ -227,9 +308,4 @@ pub(super) fn resolve_nodes(world: &World, selectors: &[NodeSelector]) -> Result
     found.sort();
     found.dedup();
     Ok(found)
-}
-
-/// The default duration of a fault: 5/3 of the broker session timeout, so that the controller notices it and the cluster reacts.
-pub(super) fn default_duration(world: &World) -> Micros {
-    (world.session_timeout() * 5 / 3 + SECOND - 1) / SECOND * SECOND
 }

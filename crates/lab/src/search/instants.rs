@@ -1,24 +1,29 @@
-//! Finds the instants at which injecting a fault can make a difference. Between two state changes of a node, the injection time matters for
-//! only two reasons: timers that run in between, and messages that race.
+//! Finds the instants at which injecting a fault can make a difference. Between two state changes, the injection time matters for only two
+//! reasons: timers that run in between, and messages that race.
+//!
+//! The state changes of all nodes count, not only those of the failing node. A leader that dies just after it has responded takes the
+//! response with it, and one that dies after the producer has received the response does not.
 
-use super::fault::CandidateFault;
 use super::outline;
-use crate::sim::{Micros, NodeId, SECOND};
-use crate::world::World;
+use super::run::SearchRun;
+use super::scope::Scope;
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::When;
 use crate::world::trace::TraceEntry;
-use std::rc::Rc;
+use std::collections::BTreeMap;
 
-/// A node counts as idle if its state is unchanged for longer than this. A fault is also tried just before an idle node's next state
-/// change, because timers may have had effects that the node has not seen yet.
+/// A cluster counts as idle if its state is unchanged for longer than this. A fault is also tried just before an idle cluster's next state
+/// change, because the timers that the fault starts then expire in another order.
 const LONG_IDLE_DURATION: Micros = SECOND;
 
-/// One case of the search: a fault and the instant at which it is injected.
+/// A fault and the instant at which it is injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct FaultAt {
     pub(super) when: When,
     /// An index into the search's list of faults.
     pub(super) fault: usize,
+    /// Whether the instant is the end of an idle period. Its outline equals that of the period's start, but its timers differ.
+    pub(super) ends_idle_period: bool,
 }
 
 /// Returns the key for sorting instants of a run chronologically.
@@ -28,77 +33,71 @@ pub(super) fn sort_key(when: When) -> (Micros, u64) {
 
 #[derive(Clone, Copy, Debug)]
 struct StateChange {
-    /// The node whose state changed; `None` if the change applies to all nodes.
-    node: Option<NodeId>,
     before: When,
     after: When,
 }
 
-/// Observes a run and records when the state of each node changes.
+/// Observes a run until it halts, and records when its state changes.
 #[derive(Clone, Debug)]
 pub(super) struct InstantRecorder {
     begin: When,
-    /// The nodes that can fail, each with the hash of its last seen state.
-    nodes: Vec<(NodeId, u64)>,
+    /// The nodes in scope, each with the hash of its last seen state.
+    nodes: BTreeMap<NodeId, u64>,
+    milestones: u64,
     changes: Vec<StateChange>,
-    /// Whether every simulation step counts as a state change of every node. This slow mode verifies that the normal search skips no
-    /// relevant instant.
+    /// Whether every simulation step counts as a state change. This slow mode verifies that the normal search skips no relevant instant.
     every_step: bool,
 }
 
 impl InstantRecorder {
-    pub(super) fn new(world: &World, faults: &[Rc<CandidateFault>], every: bool) -> InstantRecorder {
-        let mut nodes: Vec<NodeId> = faults.iter().flat_map(|fault| &fault.nodes).copied().collect();
-        nodes.sort();
-        nodes.dedup();
-        let nodes = nodes.into_iter().map(|node| (node, outline::node_hash(world, node))).collect();
-        InstantRecorder { begin: world.when(), nodes, changes: Vec::new(), every_step: every }
+    pub(super) fn new(scope: &Scope, run: &SearchRun, every_step: bool) -> InstantRecorder {
+        let nodes = scope.nodes.iter().map(|node| (*node, outline::node_hash(scope, &run.world, *node))).collect();
+        InstantRecorder { begin: run.world.when(), nodes, milestones: outline::hash(&run.milestones), changes: Vec::new(), every_step }
     }
 
-    /// Records the state changes of the last step, which emitted `facts`.
-    pub(super) fn on_facts(&mut self, world: &World, facts: &[TraceEntry]) {
-        let (before, after) = (When { at: world.now, steps: world.steps_now().checked_sub(1) }, world.when());
-        if self.every_step {
-            self.changes.push(StateChange { node: None, before, after });
-            return;
+    /// Records whether the last step, which emitted `facts`, has changed the state.
+    pub(super) fn on_facts(&mut self, scope: &Scope, run: &SearchRun, facts: &[TraceEntry]) {
+        let world = &run.world;
+        let mut has_changed = self.every_step;
+        let mut update = |known: &mut u64, now: u64| has_changed |= std::mem::replace(known, now) != now;
+        for node in facts.chunk_by(|a, b| a.node == b.node).map(|facts| facts[0].node) {
+            if let Some(known) = self.nodes.get_mut(&node) {
+                update(known, outline::node_hash(scope, world, node));
+                update(&mut self.milestones, outline::hash(&run.milestones));
+            }
         }
-        for (node, known) in &mut self.nodes {
-            if !facts.iter().any(|entry| entry.node == *node) {
-                continue;
-            }
-            let now = outline::node_hash(world, *node);
-            if *known != now {
-                *known = now;
-                self.changes.push(StateChange { node: Some(*node), before, after });
-            }
+        if has_changed {
+            self.changes.push(StateChange { before: When { at: world.now, steps: world.steps_now().checked_sub(1) }, after: world.when() });
         }
     }
 
-    /// Returns the cases that add one fault to this run. `last` is the index of the previous fault. At that fault's instant, only faults
-    /// with a higher index are tried, because the order of simultaneous faults does not matter.
-    pub(super) fn cases(&self, faults: &[Rc<CandidateFault>], last: Option<usize>) -> Vec<FaultAt> {
-        let mut squares = Vec::new();
-        for (fault, of) in faults.iter().enumerate() {
-            let mut at = Vec::new();
-            if last.is_none_or(|last| fault > last) {
-                at.push(self.begin);
-            }
+    /// Returns the cases that add one fault to the observed part of `run`, sorted by fault and then by time.
+    pub(super) fn cases(&self, scope: &Scope, run: &SearchRun) -> Vec<FaultAt> {
+        // Later instants belong to the part of the run that follows the end of a fault.
+        let until = run.next_end().map(|(at, _)| at);
+        let mut cases = Vec::new();
+        for (fault, of) in scope.faults.iter().enumerate() {
+            let mut at = vec![(self.begin, false)];
             let mut known = self.begin.at;
-            for change in self.changes.iter().filter(|change| change.node.is_none_or(|node| of.nodes.contains(&node))) {
+            for change in &self.changes {
                 let now = change.after.at;
                 if now - known > LONG_IDLE_DURATION || self.every_step {
-                    at.push(change.before);
+                    at.push((change.before, true));
                 }
-                let tick = of.injection_spacing(last.is_none());
+                let tick = of.injection_spacing(run.injections.is_empty());
                 let earlier = (0..of.reaction_time / tick).map(|ticks| (now / tick - ticks) * tick).filter(|at| *at > self.begin.at);
-                at.extend(earlier.map(|at| When { at, steps: None }));
-                at.push(change.after);
+                at.extend(earlier.map(|at| (When { at, steps: None }, false)));
+                at.push((change.after, false));
                 known = now;
             }
-            at.sort_by_cached_key(|when| sort_key(*when));
-            at.dedup();
-            squares.extend(at.into_iter().map(|when| FaultAt { when, fault }));
+            at.extend(
+                until.map(|until| (When { at: until - MILLISECOND, steps: None }, false)).filter(|(when, _)| when.at > self.begin.at),
+            );
+            at.retain(|(when, _)| until.is_none_or(|until| when.at < until));
+            at.sort_by_cached_key(|(when, _)| sort_key(*when));
+            at.dedup_by_key(|(when, _)| *when);
+            cases.extend(at.into_iter().map(|(when, ends_idle_period)| FaultAt { when, fault, ends_idle_period }));
         }
-        squares
+        cases
     }
 }

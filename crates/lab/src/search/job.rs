@@ -4,18 +4,20 @@
 
 use super::counting::{LossCount, LossCountJob};
 use super::odds::{OddsPlan, TrialOutcome};
-use super::remedy::{Remedy, remedies};
-use super::report::{SearchLevel, SearchReport, SearchSpec, Shard};
+use super::report::{SearchReport, SearchSpec, Shard};
 use super::schedule::ReportedRun;
+use super::trials::{RemedyResult, RemedyTrials};
 use super::{FaultSearch, SearchError};
-use crate::sim::{MILLISECOND, Micros};
+use crate::sim::{MILLISECOND, Micros, SECOND};
+use crate::world::command::Command;
 use serde::{Deserialize, Serialize};
-use std::collections::VecDeque;
 
 /// How long a job works before it reports its progress, in wall-clock time.
 const TIME_SLICE_DURATION: Micros = 200 * MILLISECOND;
 /// The number of simulation steps between two checks of the clock.
 const STEPS_PER_CLOCK_CHECK: usize = 2_000;
+/// How long a job searches to estimate the cost of the whole search, in wall-clock time.
+const ESTIMATE_DURATION: Micros = SECOND;
 /// The largest number of faults per run that an estimate covers.
 pub const MAX_ESTIMATED_FAULTS: usize = 3;
 
@@ -55,21 +57,8 @@ pub struct SearchCostEstimate {
     pub cases: Vec<u64>,
     /// The wall-clock time that one case takes.
     pub each: Micros,
-}
-
-/// The result of repeating the search with a setting that might prevent the loss.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RemedyResult {
-    /// The changed setting, such as `acks=all`.
-    pub setting: String,
-    /// The number of cases tried, and whether the setting kept the promise in all of them. `None` until the first result is known.
-    pub outcome: Option<(u64, bool)>,
-    /// The number of faults per run in the cases that `outcome` counts.
-    pub faults: usize,
-    /// Whether the setting kept the promise with the same number of faults that broke it in the original search.
-    pub has_held: bool,
-    /// Whether the setting is still being tested with more faults.
-    pub goes_on: bool,
+    /// What the clients do during each run.
+    pub traffic: Vec<Command>,
 }
 
 /// A progress update or result that a job sends to the page.
@@ -122,23 +111,13 @@ impl Job {
     /// Fails if the request's scenario or search spec is invalid.
     pub fn new(task: JobRequest) -> Result<Job, SearchError> {
         let (stage, search) = match task {
-            JobRequest::Price(question) => {
-                (JobPhase::Estimate, FaultSearch::new(SearchSpec { faults: 0, random: 0, ..question }, Shard::ALL)?)
-            }
+            // With two faults allowed, the first level also counts the cases of the second.
+            JobRequest::Price(question) => (JobPhase::Estimate, FaultSearch::new(SearchSpec { faults: 2, ..question }, Shard::ALL)?),
             JobRequest::Search(question) => (JobPhase::Search, FaultSearch::new(question, Shard::ALL)?),
             JobRequest::Resume(report) => (JobPhase::Search, FaultSearch::resume(*report)?),
             JobRequest::Odds { scenario, plan, runs } => return Ok(Job::Odds(Box::new(LossCountJob::new(&scenario, &plan, runs)?))),
         };
-        let faults = FaultSearchJob {
-            stage,
-            search,
-            remedies: VecDeque::new(),
-            tried: Vec::new(),
-            remedy_search: None,
-            is_random: false,
-            case_to_open: None,
-        };
-        Ok(Job::Faults(Box::new(faults)))
+        Ok(Job::Faults(Box::new(FaultSearchJob { stage, search, remedies: None, case_to_open: None })))
     }
 
     pub fn on_control(&mut self, wish: JobControl) {
@@ -171,13 +150,8 @@ enum JobPhase {
 pub struct FaultSearchJob {
     stage: JobPhase,
     search: FaultSearch,
-    /// The remedies still to be tested, each with its maximum number of faults.
-    remedies: VecDeque<(Remedy, usize)>,
-    tried: Vec<RemedyResult>,
-    /// The search that tests the first entry of `remedies`.
-    remedy_search: Option<FaultSearch>,
-    /// Whether the promise was broken by a random run rather than by the exhaustive search.
-    is_random: bool,
+    /// The test of the remedies, once it has begun.
+    remedies: Option<RemedyTrials>,
     /// The index of the `FirstFaultCase` for which the page has requested an example run.
     case_to_open: Option<usize>,
 }
@@ -199,13 +173,8 @@ impl FaultSearchJob {
         }
         match self.stage {
             JobPhase::Estimate => {
-                while self.search.advance(STEPS_PER_CLOCK_CHECK) {}
-                let (cases, runs) = self.search.estimate_cases(MAX_ESTIMATED_FAULTS);
-                // A browser runs code slowly until it has warmed up, so only the second call is timed.
-                let began = (clock.now)();
-                self.search.estimate_cases(MAX_ESTIMATED_FAULTS);
                 self.stage = JobPhase::Done;
-                Some(JobProgress::Price(SearchCostEstimate { cases, each: ((clock.now)() - began) / runs.max(1) }))
+                Some(JobProgress::Price(self.estimate(clock)))
             }
             JobPhase::Search => {
                 let mut goes_on = self.search.advance(STEPS_PER_CLOCK_CHECK);
@@ -213,70 +182,43 @@ impl FaultSearchJob {
                     goes_on = self.search.advance(STEPS_PER_CLOCK_CHECK);
                 }
                 if !goes_on {
-                    self.look_for_remedies();
+                    self.stage = if self.search.report().found.is_some() { JobPhase::Remedies } else { JobPhase::Done };
                 }
                 Some(JobProgress::Searched { report: Box::new(self.search.report().clone()), goes_on })
             }
             JobPhase::Remedies => {
-                while self.try_remedy() && clock.is_time_left() {}
-                Some(JobProgress::Remedies(self.tried.clone()))
+                if self.remedies.is_none() {
+                    self.remedies = RemedyTrials::new(self.search.report(), Shard::ALL).ok();
+                }
+                let trials = self.remedies.as_mut()?;
+                let mut goes_on = trials.advance(STEPS_PER_CLOCK_CHECK);
+                while goes_on && clock.is_time_left() {
+                    goes_on = trials.advance(STEPS_PER_CLOCK_CHECK);
+                }
+                if !goes_on {
+                    self.stage = JobPhase::Done;
+                }
+                Some(JobProgress::Remedies(trials.results()))
             }
             JobPhase::Done => None,
         }
     }
 
-    /// Queues the remedies to test. A remedy is tested against all cases of the search level that broke the promise. If a random run broke
-    /// the promise, the remedy is tested against that run only.
-    fn look_for_remedies(&mut self) {
-        self.stage = JobPhase::Done;
-        if let Some(found) = &self.search.report().found {
-            self.stage = JobPhase::Remedies;
-            self.is_random = self.search.level().tally.broken == 0;
-            let all = remedies(if self.is_random { &found.scenario } else { &self.search.report().question.scenario });
-            let faults = if self.is_random { found.steps.len() } else { self.search.level().faults };
-            self.tried = all.iter().map(|remedy| RemedyResult { setting: remedy.setting.clone(), ..RemedyResult::default() }).collect();
-            self.remedies = all.into_iter().map(|remedy| (remedy, faults)).collect();
-        }
-    }
-
-    /// Advances the test of the first queued remedy. Returns `false` once all remedies are tested.
-    fn try_remedy(&mut self) -> bool {
-        let Some((remedy, faults)) = self.remedies.front() else {
-            self.stage = JobPhase::Done;
-            return false;
+    /// Searches single faults for a short time, and extrapolates to all cases with more faults.
+    fn estimate(&mut self, clock: &TimeSlice) -> SearchCostEstimate {
+        let began = (clock.now)();
+        let is_sampling = |search: &FaultSearch| {
+            let level = search.level();
+            level.faults == 0 || (level.faults == 1 && (level.tally.run == 0 || (clock.now)() < began + ESTIMATE_DURATION))
         };
-        if self.is_random {
-            self.record_remedy_outcome(self.search.keeps_promise(&remedy.scenario).map(|is_kept| (1, is_kept)));
-        } else if let Some(again) = &mut self.remedy_search {
-            let goes_on = again.advance(STEPS_PER_CLOCK_CHECK);
-            let SearchLevel { tally, .. } = again.level();
-            if tally.broken > 0 || !goes_on {
-                self.record_remedy_outcome(Some((tally.tried_count(), tally.broken == 0)));
-            }
-        } else {
-            let question =
-                SearchSpec { scenario: remedy.scenario.clone(), faults: *faults, random: 0, ..self.search.report().question.clone() };
-            match FaultSearch::new(question, Shard::ALL) {
-                Ok(again) => self.remedy_search = Some(again),
-                Err(_) => self.record_remedy_outcome(None),
-            }
-        }
-        true
-    }
-
-    /// Records the outcome of the first queued remedy. `None` means that the remedy makes the scenario invalid. A successful remedy is
-    /// queued again with one more fault, up to the spec's limit. Otherwise it could look safer than it is.
-    fn record_remedy_outcome(&mut self, outcome: Option<(u64, bool)>) {
-        self.remedy_search = None;
-        let Some((remedy, faults)) = self.remedies.pop_front() else { return };
-        self.tried.retain(|tried| outcome.is_some() || tried.setting != remedy.setting);
-        let Some(tried) = self.tried.iter_mut().find(|tried| tried.setting == remedy.setting) else { return };
-        let is_kept = outcome.is_some_and(|(_, is_kept)| is_kept);
-        (tried.outcome, tried.faults) = (outcome, faults);
-        tried.has_held |= is_kept;
-        tried.goes_on = is_kept && !self.is_random && faults < self.search.report().question.faults;
-        if tried.goes_on {
-            self.remedies.push_back((remedy, faults + 1));
+        while is_sampling(&self.search) && self.search.advance(STEPS_PER_CLOCK_CHECK) {}
+        let report = self.search.report();
+        let sample = report.levels.get(1).map(|level| level.tally).unwrap_or_default();
+        let (first, tried) = (report.squares.len() as u64, sample.tried_count().max(1));
+        SearchCostEstimate {
+            cases: (0..MAX_ESTIMATED_FAULTS as u32).map(|more| first.saturating_mul((sample.next / tried).saturating_pow(more))).collect(),
+            each: ((clock.now)() - began) / tried as Micros,
+            traffic: report.question.meanwhile.clone(),
         }
     }
 }

@@ -3,36 +3,43 @@
 //!
 //! The search proceeds in levels: first a run without faults, then all runs with one fault, then with two, and so on. Each finished level
 //! is a result on its own. Random runs can follow.
+//!
+//! A level is a tree of runs. A run forks wherever another fault can begin, and wherever a fault has lasted one of its possible durations:
+//! there, the fault ends in one fork and goes on in the other. A fork whose outline was seen before is skipped, so runs that converge are
+//! simulated only once.
 
+pub mod availability;
 pub mod counting;
+mod durations;
+pub mod evidence;
 pub mod fault;
 mod instants;
 pub mod job;
 pub mod odds;
 mod outline;
+mod partitions;
 mod random;
 pub mod remedy;
 pub mod report;
 mod run;
 pub mod schedule;
+mod scope;
 pub mod traffic;
+pub mod trials;
 
-use crate::kafka::record::TopicPartition;
-use crate::lab::player::Player;
-use crate::sim::{EPOCH, Micros};
-use crate::world::World;
-use crate::world::account::{self, ClientAccounting};
+use crate::lab::runner;
+use crate::sim::EPOCH;
 use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
-use crate::world::fate::OffsetAndEpoch;
 use crate::world::grammar::{ExpectedSyntax, ParseError};
-use fault::{CandidateFault, NodeClass};
+use evidence::{Evidence, NotTestedReason, SearchOutcome};
+use fault::FaultDuration;
 use instants::{FaultAt, InstantRecorder, sort_key};
-use outline::Outline;
-use report::{CaseTally, SearchLevel, SearchReport, SearchSpec, Shard};
-use run::SearchRun;
-use schedule::{Injection, ReportedRun, Schedule};
-use std::collections::BTreeMap;
+use report::{CaseTally, FirstFaultCase, SearchLevel, SearchReport, SearchSpec, Shard};
+use run::{Halt, Injection, SearchRun};
+use schedule::{ReportedRun, Schedule};
+use scope::Scope;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
@@ -67,10 +74,6 @@ impl fmt::Display for SearchError {
 
 impl std::error::Error for SearchError {}
 
-/// Identifies a set of equivalent cases. The first value is the number of earlier faults. The second is a hash of the last fault and of the
-/// cluster state when that fault was injected.
-type CaseKey = (usize, u64);
-
 /// The phases of a search, in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
@@ -82,25 +85,43 @@ enum Phase {
     Done,
 }
 
-/// A run in progress.
+/// A way in which a run can continue.
+#[derive(Clone, Copy, Debug)]
+enum Move {
+    /// A fault begins. The number is the case's index among those of its run.
+    Begin(usize, FaultAt),
+    /// The injection with this index ends.
+    End(usize),
+    /// The injection with this index goes on until it has lasted this long.
+    Prolong(usize, FaultDuration),
+}
+
+/// Identifies a node of the tree of runs.
+#[derive(Clone, Copy, Debug, Default)]
+struct Fork {
+    /// A hash of the move that led here, and of the outline in which it was made. Forks with the same key have the same results.
+    key: u64,
+    /// Whether that move began the last fault of the level. Everything below such a fork counts as one case.
+    is_case: bool,
+}
+
+/// A run that is simulated until it halts.
 #[derive(Clone, Debug)]
 struct ActiveRun {
     run: SearchRun,
-    schedule: Schedule,
-    key: CaseKey,
+    fork: Fork,
     instants: Option<InstantRecorder>,
-    /// A snapshot of the run taken at its last fault, or `None` if no further faults will be injected.
+    /// A snapshot of the run after its last move, or `None` if no further faults will be injected.
     from: Option<SearchRun>,
 }
 
-/// A run into which further faults are injected, one case at a time.
+/// A run whose continuations are tried one at a time.
 #[derive(Clone, Debug)]
 struct Branch {
     run: SearchRun,
-    schedule: Schedule,
-    key: CaseKey,
-    /// The cases still to be tried, with their indices. The next case is at the end.
-    cases: Vec<(usize, FaultAt)>,
+    fork: Fork,
+    /// The moves still to be tried. The next one is at the end.
+    moves: Vec<Move>,
     tally: CaseTally,
 }
 
@@ -109,24 +130,15 @@ struct Branch {
 pub struct FaultSearch {
     report: SearchReport,
     shard: Shard,
-    promise: Promise,
-    /// The run at the end of the scenario.
-    base: SearchRun,
-    /// A copy of `base` with the `meanwhile` commands applied.
-    with_traffic: SearchRun,
-    meanwhile: Vec<Command>,
-    faults: Vec<Rc<CandidateFault>>,
-    fault_duration: Micros,
+    scope: Rc<Scope>,
     /// All single-fault cases.
     first_faults: Vec<FaultAt>,
-    /// The records that were already lost before the search began.
-    lost_before: Vec<(TopicPartition, OffsetAndEpoch)>,
     running: Option<ActiveRun>,
     branches: Vec<Branch>,
     /// The index in `first_faults` of the case being explored.
     current_case: usize,
-    /// The results of the cases tried so far, so that equivalent cases can be skipped.
-    results: BTreeMap<CaseKey, CaseTally>,
+    /// The results of the forks tried so far, by key, so that equivalent forks can be skipped.
+    results: BTreeMap<u64, CaseTally>,
     best: Option<Schedule>,
     /// The report of an earlier search that this search resumes.
     resumed_report: Option<SearchReport>,
@@ -139,54 +151,29 @@ impl FaultSearch {
     /// # Errors
     /// Fails if the spec's scenario, node names, `meanwhile` commands or promise are invalid.
     pub fn new(mut question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
-        let base = World::from_scenario(&question.scenario)?;
-        let mut nodes = fault::resolve_nodes(&base, &question.nodes).map_err(SearchError::Nodes)?;
-        let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
-        let other_roles = NodeClass::ALL.into_iter().filter(|role| is_left_out(role.nodes(&base))).collect();
-        nodes.retain(|node| !question.spared.contains(&base.name(*node).to_string()));
-        if question.meanwhile.is_empty() {
-            question.meanwhile = traffic::default_traffic(&base, question.topic.as_deref());
-        }
-        let meanwhile = question.meanwhile.clone();
-        let promise = question.promise.clone();
-        // Lost records can be detected from the final state, so the `NothingLost` promise needs no client history.
-        let account = (promise != Promise::NothingLost).then(|| ClientAccounting::begin(&base));
-        let all = CandidateFault::all(&base, &question.kinds, &nodes).into_iter().map(Rc::new);
-        let faults: Vec<Rc<CandidateFault>> = all.filter(|fault| !question.spared.contains(&fault.to_string())).collect();
-        let lasts = *question.lasts.get_or_insert(fault::default_duration(&base));
-        let lost = account::find_lost_records(&base);
-        let base = SearchRun::new(base, account);
-        let mut begun = base.clone();
-        begun.apply_traffic(&meanwhile).map_err(|(index, refusal)| {
-            let line = question.meanwhile.get(index).map(Command::to_string).unwrap_or_default();
-            SearchError::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
-        })?;
-        let run = begun.clone();
-        let instants = Some(InstantRecorder::new(&run.world, &faults, question.every_step));
-        let schedule = Schedule { meanwhile: meanwhile.clone(), injections: Vec::new() };
+        let scenario = runner::run(&question.scenario);
+        let evidence = Evidence::of_scenario(&scenario);
+        let scope = Rc::new(Scope::new(scenario.into_world()?, &mut question)?);
+        let run = scope.with_traffic.clone();
+        let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
         let report = SearchReport {
             question,
             shares: vec![share],
-            faults: faults.iter().map(ToString::to_string).collect(),
-            other_roles,
-            other_topics: traffic::idle_topics(&base.world, &meanwhile),
+            faults: scope.faults.iter().map(ToString::to_string).collect(),
+            left_out: scope.left_out.clone(),
+            evidence,
             levels: vec![SearchLevel { faults: 0, cases: 1, tally: CaseTally::default(), is_done: false }],
             squares: Vec::new(),
             random: CaseTally::default(),
             found: None,
+            milder: None,
         };
         Ok(FaultSearch {
             report,
             shard: share,
-            promise,
-            base,
-            with_traffic: begun,
-            meanwhile,
-            faults,
-            fault_duration: lasts,
+            scope,
             first_faults: Vec::new(),
-            lost_before: lost,
-            running: Some(ActiveRun { run, schedule, key: CaseKey::default(), instants, from: None }),
+            running: Some(ActiveRun { run, fork: Fork::default(), instants, from: None }),
             branches: Vec::new(),
             current_case: 0,
             results: BTreeMap::new(),
@@ -194,18 +181,6 @@ impl FaultSearch {
             resumed_report: None,
             phase: Phase::WithoutFaults,
         })
-    }
-
-    /// Replays the scenario text `run`, and returns whether the promise holds from the instant at which the search starts. Returns `None`
-    /// if the scenario cannot be run.
-    pub(crate) fn keeps_promise(&self, run: &str) -> Option<bool> {
-        let mut lab = Player::open(run).ok()?.lab;
-        lab.seek(self.base.world.now);
-        lab.review_since(lab.world())
-            .verdicts
-            .iter()
-            .find(|verdict| verdict.promise == self.promise)
-            .map(|verdict| verdict.outcome != crate::world::promise::Outcome::Broken)
     }
 
     /// Resumes a stopped search of one shard from its report. The case that was in progress is started again.
@@ -218,93 +193,16 @@ impl FaultSearch {
         Ok(FaultSearch { resumed_report: Some(kept), ..search })
     }
 
+    /// Restricts a search that has not begun to another shard. This saves running the scenario again for each shard.
+    #[must_use]
+    pub fn for_shard(mut self, shard: Shard) -> FaultSearch {
+        (self.shard, self.report.shares) = (shard, vec![shard]);
+        self
+    }
+
     /// The results so far.
     pub fn report(&self) -> &SearchReport {
         &self.report
-    }
-
-    /// Runs at most `steps` simulation steps. Returns `false` once the search is finished.
-    pub fn advance(&mut self, steps: usize) -> bool {
-        let Some(mut running) = self.running.take() else {
-            return match self.phase {
-                Phase::Levels => self.start_next_case(),
-                Phase::Random => self.begin_random(),
-                Phase::WithoutFaults | Phase::Done => false,
-            };
-        };
-        let ActiveRun { run, instants, .. } = &mut running;
-        let is_over = run.advance(steps, |world, facts| {
-            if let Some(instants) = instants {
-                instants.on_facts(world, facts);
-            }
-        });
-        if is_over {
-            self.on_run_finished(running);
-        } else {
-            self.running = Some(running);
-        }
-        true
-    }
-
-    /// Estimates the number of cases for each fault count from 1 to `faults`. Also returns the number of sample runs used for the estimate.
-    /// Call this only after the fault-free run has finished.
-    pub(crate) fn estimate_cases(&self, faults: usize) -> (Vec<u64>, Micros) {
-        let one = self.first_faults.len() as u64;
-        let (mut next, mut runs) = (0, 0);
-        for row in self.first_faults.chunk_by(|a, b| a.fault == b.fault) {
-            let Some(square) = row.get(row.len() / 2) else { continue };
-            if let Some((_, squares)) = self.run_to_end(&self.schedule_of(*square)) {
-                next += squares.len() as u64 * row.len() as u64;
-                runs += 1;
-            }
-        }
-        let each = next / one.max(1);
-        ((0..faults as u32).map(|more| one.saturating_mul(each.saturating_pow(more))).collect(), runs)
-    }
-
-    /// Returns the schedule that injects only this fault.
-    fn schedule_of(&self, FaultAt { when, fault }: FaultAt) -> Schedule {
-        let strike = Injection { when, fault: self.faults[fault].clone(), lasts: self.fault_duration };
-        Schedule { meanwhile: self.meanwhile.clone(), injections: vec![strike] }
-    }
-
-    /// Returns the index in `faults` of the schedule's last fault.
-    fn last_fault_index(&self, schedule: &Schedule) -> Option<usize> {
-        let last = schedule.injections.last()?;
-        self.faults.iter().position(|fault| *fault == last.fault)
-    }
-
-    /// Runs a schedule to its end, and returns the run and the cases that add one more fault. Returns `None` if a fault of the schedule
-    /// cannot be injected.
-    fn run_to_end(&self, schedule: &Schedule) -> Option<(SearchRun, Vec<FaultAt>)> {
-        let mut run = schedule.run_to_last_fault(&self.base)?;
-        let mut instants = InstantRecorder::new(&run.world, &self.faults, self.report.question.every_step);
-        run.advance(usize::MAX, |world, facts| instants.on_facts(world, facts));
-        Some((run, instants.cases(&self.faults, self.last_fault_index(schedule))))
-    }
-
-    /// Returns an example run for the first-fault case with this index. A run that breaks the promise is preferred. If there is none, the
-    /// example contains only the first fault.
-    pub(crate) fn run_for_case(&self, square: usize) -> Option<ReportedRun> {
-        let alone = self.schedule_of(*self.first_faults.get(square)?);
-        let is_broken = self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0);
-        let breaking = is_broken.then(|| self.find_breaking_schedule(alone.clone(), self.level().faults)).flatten();
-        let schedule = breaking.unwrap_or(alone);
-        let (run, _) = self.run_to_end(&schedule)?;
-        Some(schedule.to_reported_run(&self.report.question, self.base.world.when(), run.world.now))
-    }
-
-    /// Finds the first schedule of `faults` faults that starts with `schedule` and breaks the promise.
-    fn find_breaking_schedule(&self, schedule: Schedule, faults: usize) -> Option<Schedule> {
-        let (run, squares) = self.run_to_end(&schedule)?;
-        if schedule.injections.len() >= faults {
-            return self.is_broken(&run).then_some(schedule);
-        }
-        squares.into_iter().find_map(|square| {
-            let mut longer = schedule.clone();
-            longer.injections.extend(self.schedule_of(square).injections);
-            self.find_breaking_schedule(longer, faults)
-        })
     }
 
     /// The level that is being searched, or the last level if the search has ended.
@@ -312,106 +210,206 @@ impl FaultSearch {
         self.report.levels.last().copied().expect("the run without a fault comes first")
     }
 
-    /// Starts the next case. Returns `false` if none is left.
-    fn start_next_case(&mut self) -> bool {
-        let Some(branch) = self.branches.last_mut() else { return false };
-        let Some((index, square)) = branch.cases.pop() else {
-            if let Some(Branch { key, tally, .. }) = self.branches.pop() {
-                if self.branches.is_empty() { self.finish_level() } else { self.record_result(key, tally) }
-            }
-            return true;
+    /// Runs at most `steps` simulation steps. Returns `false` once the search is finished.
+    pub fn advance(&mut self, steps: usize) -> bool {
+        let Some(mut running) = self.running.take() else {
+            return match self.phase {
+                Phase::Levels => self.make_next_move(),
+                Phase::Random => self.begin_random(),
+                Phase::WithoutFaults | Phase::Done => false,
+            };
         };
-        branch.run.run_until(square.when);
-        let fault = &self.faults[square.fault];
-        let question = &self.report.question;
-        let key = (branch.schedule.injections.len(), Outline::of(&branch.run).key(fault));
-        let level = self.report.levels.len() - 1;
-        // An `Outline` omits jitter and timers such as `linger.ms`, which can decide a race. So never skip a single-fault case in which
-        // messages can race. There are few such cases.
-        let is_run_anyway = question.equal_states || (level == 1 && fault.reaction_time > 0);
-        let known = self.results.get(&key).copied().filter(|_| !is_run_anyway);
-        let (mut run, mut schedule) = (branch.run.clone(), branch.schedule.clone());
-        schedule.injections.push(Injection { when: run.world.when(), fault: fault.clone(), lasts: self.fault_duration });
-        let is_last = schedule.injections.len() == level;
-        if self.branches.len() == 1 {
-            self.current_case = index;
-        }
-        if let Some(known) = known {
-            let again = known.as_skipped();
-            self.add_to_level(again);
-            self.record_result(key, again);
-        } else if !run.inject(fault, self.fault_duration) {
-            // The fault cannot be injected, for example a kill of a broker that is already down, so the case adds nothing new.
-            let same = CaseTally { same: u64::from(is_last), ..CaseTally::default() };
-            self.add_to_level(same);
-            self.record_result(key, same);
+        let ActiveRun { run, instants, .. } = &mut running;
+        let halt = if self.phase == Phase::Random {
+            run.advance_as_scheduled(steps).then_some(Halt::Over)
         } else {
-            let instants =
-                (!is_last || level < question.faults).then(|| InstantRecorder::new(&run.world, &self.faults, question.every_step));
-            let from = (!is_last).then(|| run.clone());
-            self.running = Some(ActiveRun { run, schedule, key, instants, from });
+            run.advance(steps, |run, facts| instants.iter_mut().for_each(|instants| instants.on_facts(&self.scope, run, facts)))
+        };
+        match (halt, self.phase) {
+            (None, _) => self.running = Some(running),
+            (Some(_), Phase::WithoutFaults) => self.on_run_without_faults(&running),
+            (Some(_), Phase::Random) => self.on_random_run(&running.run),
+            (Some(halt), _) => self.on_halt(running, halt),
         }
         true
     }
 
-    fn on_run_finished(&mut self, ActiveRun { run, schedule, key, instants, from }: ActiveRun) {
-        let squares = instants.map(|instants| instants.cases(&self.faults, self.last_fault_index(&schedule))).unwrap_or_default();
-        if let Some(run) = from {
-            let squares = squares.into_iter().enumerate().collect();
-            self.branches.push(Branch { run, schedule, key, cases: latest_first(squares), tally: CaseTally::default() });
-            return;
+    /// Returns an example run for the first-fault case with this index. A run that breaks the promise is preferred. If there is none, the
+    /// example contains only the first fault.
+    pub(crate) fn run_for_case(&self, square: usize) -> Option<ReportedRun> {
+        let case = *self.first_faults.get(square)?;
+        let mut again = FaultSearch { running: None, branches: Vec::new(), results: BTreeMap::new(), best: None, ..self.clone() };
+        if self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0) {
+            again.search_cases(vec![(square, case)]);
+            while again.best.is_none() && again.phase == Phase::Levels && again.advance(usize::MAX) {}
         }
-        let is_broken = self.is_broken(&run);
-        if is_broken && self.best.as_ref().is_none_or(|best| schedule.kinds() < best.kinds()) {
-            self.best = Some(schedule);
-        }
-        // The next level expands only the first of several equivalent states, so reuse the case count of that state.
-        let first = self.results.get(&key).filter(|_| !self.report.question.equal_states);
-        let next = first.map_or(squares.len() as u64, |first| first.next);
-        let tally = CaseTally { run: 1, same: 0, broken: u64::from(is_broken), next };
-        if self.phase == Phase::Random {
-            self.report.random.add(tally);
-            if is_broken {
-                self.finish();
+        let alone = || {
+            let (fault, lasts) = (self.scope.faults[case.fault].clone(), FaultDuration::For(self.scope.noticeable_duration()));
+            let lasts = self.scope.durations.iter().copied().find(|listed| *listed >= lasts).unwrap_or(self.scope.shortest_duration());
+            self.schedule_of(vec![Injection { when: case.when, fault, lasts }])
+        };
+        again.best.unwrap_or_else(alone).to_reported_run(&self.report.question, &self.scope.base)
+    }
+
+    fn schedule_of(&self, injections: Vec<Injection>) -> Schedule {
+        Schedule { begin: self.scope.base.world.now, meanwhile: self.report.question.meanwhile.clone(), injections }
+    }
+
+    /// Tries the next move of the innermost branch. Returns `false` if no branch is left.
+    fn make_next_move(&mut self) -> bool {
+        let (scope, level, is_first) = (self.scope.clone(), self.level().faults, self.branches.len() == 1);
+        let Some(branch) = self.branches.last_mut() else { return false };
+        // One broken run decides a case.
+        let is_decided = branch.run.injections.len() == level && branch.tally.broken > 0;
+        let Some(next) = branch.moves.pop().filter(|_| !is_decided) else {
+            if let Some(Branch { fork, tally, .. }) = self.branches.pop() {
+                if is_first { self.finish_level() } else { self.on_fork_explored(fork, tally) }
             }
-        } else if self.phase == Phase::WithoutFaults {
-            self.first_faults = squares;
-            let told = |square: &FaultAt| report::FirstFaultCase { fault: square.fault, at: square.when.at - EPOCH, tally: None };
-            self.report.squares = self.first_faults.iter().map(told).collect();
-            let next = self.shard.range(self.first_faults.len()).len() as u64;
-            self.add_to_level(CaseTally { next, ..tally });
-            self.finish_level();
-        } else {
-            self.add_to_level(tally);
-            self.record_result(key, tally);
+            return true;
+        };
+        let mut is_run_anyway = self.report.question.equal_states;
+        let identity = |injection: &Injection| outline::hash((injection.fault.kind, &injection.fault.nodes));
+        let move_key = match next {
+            Move::Begin(index, FaultAt { when, fault, ends_idle_period }) => {
+                branch.run.run_until(when);
+                if is_first {
+                    self.current_case = index;
+                }
+                // An outline omits jitter and timers such as `linger.ms`, which can decide a race. So never skip a first fault with which
+                // messages can race. There are few such cases.
+                is_run_anyway |= is_first && scope.faults[fault].reaction_time > 0;
+                outline::hash(("begin", fault, ends_idle_period, outline::races(&scope, &branch.run.world, &scope.faults[fault])))
+            }
+            Move::End(index) => outline::hash(("end", identity(&branch.run.injections[index]))),
+            Move::Prolong(index, _) => {
+                let ages: BTreeSet<_> = branch.run.active_faults().map(|active| (identity(active), active.lasts)).collect();
+                outline::hash(("prolong", identity(&branch.run.injections[index]), ages))
+            }
+        };
+        // Two runs can reach the same state although only one of them has broken the promise on the way.
+        let is_broken = !matches!(next, Move::Begin(..)) && is_broken(&scope, &branch.run);
+        let count = branch.run.injections.len();
+        let key = outline::hash((count, move_key, is_broken, outline::outline(&scope, &branch.run)));
+        let fork = Fork { key, is_case: matches!(next, Move::Begin(..)) && count + 1 == level };
+        if let Some(known) = self.results.get(&key).filter(|_| !is_run_anyway).map(|known| known.as_skipped()) {
+            if count < level {
+                self.add_to_level(known);
+            }
+            self.record_result(key, known);
+            return true;
         }
+        let mut run = branch.run.clone();
+        match next {
+            Move::Begin(_, case) if run.inject(&scope.faults[case.fault], scope.shortest_duration()) => {
+                self.report.evidence.struck.insert(case.fault);
+            }
+            // The fault cannot be injected, for example a kill of a broker that is already down, so the case adds nothing new.
+            Move::Begin(..) => {
+                let same = CaseTally { same: u64::from(fork.is_case), ..CaseTally::default() };
+                self.add_to_level(same);
+                self.record_result(key, same);
+                return true;
+            }
+            Move::End(index) => run.end_fault(index),
+            Move::Prolong(index, longer) => run.prolong_fault(index, longer),
+        }
+        let (count, question) = (run.injections.len(), &self.report.question);
+        let instants = (count < question.faults).then(|| InstantRecorder::new(&scope, &run, question.every_step));
+        let from = (count < level).then(|| run.clone());
+        self.running = Some(ActiveRun { run, fork, instants, from });
+        true
+    }
+
+    /// Turns a run that has halted into a branch with all the ways in which it can continue.
+    fn on_halt(&mut self, ActiveRun { mut run, fork, instants, from }: ActiveRun, halt: Halt) {
+        // A run that has settled stands for its faults lasting for good.
+        let mut is_in_scope = true;
+        for index in run.active.iter().filter(|_| halt == Halt::Over) {
+            let injection = &mut run.injections[*index];
+            injection.lasts = FaultDuration::Forever;
+            is_in_scope &= self.scope.can_last(&injection.fault, FaultDuration::Forever);
+        }
+        let cases = instants.map(|instants| instants.cases(&self.scope, &run)).unwrap_or_default();
+        let (mut moves, mut tally) = (Vec::new(), CaseTally::default());
+        match halt {
+            Halt::FaultIsDue(index) => {
+                let longer = self.scope.longer(&run.injections[index].fault, run.injections[index].lasts);
+                moves.extend(longer.map(|longer| Move::Prolong(index, longer)));
+                moves.extend((longer.is_none() || run.can_end(index)).then_some(Move::End(index)));
+            }
+            // With fewer faults than the level has, this run was judged at an earlier level.
+            Halt::Over if from.is_some() || !is_in_scope => {}
+            Halt::Over => tally.broken = u64::from(self.judge(&run, |search| search.schedule_of(run.injections.clone()))),
+        }
+        let Some(from) = from else {
+            tally.next = cases.len() as u64;
+            return self.branches.push(Branch { run, fork, moves, tally });
+        };
+        // The run at the halt is the start of the moves that end or prolong a fault, and an earlier snapshot that of the new faults.
+        self.branches.push(Branch { run, fork, moves, tally });
+        let inner = Fork { key: outline::hash(("faults", fork.key)), is_case: false };
+        self.branches.push(Branch { run: from, fork: inner, moves: begin_moves(cases.into_iter().enumerate().collect()), tally });
+    }
+
+    /// Evaluates the promise for a run that is over, and keeps the run's schedule if it is the mildest that breaks the promise.
+    fn judge(&mut self, run: &SearchRun, schedule: impl FnOnce(&FaultSearch) -> Schedule) -> bool {
+        let verdict = run.verdict(&self.scope.promise);
+        if !run.injections.is_empty() {
+            self.report.evidence.on_run_with_faults(&verdict);
+        }
+        let is_broken = SearchOutcome::of(&verdict) == SearchOutcome::Broken;
+        if is_broken {
+            let schedule = schedule(self);
+            self.best = self.best.take().into_iter().chain([schedule]).min_by_key(Schedule::severity);
+        }
+        is_broken
+    }
+
+    fn on_run_without_faults(&mut self, ActiveRun { run, instants, .. }: &ActiveRun) {
+        self.report.evidence.on_run_without_faults(run);
+        self.first_faults = instants.iter().flat_map(|instants| instants.cases(&self.scope, run)).collect();
+        let square = |case: &FaultAt| FirstFaultCase { fault: case.fault, at: case.when.at - EPOCH, tally: None };
+        self.report.squares = self.first_faults.iter().map(square).collect();
+        let broken = u64::from(self.judge(run, |search| search.schedule_of(Vec::new())));
+        self.add_to_level(CaseTally { run: 1, same: 0, broken, next: self.shard.range(self.first_faults.len()).len() as u64 });
+        self.finish_level();
     }
 
     /// Adds a tally to the current level.
     fn add_to_level(&mut self, tally: CaseTally) {
         if let Some(level) = self.report.levels.last_mut() {
             level.tally.add(tally);
+            level.cases = level.cases.max(level.tally.tried_count());
         }
     }
 
-    /// Records the result of a case, including all cases that extend it, and adds it to the current branch.
-    fn record_result(&mut self, key: CaseKey, tally: CaseTally) {
+    fn on_fork_explored(&mut self, fork: Fork, mut tally: CaseTally) {
+        if fork.is_case {
+            tally = CaseTally { run: 1, same: 0, broken: tally.broken.min(1), next: tally.next };
+            self.add_to_level(tally);
+        }
+        self.record_result(fork.key, tally);
+    }
+
+    /// Records the result of a fork, including all runs that continue it, and adds it to the current branch.
+    fn record_result(&mut self, key: u64, tally: CaseTally) {
         self.results.insert(key, tally);
-        if let [only] = &mut self.branches[..] {
-            only.tally.add(tally);
-            if let Some(square) = self.report.squares.get_mut(self.current_case) {
-                square.tally = Some(tally);
-            }
-        } else if let Some(branch) = self.branches.last_mut() {
+        if self.branches.len() == 1
+            && let Some(square) = self.report.squares.get_mut(self.current_case)
+        {
+            square.tally = Some(tally);
+        }
+        if let Some(branch) = self.branches.last_mut() {
             branch.tally.add(tally);
         }
     }
 
     fn finish_level(&mut self) {
         let Some(level) = self.report.levels.last_mut() else { return };
-        level.is_done = true;
+        (level.is_done, level.cases) = (true, level.tally.tried_count());
         let (faults, next, is_broken) = (level.faults, level.tally.next, level.tally.broken > 0);
-        if is_broken {
+        // No fault can break a promise about consumers if they read nothing.
+        if is_broken || self.report.outcome() == SearchOutcome::NotTested(NotTestedReason::NothingRead) {
             return self.finish();
         }
         if faults < self.report.question.faults {
@@ -421,8 +419,9 @@ impl FaultSearch {
                 self.restore_progress(kept);
             }
             self.results.clear();
-            self.phase = Phase::Levels;
-            self.search_level();
+            let is_open = |index: &usize| self.report.squares.get(*index).is_some_and(|square| square.tally.is_none());
+            let own = self.shard.range(self.first_faults.len()).filter(is_open);
+            self.search_cases(own.map(|index| (index, self.first_faults[index])).collect());
         } else {
             self.phase = Phase::Random;
         }
@@ -442,42 +441,35 @@ impl FaultSearch {
         }
     }
 
-    fn search_level(&mut self) {
-        let schedule = Schedule { meanwhile: self.meanwhile.clone(), injections: Vec::new() };
-        let own = self.shard.range(self.first_faults.len());
-        let is_open = |index: &usize| self.report.squares.get(*index).is_some_and(|square| square.tally.is_none());
-        let squares = own.filter(is_open).map(|index| (index, self.first_faults[index])).collect();
-        self.branches.push(Branch {
-            run: self.with_traffic.clone(),
-            schedule,
-            key: CaseKey::default(),
-            cases: latest_first(squares),
-            tally: CaseTally::default(),
-        });
+    /// Starts to explore these first faults, each with its index in `first_faults`, at the current level.
+    fn search_cases(&mut self, cases: Vec<(usize, FaultAt)>) {
+        let run = self.scope.with_traffic.clone();
+        self.branches.push(Branch { run, fork: Fork::default(), moves: begin_moves(cases), tally: CaseTally::default() });
+        self.phase = Phase::Levels;
+    }
+
+    /// The schedule of this shard's next random run, or `None` if all have been run.
+    fn random_schedule(&self) -> Option<Schedule> {
+        let number = self.shard.range(self.report.question.random).nth(self.report.random.run as usize)?;
+        Some(random::random_schedule(&self.scope, &self.report.question.meanwhile, number as u64))
     }
 
     fn begin_random(&mut self) -> bool {
-        let own = self.shard.range(self.report.question.random);
-        let number = own.start + self.report.random.run as usize;
-        if !own.contains(&number) {
+        let run = self.random_schedule().and_then(|schedule| schedule.run_to_last_fault(&self.scope.base));
+        self.running = run.map(|run| ActiveRun { run, fork: Fork::default(), instants: None, from: None });
+        if self.running.is_none() {
             self.phase = Phase::Done;
-            return false;
         }
-        let schedule = random::random_schedule(&self.base.world, &self.faults, &self.meanwhile, self.fault_duration, number as u64);
-        match schedule.run_to_last_fault(&self.base) {
-            Some(run) => self.running = Some(ActiveRun { run, schedule, key: CaseKey::default(), instants: None, from: None }),
-            None => self.report.random.add(CaseTally { run: 1, ..CaseTally::default() }),
-        }
-        true
+        self.running.is_some()
     }
 
-    /// Whether a run has broken the promise.
-    fn is_broken(&self, run: &SearchRun) -> bool {
-        match &run.account {
-            Some(account) => {
-                self.promise.evaluate(&account.report(&run.world), &run.world).outcome == crate::world::promise::Outcome::Broken
-            }
-            None => account::find_lost_records(&run.world).iter().any(|record| !self.lost_before.contains(record)),
+    fn on_random_run(&mut self, run: &SearchRun) {
+        let struck = run.injections.iter().filter_map(|injection| self.scope.faults.iter().position(|fault| *fault == injection.fault));
+        self.report.evidence.struck.extend(struck);
+        let is_broken = self.judge(run, |search| search.random_schedule().unwrap_or_default());
+        self.report.random.add(CaseTally { run: 1, broken: u64::from(is_broken), ..CaseTally::default() });
+        if is_broken {
+            self.finish();
         }
     }
 
@@ -486,15 +478,18 @@ impl FaultSearch {
         (self.phase, self.running) = (Phase::Done, None);
         self.branches.clear();
         let Some(best) = self.best.take() else { return };
-        let ends = |schedule: &Schedule| {
-            let mut run = schedule.run_to_last_fault(&self.base)?;
-            run.advance(usize::MAX, |_, _| {});
-            self.is_broken(&run).then_some(run.world.now)
-        };
-        let shrunk = best.shrink(&self.base.world, |schedule| ends(schedule).is_some());
-        let end = ends(&shrunk).unwrap_or(self.base.world.now);
-        self.report.found = Some(shrunk.to_reported_run(&self.report.question, self.base.world.when(), end));
+        let (scope, question) = (&self.scope, &self.report.question);
+        let breaks = |schedule: &Schedule| schedule.run(&scope.base).is_some_and(|run| is_broken(scope, &run));
+        debug_assert!(breaks(&best), "a schedule replays the run that it was taken from");
+        let found = best.shrink(|schedule| schedule.simpler(scope), breaks);
+        let milder = found.clone().shrink(|schedule| schedule.milder(&scope.base.world), breaks);
+        let milder = Some(milder).filter(|milder| *milder != found).and_then(|milder| milder.to_reported_run(question, &scope.base));
+        (self.report.found, self.report.milder) = (found.to_reported_run(question, &scope.base), milder);
     }
+}
+
+fn is_broken(scope: &Scope, run: &SearchRun) -> bool {
+    SearchOutcome::of(&run.verdict(&scope.promise)) == SearchOutcome::Broken
 }
 
 /// Parses a `promise` line.
@@ -513,8 +508,8 @@ pub fn parse_promise(line: &str) -> Result<Promise, SearchError> {
     Err(SearchError::Promise(line.into(), Box::new(LineError::Unreadable(error))))
 }
 
-/// Sorts cases by descending time, so that `pop` returns the earliest.
-fn latest_first(mut squares: Vec<(usize, FaultAt)>) -> Vec<(usize, FaultAt)> {
-    squares.sort_by_cached_key(|(_, square)| std::cmp::Reverse((sort_key(square.when), square.fault)));
-    squares
+/// Returns the moves that begin these faults, sorted by descending time, so that `pop` returns the earliest.
+fn begin_moves(mut cases: Vec<(usize, FaultAt)>) -> Vec<Move> {
+    cases.sort_by_cached_key(|(_, case)| std::cmp::Reverse((sort_key(case.when), case.fault)));
+    cases.into_iter().map(|(index, case)| Move::Begin(index, case)).collect()
 }

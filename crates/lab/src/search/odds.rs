@@ -3,7 +3,7 @@
 
 use super::SearchError;
 use super::report::Shard;
-use super::traffic::stream_commands;
+use super::traffic::{stream_commands, user_topics};
 use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, SECOND};
@@ -59,6 +59,8 @@ pub struct TrialOutcome {
     pub number: u64,
     /// The time of the first permanent record loss, measured from the start of the run.
     pub lost_at: Option<Micros>,
+    /// The number of records that were acknowledged during the run. Without any, the run has tested nothing.
+    pub acknowledged: u64,
     /// A scenario that reproduces the whole run.
     pub scenario: String,
 }
@@ -125,7 +127,8 @@ impl OddsSampler {
             // Writing into a String cannot fail.
             attempt.applied.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
             _ = writeln!(scenario, "{}", When { at: attempt.world.now, steps: None });
-            self.outcomes.push(TrialOutcome { number, lost_at: attempt.lost_at.map(|at| at - EPOCH), scenario });
+            let acknowledged = acknowledged_count(&attempt.world).saturating_sub(acknowledged_count(&self.base));
+            self.outcomes.push(TrialOutcome { number, lost_at: attempt.lost_at.map(|at| at - EPOCH), acknowledged, scenario });
             self.trial = None;
             return;
         }
@@ -181,6 +184,10 @@ impl OddsSampler {
         };
         (0..FORKS_PER_INSTANT).all(loses).then_some(run.world.now - EPOCH)
     }
+}
+
+fn acknowledged_count(world: &World) -> u64 {
+    user_topics(world).flat_map(|topic| world.partitions(topic)).map(|partition| world.ledger.acknowledged_count(&partition)).sum()
 }
 
 /// The state of a bisection that finds the instant at which a record's loss became inevitable.

@@ -1,11 +1,12 @@
 //! Generates random runs. They cover what the exhaustive search cannot: more faults, varied fault durations, slower links and more traffic.
 
-use super::fault::{CandidateFault, FaultKind};
+use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::instants::sort_key;
-use super::schedule::{Injection, Schedule};
+use super::run::Injection;
+use super::schedule::Schedule;
+use super::scope::Scope;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, SECOND};
-use crate::world::World;
 use crate::world::command::{Command, When};
 use std::rc::Rc;
 
@@ -13,7 +14,8 @@ const MAX_FAULTS_PER_RUN: u64 = 5;
 const MAX_SLOW_LINKS: u64 = 3;
 
 /// Generates the random schedule for the seed `number`. The result is the same on every machine.
-pub(super) fn random_schedule(world: &World, faults: &[Rc<CandidateFault>], meanwhile: &[Command], lasts: Micros, number: u64) -> Schedule {
+pub(super) fn random_schedule(scope: &Scope, meanwhile: &[Command], number: u64) -> Schedule {
+    let (world, faults, lasts) = (&scope.base.world, &scope.faults, scope.noticeable_duration());
     let mut rng = Rng::stream(number, "search");
     let begin = world.now;
     let mut meanwhile = meanwhile.to_vec();
@@ -31,15 +33,18 @@ pub(super) fn random_schedule(world: &World, faults: &[Rc<CandidateFault>], mean
     let mut strikes = Vec::new();
     for _ in 0..rng.below(MAX_SLOW_LINKS + 1).min(links.len() as u64) {
         let fault = Rc::new(links[rng.below(links.len() as u64) as usize].clone());
-        strikes.push(Injection { when: When { at: begin, steps: None }, fault, lasts: 2 * lasts });
+        strikes.push(Injection { when: When { at: begin, steps: None }, fault, lasts: FaultDuration::For(2 * lasts) });
     }
     for _ in 0..(1 + rng.below(MAX_FAULTS_PER_RUN)).min(faults.len() as u64) {
         let fault = faults[rng.below(faults.len() as u64) as usize].clone();
         let when = When { at: begin + random_delay(&mut rng, 2 * lasts), steps: None };
-        strikes.push(Injection { when, fault, lasts: MILLISECOND * (1 + rng.up_to(2 * lasts / MILLISECOND)) });
+        // Half of the faults are short, so that several of them fit into the time in which records are sent.
+        let listed = scope.durations.get(rng.below(2 * scope.durations.len() as u64) as usize).and_then(|listed| listed.finite());
+        let longest = listed.unwrap_or(0).max(2 * lasts);
+        strikes.push(Injection { when, fault, lasts: FaultDuration::For(MILLISECOND * (1 + rng.up_to(longest / MILLISECOND))) });
     }
     strikes.sort_by_cached_key(|strike| sort_key(strike.when));
-    Schedule { meanwhile, injections: strikes }
+    Schedule { begin, meanwhile, injections: strikes }
 }
 
 /// Returns a random delay of at most `most`. All orders of magnitude are about equally likely, because most of the activity happens soon

@@ -1,9 +1,11 @@
 //! Answers "What would have saved it?" by listing the settings that operators commonly change to prevent data loss. Not all of them help.
 
-use crate::lab::alternatives::replication_factor;
+use super::partitions::user_topics;
+use crate::kafka::protocol::Placement;
 use crate::lab::change::Change;
+use crate::sim::NodeId;
 use crate::world::World;
-use crate::world::command::Command;
+use crate::world::command::{Command, Promise};
 use crate::world::script::Script;
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -11,37 +13,115 @@ use std::rc::Rc;
 
 pub const ACKS_1: &str = "acks=1";
 const ACKS_ALL: &str = "acks=all";
+/// The replication factor that is recommended for production.
+const USUAL_REPLICATION_FACTOR: usize = 3;
+/// The internal topics, each with the configuration of its replication factor.
+const INTERNAL_TOPICS: [(&str, &str); 3] = [
+    ("__consumer_offsets", "offsets.topic.replication.factor"),
+    ("__transaction_state", "transaction.state.log.replication.factor"),
+    ("__share_group_state", "share.coordinator.state.topic.replication.factor"),
+];
 
-/// A scenario with one setting changed.
+/// A scenario with one thing changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remedy {
-    /// The changed setting, such as `acks=all`.
+    /// The changed setting, such as `acks=all`, followed by any settings that it requires.
     pub setting: String,
+    /// Whether `setting` is a single setting that [`Change::setting`] can apply.
+    pub can_compare: bool,
     pub scenario: String,
 }
 
-/// Returns one variant of the scenario for each safer setting that it does not use yet. Each variant applies its setting to every command
-/// that accepts the setting.
-pub fn remedies(scenario: &str) -> Vec<Remedy> {
+/// Returns one variant of the scenario for each safer setting that it does not use yet. `world` is the scenario's end. Each variant applies
+/// its setting to every command that accepts the setting.
+pub fn remedies(scenario: &str, world: &World, promise: &Promise) -> Vec<Remedy> {
     let Ok(script) = Script::parse(scenario) else { return Vec::new() };
-    let commands: Vec<&Command> = script.steps.iter().map(|step| &step.command).collect();
-    let value = |name: &str| commands.iter().rev().find_map(|command| command.setting(name));
-    let is = |name: &str, values: &[&str]| value(name).is_some_and(|value| values.contains(&value.as_str()));
-    let min: usize = value("min.insync.replicas").and_then(|min| min.parse().ok()).unwrap_or(1);
-    let more = min + 1;
-    let can_ask_for_more = commands.iter().filter_map(|command| replication_factor(command)).any(|replicas| more <= replicas);
-    let settings = [
-        (is("acks", &["0", "1"]), ACKS_ALL.to_owned()),
-        (can_ask_for_more, format!("min.insync.replicas={more}")),
-        (is("unclean.leader.election.enable", &["true"]), "unclean.leader.election.enable=false".into()),
-        (is("elr", &["off"]), "elr=on".into()),
-        (!is("max.in.flight.requests.per.connection", &["1"]), "max.in.flight.requests.per.connection=1".into()),
-        (!is("flush.messages", &["1"]), "flush.messages=1".into()),
+    let commands = || script.steps.iter().map(|step| &step.command);
+    let is_set = |name: &str, value: &str| commands().any(|command| command.setting(name).is_some_and(|set| set == value));
+    let producers = || world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer.client.config());
+    let has_few_acks = producers().any(|config| config.acks >= 0);
+    // Idempotence needs acks=all, retries, and at most five requests in flight (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`).
+    let idempotence = [
+        Some("enable.idempotence=true"),
+        has_few_acks.then_some(ACKS_ALL),
+        producers().any(|config| config.retries == 0).then_some("retries=2147483647"),
+        producers().any(|config| config.max_in_flight > 5).then_some("max.in.flight.requests.per.connection=5"),
     ];
-    let helps = settings
-        .into_iter()
-        .filter(|(is_open, setting)| *is_open && commands.iter().any(|command| command.with_setting(None, setting).is_some()));
-    helps.map(|(_, setting)| Remedy { scenario: with_setting(&script, &setting), setting }).collect()
+    let can_ask_for_more =
+        |topic: &&Rc<str>| replication_factor(world, topic).is_some_and(|count| count as i32 > world.min_insync_replicas(topic));
+    let min_isr = user_topics(world).filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
+    let reads = *promise != Promise::NothingLost && world.consumers().next().is_some();
+    let has_transactions = producers().any(|config| config.transactional_id.is_some());
+    let settings = [
+        (has_few_acks, ACKS_ALL.to_owned()),
+        (producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
+        (min_isr.is_some(), format!("min.insync.replicas={}", min_isr.unwrap_or_default())),
+        (is_set("unclean.leader.election.enable", "true"), "unclean.leader.election.enable=false".into()),
+        (is_set("elr", "off"), "elr=on".into()),
+        (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
+        (!is_set("flush.messages", "1"), "flush.messages=1".into()),
+        (reads && !is_set("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
+        (reads && has_transactions && !is_set("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
+    ];
+    let open = settings.into_iter().filter(|(is_open, _)| *is_open).map(|(_, setting)| with_settings(&script, setting));
+    let internal = INTERNAL_TOPICS.iter().filter_map(|(topic, name)| {
+        let count = replication_factor(world, topic).filter(|count| *count < USUAL_REPLICATION_FACTOR).map(|_| USUAL_REPLICATION_FACTOR)?;
+        Some(with_settings(&script, with_enough_brokers(world, name, count)))
+    });
+    let unchanged = rewrite(&script, |command| command);
+    open.chain(with_more_replicas(&script, world)).chain(internal).filter(|remedy| remedy.scenario != unchanged).collect()
+}
+
+/// The smallest number of replicas of a topic's partitions, or `None` if the topic does not exist.
+fn replication_factor(world: &World, topic: &str) -> Option<usize> {
+    world.metadata()?.topics.get(topic)?.partitions.iter().map(|partition| partition.replicas.len()).min()
+}
+
+/// Formats the setting of a replication factor, followed by the number of brokers if the cluster has too few.
+fn with_enough_brokers(world: &World, name: &str, count: usize) -> String {
+    if world.brokers.len() < count { format!("{name}={count} brokers={count}") } else { format!("{name}={count}") }
+}
+
+/// Gives the topics with the fewest replicas one more replica, and at least three. Adds brokers if there are too few.
+fn with_more_replicas(script: &Script, world: &World) -> Option<Remedy> {
+    let count = (user_topics(world).filter_map(|topic| replication_factor(world, topic)).min()? + 1).max(USUAL_REPLICATION_FACTOR);
+    let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
+    let first_new = brokers.last()? + 1;
+    let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
+    brokers.extend(&added);
+    // A new replica goes to a rack that has none yet, if there is one.
+    let extend = |replicas: &mut Vec<i32>| {
+        while replicas.len() < count {
+            let in_same_rack =
+                |id: &&i32| replicas.iter().filter(|other| world.rack_of(NodeId(**other)) == world.rack_of(NodeId(**id))).count();
+            let Some(id) = brokers.iter().filter(|id| !replicas.contains(id)).min_by_key(in_same_rack) else { return };
+            replicas.push(*id);
+        }
+    };
+    let scenario = rewrite(script, |mut command| {
+        match &mut command {
+            Command::Cluster(cluster) => {
+                cluster.brokers += added.len() as i32;
+                if !cluster.ids.is_empty() {
+                    cluster.ids.extend(&added);
+                }
+            }
+            Command::Topic { topic, placement: Placement::Automatic { replication_factor: factor, .. }, .. } => {
+                *factor = replication_factor(world, topic).unwrap_or(0).max(count) as i16;
+            }
+            Command::Topic { placement: Placement::Manual(lists), .. } => lists.iter_mut().for_each(extend),
+            Command::Topic { placement: Placement::Existing(partitions), .. } => {
+                for partition in partitions {
+                    let known = partition.replicas.len();
+                    extend(&mut partition.replicas);
+                    partition.isr.extend(&partition.replicas[known..]);
+                }
+            }
+            _ => {}
+        }
+        command
+    });
+    Some(Remedy { setting: with_enough_brokers(world, "replication.factor", count), can_compare: false, scenario })
 }
 
 /// The `acks` of the running producers, such as `acks=1` or `acks=1, acks=all`.
@@ -61,18 +141,21 @@ pub fn with_opposite_acks(scenario: &str, world: &World) -> Option<Remedy> {
         _ => ACKS_ALL,
     };
     let mut changed = script.steps.iter().filter_map(|step| step.command.with_setting(None, setting)?.ok());
-    changed
-        .all(|command| command.config_error().is_none())
-        .then(|| Remedy { scenario: with_setting(&script, setting), setting: setting.into() })
+    changed.all(|command| command.config_error().is_none()).then(|| with_settings(&script, setting.into()))
 }
 
-/// Renders the script with `setting` applied to every command that accepts it.
-fn with_setting(script: &Script, setting: &str) -> String {
-    let change = Change::setting(setting);
+/// Applies settings, which are separated by spaces, to every command that accepts them.
+fn with_settings(script: &Script, settings: String) -> Remedy {
+    let apply = |command: Rc<Command>, setting: &str| Change::setting(setting).apply_to(&command).ok().flatten().unwrap_or(command);
+    let scenario = rewrite(script, |command| Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(command), apply)));
+    Remedy { can_compare: !settings.contains(' '), setting: settings, scenario }
+}
+
+/// Renders the script with `change` applied to every command.
+fn rewrite(script: &Script, change: impl Fn(Command) -> Command) -> String {
     let mut text = String::new();
     for step in &script.steps {
-        let command = Rc::new(step.command.clone());
-        let command = change.apply_to(&command).ok().flatten().unwrap_or(command);
+        let command = change(step.command.clone());
         // Writing into a String cannot fail.
         _ = match step.when {
             Some(when) => writeln!(text, "{when} {command}"),

@@ -1,10 +1,14 @@
 //! The serializable input and results of a search. Reports from several machines can be merged.
 
-use super::fault::{FaultKind, NodeClass, NodeSelector};
+use super::evidence::{Evidence, NotTestedReason, SearchOutcome};
+use super::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use super::schedule::ReportedRun;
 use crate::sim::Micros;
 use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
+
+/// A number of random runs so large that the search continues until the user stops it.
+pub const UNLIMITED_RANDOM_RUNS: usize = u32::MAX as usize;
 
 /// The parameters of a search.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,15 +23,16 @@ pub struct SearchSpec {
     /// The nodes that may fail, each given by its name or its class (`brokers`, `controllers` or `clients`). Network links between these
     /// nodes may fail too.
     pub nodes: Vec<NodeSelector>,
-    /// The faults and nodes to exclude from the search. A fault is given by its command, such as `cut 1 2`, and a node by its name, such as
-    /// `broker-2`.
+    /// The faults and nodes to exclude from the search. A fault is given by its command, such as `cut 1 2`, a node by its name, such as
+    /// `broker-2`, and a rack as `rack a`.
     pub spared: Vec<String>,
-    /// How long each fault lasts. `None` derives the duration from the broker session timeout.
-    pub lasts: Option<Micros>,
+    /// How long a fault can last. Each fault is tried with each duration. If there are none, they are derived from the timeouts of the
+    /// cluster and its clients.
+    pub lasts: Vec<FaultDuration>,
     /// Commands to apply when the search begins. If there are none, producers send two records each.
     #[serde(with = "commands_as_lines")]
     pub meanwhile: Vec<Command>,
-    /// The topic that producers write to if `meanwhile` is empty. `None` means the topic that each producer last wrote to.
+    /// The topic that producers write to if `meanwhile` is empty. `None` means the topics that each producer has written to.
     pub topic: Option<String>,
     /// The maximum number of faults in one run.
     pub faults: usize,
@@ -49,7 +54,7 @@ impl SearchSpec {
             kinds: FaultKind::DEFAULTS.to_vec(),
             nodes: vec![NodeSelector::Role(NodeClass::Brokers)],
             spared: Vec::new(),
-            lasts: None,
+            lasts: Vec::new(),
             meanwhile: Vec::new(),
             topic: None,
             faults: 2,
@@ -83,7 +88,8 @@ impl Shard {
     }
 }
 
-/// Counts of search cases, by result.
+/// Counts of search cases, by result. A case is a sequence of faults with their injection times. It includes all durations of the faults
+/// that are still active at the last injection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CaseTally {
     /// The cases that were simulated.
@@ -119,7 +125,7 @@ impl CaseTally {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchLevel {
     pub faults: usize,
-    /// The total number of cases at this level.
+    /// The total number of cases at this level. With several faults, it is an estimate until the level is done.
     pub cases: u64,
     pub tally: CaseTally,
     pub is_done: bool,
@@ -136,25 +142,66 @@ pub struct FirstFaultCase {
     pub tally: Option<CaseTally>,
 }
 
+/// The parts of the cluster that a search leaves alone.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeftOut {
+    /// The node classes that were excluded from fault injection.
+    pub roles: Vec<NodeClass>,
+    /// The number of brokers that do not fail, because each of their partitions is placed like one that is examined, or has nothing to lose.
+    pub brokers: usize,
+    /// The topics that no client writes to during the search.
+    pub topics: Vec<String>,
+    /// Partitions that are placed unlike all written ones, but are too many to be written as well.
+    pub partitions: Vec<String>,
+}
+
 /// The progress and results of a search.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchReport {
     pub question: SearchSpec,
     pub shares: Vec<Shard>,
-    /// The command of each candidate fault, such as `kill 1`.
+    /// The name of each candidate fault, such as `kill 1`.
     pub faults: Vec<String>,
-    /// The node classes that were excluded from fault injection.
-    pub other_roles: Vec<NodeClass>,
-    /// The topics that no client writes to during the search.
-    pub other_topics: Vec<String>,
+    pub left_out: LeftOut,
+    pub evidence: Evidence,
     pub levels: Vec<SearchLevel>,
     pub squares: Vec<FirstFaultCase>,
     pub random: CaseTally,
-    /// The mildest run that breaks the promise.
+    /// The mildest run within the scope that breaks the promise.
     pub found: Option<ReportedRun>,
+    /// The found run with faults of milder kinds, if it breaks the promise too. These kinds may be outside the scope.
+    pub milder: Option<ReportedRun>,
 }
 
 impl SearchReport {
+    /// Whether the promise is kept, broken or not tested. It is kept only if the search is complete and has exercised the promise.
+    pub fn outcome(&self) -> SearchOutcome {
+        if self.found.is_some() || self.random.broken > 0 || self.levels.iter().any(|level| level.tally.broken > 0) {
+            return SearchOutcome::Broken;
+        }
+        let is_started = self.levels.first().is_some_and(|level| level.is_done);
+        let reason = self.evidence.traffic_gap(&self.question.promise).filter(|_| is_started);
+        let is_cut_short = self.question.random != UNLIMITED_RANDOM_RUNS && self.random.run < self.planned_random_runs();
+        let reason = reason.or((!self.is_finished() || is_cut_short).then_some(NotTestedReason::Unfinished));
+        let reason = reason.or((!self.covers_all_shards()).then_some(NotTestedReason::OtherShards));
+        reason.or_else(|| self.evidence.fault_gap()).map_or(SearchOutcome::Kept, SearchOutcome::NotTested)
+    }
+
+    /// Whether all cases with the allowed number of faults have been tried. Random runs may still follow.
+    pub fn is_finished(&self) -> bool {
+        self.levels.len() > self.question.faults && self.levels.iter().all(|level| level.is_done)
+    }
+
+    /// The number of random runs that belong to this report's shards.
+    pub fn planned_random_runs(&self) -> u64 {
+        self.shares.iter().map(|share| share.range(self.question.random).len() as u64).sum()
+    }
+
+    /// The kinds of faults that destroy data and are outside the scope.
+    pub fn untried_destructive_kinds(&self) -> Vec<FaultKind> {
+        FaultKind::DESTRUCTIVE.into_iter().filter(|kind| !self.question.kinds.contains(kind)).collect()
+    }
+
     /// Whether this report's shards cover the whole search.
     pub fn covers_all_shards(&self) -> bool {
         // Split all shards to the finest size, so that shards of different sizes can be compared.
@@ -178,10 +225,11 @@ impl SearchReport {
         }
         self.shares.extend(other.shares);
         self.shares.sort();
+        let shared_levels = self.levels.len().min(other.levels.len());
         for level in other.levels {
             match self.levels.iter_mut().find(|own| own.faults == level.faults) {
                 // Every shard starts with the same run without faults, so count it once.
-                Some(_) if level.faults == 0 => {}
+                Some(own) if level.faults == 0 => own.is_done &= level.is_done,
                 Some(own) => {
                     own.cases += level.cases;
                     own.tally.add(level.tally);
@@ -190,6 +238,8 @@ impl SearchReport {
                 None => self.levels.push(level),
             }
         }
+        // A shard that was stopped early has not reached the later levels.
+        self.levels.iter_mut().skip(shared_levels).for_each(|level| level.is_done = false);
         // If a level breaks the promise, drop all later levels.
         if let Some(broken) = self.levels.iter().position(|level| level.tally.broken > 0) {
             self.levels.truncate(broken + 1);
@@ -198,8 +248,11 @@ impl SearchReport {
             own.tally = own.tally.or(square.tally);
         }
         self.random.add(other.random);
-        let found = [self.found.take(), other.found].into_iter().flatten();
-        self.found = found.min_by_key(|found| (found.kinds.len(), found.clone()));
+        self.evidence.merge(other.evidence);
+        let key = |found: &ReportedRun| (found.schedule.severity(), found.steps.clone());
+        if other.found.as_ref().is_some_and(|other| self.found.as_ref().is_none_or(|own| key(other) < key(own))) {
+            (self.found, self.milder) = (other.found, other.milder);
+        }
         Ok(())
     }
 }

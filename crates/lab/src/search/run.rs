@@ -1,79 +1,172 @@
 //! One run of a search: a copy of the cluster into which faults are injected. The run continues until the cluster has recovered, and the
 //! promise is then checked.
 
-use super::fault::CandidateFault;
-use crate::kafka::record::RecordId;
-use crate::sim::{Micros, SECOND};
+use super::durations;
+use super::fault::{CandidateFault, FaultDuration, FaultKind};
+use crate::kafka::broker::{Broker, BrokerState};
+use crate::kafka::fact::Fact;
+use crate::kafka::record::{RecordId, TopicPartition};
+use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
-use crate::world::account::ClientAccounting;
+use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::apply::Refusal;
-use crate::world::command::{Command, When};
+use crate::world::command::{Command, Promise, When};
+use crate::world::promise::PromiseVerdict;
 use crate::world::trace::TraceEntry;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// The longest time that a run continues after its last fault has ended. It exceeds the producers' delivery timeout of two minutes.
-const RECOVERY_TIMEOUT: Micros = 150 * SECOND;
+/// The shortest time that a run waits for a cluster that does not recover.
+const MIN_RECOVERY_TIMEOUT: Micros = 30 * SECOND;
+/// An ack within this time shows that the faults did not affect the record. A stream that sends at least this often would soon be affected.
+const PROMPT_DURATION: Micros = SECOND;
+
+/// A fault with its injection time and duration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Injection {
+    pub(super) when: When,
+    pub(super) fault: Rc<CandidateFault>,
+    pub(super) lasts: FaultDuration,
+}
+
+impl Injection {
+    pub(super) fn ends_at(&self) -> Option<Micros> {
+        Some(self.when.at + self.lasts.finite()?)
+    }
+}
+
+/// Why a run does not continue by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Halt {
+    /// The injection with this index has lasted its time. It must be ended or prolonged.
+    FaultIsDue(usize),
+    /// The cluster has recovered, or nothing more will happen to it while its faults last.
+    Over,
+}
+
+/// The changes of groups and transactions so far. No log of a user's topic shows them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct ClientMilestones {
+    /// How often each node has reported each kind of fact.
+    counts: SortedMap<(NodeId, &'static str), u32>,
+    committed: SortedMap<(Rc<str>, TopicPartition), i64>,
+}
 
 #[derive(Clone, Debug)]
 pub(super) struct SearchRun {
     pub(super) world: World,
-    /// The clients' history, tracked only if the promise needs it.
-    pub(super) account: Option<ClientAccounting>,
-    /// The injected faults, each with its end time. Faults that have ended are removed at the next injection.
-    pub(super) active_faults: Vec<(Rc<CandidateFault>, Micros)>,
-    /// The time at which each `meanwhile` command takes effect.
-    pub(super) command_times: Vec<Micros>,
-    /// The time by which all faults have ended and all `meanwhile` commands have taken effect.
+    account: ClientAccounting,
+    /// Whether consumers can affect the verdict.
+    pub(super) follows_readers: bool,
+    pub(super) milestones: ClientMilestones,
+    /// All faults so far, in the order of their injection.
+    pub(super) injections: Vec<Injection>,
+    /// The indices of the injections that have not ended.
+    pub(super) active: Vec<usize>,
+    /// The active faults that were prolonged since `changed_at`. Ending one of them later would do the same as ending it then.
+    prolonged: BTreeSet<usize>,
+    /// The time of the last command, or of the last fact that changed a partition, a group or a transaction.
+    changed_at: Micros,
+    /// How long after `changed_at` nothing more can change. `None` if the mere passing of time can break the promise.
+    settling_time: Option<Micros>,
+    /// The commands that the search has applied.
+    pub(super) commands: Vec<(When, Command)>,
+    /// The time of the last command, including those that are deferred.
     calm_at: Micros,
-    /// The `degradation` of the cluster before the first fault.
-    initial_degradation: usize,
-    /// The number of consumers without a position before the first fault.
-    initial_idle_consumers: usize,
+    /// How long the run continues after `calm_at`, at least and at most.
+    min_duration: Micros,
+    recovery_timeout: Micros,
+    /// The `trouble` before the first fault.
+    initial_trouble: [usize; 5],
     checked_at: Micros,
-    /// The records that had no outcome at the last check for recovery.
+    /// The records that had no outcome at the last check, if the cluster was healthy then.
     awaited: Option<Vec<RecordId>>,
 }
 
 impl SearchRun {
     /// Creates a run that starts at the world's current time.
-    pub(super) fn new(world: World, account: Option<ClientAccounting>) -> SearchRun {
-        let (now, missing, idle) = (world.now, world.degradation(), idle_consumers(&world));
+    pub(super) fn new(world: World, promise: &Promise) -> SearchRun {
+        // Consumers cannot affect whether an acknowledged record is stored. Ignoring them makes more states equal.
+        let follows_readers = *promise != Promise::NothingLost;
+        let longest = durations::timeouts(&world).last().copied().max(promise.time_limit()).unwrap_or_default();
+        // A consumer notices a change with its next heartbeat, and commits what it has read only some time later.
+        let consumers = world.consumers().filter(|_| follows_readers).map(|(_, consumer)| consumer.client.config());
+        let min_duration = consumers.map(|config| config.auto_commit_interval.max(config.heartbeat_interval)).max().unwrap_or_default();
         SearchRun {
-            world,
-            account,
-            active_faults: Vec::new(),
-            command_times: Vec::new(),
-            calm_at: now,
-            initial_degradation: missing,
-            initial_idle_consumers: idle,
-            checked_at: now,
+            account: ClientAccounting::begin(&world),
+            follows_readers,
+            milestones: ClientMilestones::default(),
+            injections: Vec::new(),
+            active: Vec::new(),
+            prolonged: BTreeSet::new(),
+            changed_at: world.now,
+            settling_time: promise.time_limit().is_none().then(|| durations::settling_time(&world)),
+            commands: Vec::new(),
+            calm_at: world.deferred_times().max().unwrap_or(world.now),
+            min_duration,
+            recovery_timeout: durations::outlasting(longest).max(MIN_RECOVERY_TIMEOUT),
+            initial_trouble: trouble(&world, follows_readers),
+            checked_at: world.now,
             awaited: None,
+            world,
         }
     }
 
     /// Applies the `meanwhile` commands. If one is refused, returns its index and the reason.
     pub(super) fn apply_traffic(&mut self, meanwhile: &[Command]) -> Result<(), (usize, Refusal)> {
-        for (index, command) in meanwhile.iter().enumerate() {
-            self.world.apply(command).map_err(|refusal| (index, refusal))?;
-            let delay = if let Command::After { delay, .. } = command { *delay } else { 0 };
-            self.command_times.push(self.world.now + delay);
-            self.calm_at = self.calm_at.max(self.world.now + delay);
-        }
+        meanwhile.iter().enumerate().try_for_each(|(index, command)| self.apply(command).map_err(|refusal| (index, refusal)))
+    }
+
+    fn apply(&mut self, command: &Command) -> Result<(), Refusal> {
+        let when = self.world.when();
+        self.world.apply(command)?;
+        self.commands.push((when, command.clone()));
         self.collect_facts();
+        self.calm_at = self.world.deferred_times().fold(self.calm_at.max(when.at), Micros::max);
+        (self.checked_at, self.awaited) = (when.at, None);
+        self.on_change();
         Ok(())
+    }
+
+    fn on_change(&mut self) {
+        self.changed_at = self.world.now;
+        self.prolonged.clear();
     }
 
     /// Drains the world's new facts, passes them to the account, and returns them.
     fn collect_facts(&mut self) -> Vec<TraceEntry> {
         let facts = self.world.drain_facts();
-        if let Some(account) = &mut self.account {
-            account.on_facts(&self.world, &facts);
+        self.account.on_facts(&self.world, &facts);
+        for entry in &facts {
+            match &entry.fact {
+                Fact::OffsetsCommitted { group, offsets } if self.follows_readers => {
+                    for (partition, offset) in offsets {
+                        self.milestones.committed.insert((group.clone(), partition.clone()), *offset);
+                    }
+                }
+                fact if is_transaction_milestone(fact) || (self.follows_readers && is_group_milestone(fact)) => {
+                    *self.milestones.counts.entry((entry.node, fact.into())).or_default() += 1;
+                    self.on_change();
+                }
+                Fact::RecordAcknowledged { sent_at, .. } if entry.at - sent_at > PROMPT_DURATION => self.on_change(),
+                fact if is_partition_change(fact) => self.on_change(),
+                _ => {}
+            }
         }
         facts
     }
 
-    /// Runs the simulation up to `when`.
+    /// Runs the simulation up to `when`. Faults that are due by then end.
     pub(super) fn run_until(&mut self, when: When) {
+        while let Some((at, index)) = self.next_end().filter(|(at, _)| *at <= when.at) {
+            self.step_to(When { at, steps: None });
+            self.end_fault(index);
+        }
+        self.step_to(when);
+    }
+
+    fn step_to(&mut self, when: When) {
         while self.world.is_due_before(when) {
             self.world.step();
             self.collect_facts();
@@ -82,57 +175,151 @@ impl SearchRun {
     }
 
     /// Starts a fault now. Returns `false` if that is not possible, such as killing a broker that is already down.
-    pub(super) fn inject(&mut self, fault: &Rc<CandidateFault>, lasts: Micros) -> bool {
-        if !fault.commands(lasts).all(|command| self.world.apply(&command).is_ok()) {
+    pub(super) fn inject(&mut self, fault: &Rc<CandidateFault>, lasts: FaultDuration) -> bool {
+        let when = self.world.when();
+        // A rack also fails if some of its nodes are down already.
+        if self.active_faults().any(|active| active.fault == *fault)
+            || fault.begin.iter().filter(|one| self.apply(one).is_ok()).count() == 0
+        {
             return false;
         }
-        self.collect_facts();
-        let until = self.world.now + lasts;
-        self.active_faults.retain(|(_, until)| *until > self.world.now);
-        self.active_faults.push((fault.clone(), until));
-        (self.calm_at, self.checked_at, self.awaited) = (self.calm_at.max(until), self.world.now, None);
+        self.active.push(self.injections.len());
+        self.injections.push(Injection { when, fault: fault.clone(), lasts });
         true
     }
 
-    /// Runs at most `steps` steps, calling `watch` after each with the facts that it emitted. Returns `true` once the run is over.
-    pub(super) fn advance(&mut self, steps: usize, mut watch: impl FnMut(&World, &[TraceEntry])) -> bool {
-        for _ in 0..steps {
-            let look_at = self.checked_at + SECOND;
-            if !self.world.step_until(look_at) {
-                self.checked_at = look_at;
-                if self.is_over() {
-                    return true;
-                }
-                continue;
-            }
-            let facts = self.collect_facts();
-            watch(&self.world, &facts);
-        }
-        false
+    /// Whether a fault can end now. A node cannot be started while it is still shutting down.
+    pub(super) fn can_end(&self, index: usize) -> bool {
+        let fault = &self.injections[index].fault;
+        fault.kind != FaultKind::Stop || !fault.nodes.iter().any(|node| self.world.is_up(*node))
     }
 
-    /// Whether the run can end, because the cluster has recovered or the recovery timeout has passed. A recovered cluster is as healthy as
-    /// before the first fault, and every record in `awaited` has an outcome.
-    fn is_over(&mut self) -> bool {
-        let now = self.world.now;
-        if now < self.calm_at {
-            return false;
+    /// Ends a fault now. Its commands may be refused because of another fault: a paused broker that was killed cannot resume.
+    pub(super) fn end_fault(&mut self, index: usize) {
+        self.active.retain(|active| *active != index);
+        for command in &self.injections[index].fault.clone().end {
+            _ = self.apply(command);
         }
+    }
+
+    /// Lets a fault that is due go on until it has lasted `longer`.
+    pub(super) fn prolong_fault(&mut self, index: usize, longer: FaultDuration) {
+        self.injections[index].lasts = longer;
+        self.prolonged.insert(index);
+    }
+
+    pub(super) fn active_faults(&self) -> impl Iterator<Item = &Injection> {
+        self.active.iter().map(|index| &self.injections[*index])
+    }
+
+    /// The time and the index of the fault that is due next.
+    pub(super) fn next_end(&self) -> Option<(Micros, usize)> {
+        self.active.iter().filter_map(|index| Some((self.injections[*index].ends_at()?, *index))).min()
+    }
+
+    /// Runs at most `steps` steps, calling `watch` after each with the facts that it emitted. Returns `None` if the run can go on.
+    pub(super) fn advance(&mut self, steps: usize, mut watch: impl FnMut(&SearchRun, &[TraceEntry])) -> Option<Halt> {
+        let next_end = self.next_end();
+        for _ in 0..steps {
+            let until = next_end.map_or(Micros::MAX, |(at, _)| at).min(self.checked_at + SECOND).max(self.world.now);
+            if self.world.step_until(until) {
+                let facts = self.collect_facts();
+                watch(self, &facts);
+                continue;
+            }
+            self.checked_at = until;
+            match next_end {
+                Some((at, index)) if at <= until => return Some(Halt::FaultIsDue(index)),
+                _ if self.has_settled() => return Some(Halt::Over),
+                None if self.has_recovered() => return Some(Halt::Over),
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// Like `advance`, but ends each fault when it is due. Returns `true` once the run is over.
+    pub(super) fn advance_as_scheduled(&mut self, steps: usize) -> bool {
+        let halt = self.advance(steps, |_, _| {});
+        if let Some(Halt::FaultIsDue(index)) = halt {
+            self.end_fault(index);
+        }
+        halt == Some(Halt::Over)
+    }
+
+    /// Whether the active faults have done all that they can do, and ending them would show nothing new.
+    fn has_settled(&self) -> bool {
+        let world = &self.world;
+        let is_starting_or_stopping = |(id, broker): (&i32, &Broker)| world.is_up(NodeId(*id)) && broker.state != BrokerState::Running;
+        // A slow stream may not have met the faults yet.
+        let mut streams = world.producers().filter_map(|(_, producer)| producer.rate.as_ref());
+        self.settling_time.is_some_and(|time| world.now >= self.changed_at.max(self.calm_at) + time)
+            && !self.active.is_empty()
+            && self.active.iter().all(|index| self.prolonged.contains(index) || self.injections[*index].lasts == FaultDuration::Forever)
+            && !self.account.has_waited_since(world.now - PROMPT_DURATION)
+            && streams.all(|stream| stream.rate.per <= PROMPT_DURATION * Micros::from(stream.rate.count))
+            && !world.brokers.iter().any(is_starting_or_stopping)
+    }
+
+    /// Whether the run can end, because the cluster has recovered or the recovery timeout has passed. A recovered cluster has been as
+    /// healthy as before the first fault for a second, and the records that were under way by then have an outcome.
+    fn has_recovered(&mut self) -> bool {
+        let since_calm = self.world.now - self.calm_at;
+        if since_calm < self.min_duration || !self.active.is_empty() {
+            return since_calm >= self.recovery_timeout;
+        }
+        let is_healthy = trouble(&self.world, self.follows_readers).iter().zip(self.initial_trouble).all(|(now, before)| *now <= before);
         let open = unanswered(&self.world);
         let is_answered = self.awaited.as_ref().is_some_and(|awaited| !awaited.iter().any(|record| open.contains(record)));
-        self.awaited = Some(open);
-        let is_read =
-            self.account.as_ref().is_none_or(|account| !account.has_unread() && idle_consumers(&self.world) <= self.initial_idle_consumers);
-        (is_answered && is_read && self.world.has_healed(self.initial_degradation)) || now >= self.calm_at + RECOVERY_TIMEOUT
+        self.awaited = is_healthy.then_some(open);
+        (is_healthy && is_answered && !(self.follows_readers && self.account.has_unread())) || since_calm >= self.recovery_timeout
     }
+
+    /// What the clients have experienced since the search began.
+    pub(super) fn report(&self) -> ClientImpactReport {
+        self.account.report(&self.world)
+    }
+
+    pub(super) fn verdict(&self, promise: &Promise) -> PromiseVerdict {
+        promise.evaluate(&self.report(), &self.world)
+    }
+}
+
+fn is_partition_change(fact: &Fact) -> bool {
+    use Fact::{
+        BecameFollower, BecameLeader, BrokerFenced, BrokerUnfenced, ControllerActivated, ControllerElected, IsrChanged, LeaderElected,
+    };
+    matches!(fact, LeaderElected { .. } | IsrChanged { .. } | BecameLeader { .. } | BecameFollower { .. } | Fact::Truncated { .. })
+        || matches!(fact, BrokerFenced { .. } | BrokerUnfenced { .. } | ControllerActivated { .. } | ControllerElected { .. })
+        || matches!(fact, Fact::SessionEnded { .. } | Fact::RecordFailed { .. } | Fact::Stopped)
+}
+
+fn is_transaction_milestone(fact: &Fact) -> bool {
+    use Fact::{TransactionCompleted, TransactionDecided, TransactionExtended, TransactionFailed};
+    matches!(fact, TransactionExtended { .. } | TransactionDecided { .. } | TransactionCompleted { .. } | TransactionFailed { .. })
+}
+
+fn is_group_milestone(fact: &Fact) -> bool {
+    use Fact::{
+        ConsumerFailed, GroupStable, MemberJoined, MemberLeft, PartitionsAssigned, PartitionsRevoked, PositionReset, RecordsShared,
+    };
+    matches!(fact, MemberJoined { .. } | MemberLeft { .. } | GroupStable { .. } | PartitionsAssigned { .. } | PartitionsRevoked { .. })
+        || matches!(fact, PositionReset { .. } | ConsumerFailed { .. } | RecordsShared { .. })
+}
+
+/// Counts the signs that a fault still has effects. A cluster has recovered if none of the counts is higher than before the fault.
+fn trouble(world: &World, follows_readers: bool) -> [usize; 5] {
+    // After a quick restart, the controller still has the registration of the broker's previous process.
+    let registered_epoch = |id: &i32| Some(world.metadata()?.brokers.get(id)?.epoch);
+    let unregistered = world.brokers.iter().filter(|(id, broker)| registered_epoch(id) != Some(broker.epoch)).count();
+    let held = world.messages().filter(|(flight, ..)| flight.held && !world.network.link(flight.from, flight.to).cut).count();
+    // A restarted consumer has no position until it rejoins its group, and may then read records again.
+    let consumers = world.consumers().filter(|_| follows_readers);
+    let idle = consumers.filter(|(_, consumer)| consumer.client.positions().all(|(_, position)| position.valid_offset().is_none())).count();
+    [world.degradation(), unregistered, held, idle, world.pending_command_count()]
 }
 
 fn unanswered(world: &World) -> Vec<RecordId> {
     let running = world.producers().filter(|(node, _)| world.is_up(**node));
     running.flat_map(|(node, _)| world.ledger.recent_sends(*node)).filter(|sent| !sent.is_complete()).map(|sent| sent.record).collect()
-}
-
-/// Counts the consumers that have no position. A restarted consumer has none until it rejoins its group, and may then read records again.
-fn idle_consumers(world: &World) -> usize {
-    world.consumers().filter(|(_, consumer)| consumer.client.positions().all(|(_, position)| position.valid_offset().is_none())).count()
 }

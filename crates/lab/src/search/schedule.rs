@@ -1,9 +1,11 @@
 //! A schedule of faults and client commands, which can be replayed, shrunk and written as a scenario.
 
-use super::fault::{CandidateFault, FaultKind};
+use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::instants::sort_key;
 use super::report::SearchSpec;
-use super::run::SearchRun;
+use super::run::{Injection, SearchRun};
+use super::scope::Scope;
+use super::traffic::send_of;
 use crate::sim::{EPOCH, MILLISECOND, Micros};
 use crate::world::World;
 use crate::world::command::{Command, When};
@@ -11,16 +13,10 @@ use serde::{Deserialize, Serialize};
 use std::fmt::Write;
 use std::rc::Rc;
 
-/// A fault with its injection time and duration.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) struct Injection {
-    pub(super) when: When,
-    pub(super) fault: Rc<CandidateFault>,
-    pub(super) lasts: Micros,
-}
-
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Schedule {
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Schedule {
+    /// The time at which the search begins.
+    pub(super) begin: Micros,
     /// The commands that are applied when the search begins. Some of them are delayed with `after`.
     pub(super) meanwhile: Vec<Command>,
     /// The faults to inject, sorted by injection time.
@@ -32,94 +28,115 @@ pub(super) struct Schedule {
 pub struct FaultStep {
     /// The injection time, measured from the start of the run.
     pub at: Micros,
-    /// The command that starts the fault, such as `kill 1`.
+    /// The name of the fault, such as `kill 1`.
     pub line: String,
+    pub lasts: FaultDuration,
 }
 
 /// A run that the search reports, usually because it breaks the promise.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportedRun {
-    /// The kinds of the run's faults, most severe first, so that the mildest run sorts first.
+    /// The kinds of the run's faults, most severe first.
     pub kinds: Vec<FaultKind>,
     pub steps: Vec<FaultStep>,
     /// A scenario that reproduces the whole run.
     pub scenario: String,
+    pub schedule: Schedule,
 }
 
 impl Schedule {
     /// Returns the kinds of the schedule's faults, most severe first.
-    pub(super) fn kinds(&self) -> Vec<FaultKind> {
-        let mut kinds: Vec<FaultKind> = self.injections.iter().map(|strike| strike.fault.kind).collect();
-        kinds.sort();
-        kinds.reverse();
+    fn kinds(&self) -> Vec<FaultKind> {
+        let mut kinds: Vec<FaultKind> = self.injections.iter().map(|injection| injection.fault.kind).collect();
+        kinds.sort_by(|a, b| b.cmp(a));
         kinds
     }
 
-    /// Runs the schedule up to its last fault. Returns `None` if a command or a fault cannot be applied.
+    /// Whether one of the faults is that of a whole rack.
+    pub fn fails_a_rack(&self) -> bool {
+        self.injections.iter().any(|injection| injection.fault.rack.is_some())
+    }
+
+    /// A key that sorts the mildest schedule first: by the number of faults, whether a rack fails, the kinds, and the durations.
+    pub(super) fn severity(&self) -> impl Ord + use<> {
+        (self.injections.len(), self.fails_a_rack(), self.kinds(), self.injections.iter().map(|injection| injection.lasts).max())
+    }
+
+    /// Runs the schedule up to its last fault. Returns `None` if the traffic is refused. A fault that is not possible is left out.
+    ///
+    /// `base` may be the end of a changed scenario. If that takes another time, the faults move with it.
     pub(super) fn run_to_last_fault(&self, base: &SearchRun) -> Option<SearchRun> {
         let mut run = base.clone();
         run.apply_traffic(&self.meanwhile).ok()?;
-        for strike in &self.injections {
-            run.run_until(strike.when);
-            if !run.inject(&strike.fault, strike.lasts) {
-                return None;
-            }
+        for Injection { when, fault, lasts } in &self.injections {
+            run.run_until(When { at: when.at - self.begin + base.world.now, ..*when });
+            run.inject(fault, *lasts);
         }
         Some(run)
     }
 
-    /// Simplifies the schedule greedily for as long as `breaks` still returns `true`.
-    pub(super) fn shrink(mut self, world: &World, breaks: impl Fn(&Schedule) -> bool) -> Schedule {
-        while let Some(simpler) = self.simpler(world).into_iter().find(|simpler| breaks(simpler)) {
-            self = simpler;
+    /// Runs the schedule until the run is over.
+    pub(super) fn run(&self, base: &SearchRun) -> Option<SearchRun> {
+        let mut run = self.run_to_last_fault(base)?;
+        while !run.advance_as_scheduled(usize::MAX) {}
+        Some(run)
+    }
+
+    /// Replaces the schedule by one of its `variants` for as long as one of them still `breaks` the promise.
+    pub(super) fn shrink(mut self, variants: impl Fn(&Schedule) -> Vec<Schedule>, breaks: impl Fn(&Schedule) -> bool) -> Schedule {
+        while let Some(variant) = variants(&self).into_iter().find(&breaks) {
+            self = variant;
         }
         self
     }
 
-    /// Returns the shrinking candidates: schedules with one step removed, one fault made milder, or one injection time rounded up to a
-    /// millisecond.
-    fn simpler(&self, world: &World) -> Vec<Schedule> {
+    fn changed(&self, change: impl FnOnce(&mut Schedule)) -> Schedule {
+        let mut schedule = self.clone();
+        change(&mut schedule);
+        schedule.injections.sort_by_cached_key(|injection| sort_key(injection.when));
+        schedule
+    }
+
+    /// Returns the schedules with one fault or one send removed, one fault shortened, or one injection time rounded up to a millisecond.
+    pub(super) fn simpler(&self, scope: &Scope) -> Vec<Schedule> {
         let mut simpler = Vec::new();
-        let mut with = |change: &dyn Fn(&mut Schedule)| {
-            let mut schedule = self.clone();
-            change(&mut schedule);
-            schedule.injections.sort_by_cached_key(|strike| sort_key(strike.when));
-            simpler.push(schedule);
-        };
-        for at in 0..self.injections.len() {
-            with(&|schedule| _ = schedule.injections.remove(at));
-        }
-        for at in 0..self.meanwhile.len() {
-            with(&|schedule| _ = schedule.meanwhile.remove(at));
-        }
-        for (at, strike) in self.injections.iter().enumerate() {
-            let milder: Vec<FaultKind> =
-                FaultKind::ALL.into_iter().map(|(_, kind)| kind).filter(|kind| *kind < strike.fault.kind).collect();
-            for fault in CandidateFault::all(world, &milder, &strike.fault.nodes) {
-                let fault = Rc::new(fault);
-                with(&|schedule| schedule.injections[at].fault = fault.clone());
-            }
-        }
-        for (at, strike) in self.injections.iter().enumerate() {
-            let round = When { at: (strike.when.at + MILLISECOND - 1) / MILLISECOND * MILLISECOND, steps: None };
-            if round != strike.when {
-                with(&|schedule| schedule.injections[at].when = round);
+        simpler.extend((0..self.injections.len()).map(|at| self.changed(|schedule| _ = schedule.injections.remove(at))));
+        let sends = (0..self.meanwhile.len()).filter(|at| send_of(&self.meanwhile[*at]).is_some());
+        simpler.extend(sends.map(|at| self.changed(|schedule| _ = schedule.meanwhile.remove(at))));
+        for (at, injection) in self.injections.iter().enumerate() {
+            let shorter = scope.durations.iter().filter(|lasts| **lasts < injection.lasts);
+            simpler.extend(shorter.map(|lasts| self.changed(|schedule| schedule.injections[at].lasts = *lasts)));
+            let round = When { at: (injection.when.at + MILLISECOND - 1) / MILLISECOND * MILLISECOND, steps: None };
+            if round != injection.when {
+                simpler.push(self.changed(|schedule| schedule.injections[at].when = round));
             }
         }
         simpler
     }
 
-    /// Writes the schedule as a scenario that continues the spec's scenario, checks its promise, and ends at `end`.
-    pub(super) fn to_reported_run(&self, question: &SearchSpec, begin: When, end: Micros) -> ReportedRun {
-        let mut text = format!("{}\n", question.scenario.trim_end());
-        // Writing into a String cannot fail.
-        self.meanwhile.iter().for_each(|command| _ = writeln!(text, "{begin} {command}"));
-        for strike in &self.injections {
-            strike.fault.commands(strike.lasts).for_each(|command| _ = writeln!(text, "{} {command}", strike.when));
+    /// Returns the schedules in which one fault is of a milder kind, whether or not that kind is in the search's scope.
+    pub(super) fn milder(&self, world: &World) -> Vec<Schedule> {
+        let mut milder = Vec::new();
+        for (at, injection) in self.injections.iter().enumerate() {
+            let kinds: Vec<FaultKind> =
+                FaultKind::ALL.into_iter().map(|(_, kind)| kind).filter(|kind| *kind < injection.fault.kind).collect();
+            let faults = CandidateFault::all(world, &kinds, &injection.fault.nodes).into_iter();
+            for fault in faults.filter(|fault| fault.rack.is_none() || fault.rack == injection.fault.rack) {
+                milder.push(self.changed(|schedule| schedule.injections[at].fault = Rc::new(fault)));
+            }
         }
-        let end = When { at: end, steps: None };
-        _ = writeln!(text, "{end} {}\n{end}", question.promise);
-        let steps = self.injections.iter().map(|strike| FaultStep { at: strike.when.at - EPOCH, line: strike.fault.to_string() }).collect();
-        ReportedRun { kinds: self.kinds(), steps, scenario: text }
+        milder
+    }
+
+    /// Runs the schedule, and writes the run as a scenario that continues the spec's scenario and checks its promise.
+    pub(super) fn to_reported_run(&self, question: &SearchSpec, base: &SearchRun) -> Option<ReportedRun> {
+        let run = self.run(base)?;
+        let mut scenario = format!("{}\n", question.scenario.trim_end());
+        // Writing into a String cannot fail.
+        run.commands.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
+        let end = When { at: run.world.now, steps: None };
+        _ = writeln!(scenario, "{end} {}\n{end}", question.promise);
+        let step = |of: &Injection| FaultStep { at: of.when.at - EPOCH, line: of.fault.to_string(), lasts: of.lasts };
+        Some(ReportedRun { kinds: self.kinds(), steps: run.injections.iter().map(step).collect(), scenario, schedule: self.clone() })
     }
 }

@@ -1,35 +1,43 @@
 //! Chooses the records that clients write during a search. Without writes, "no loss found" would mean little.
 
-use crate::kafka::metadata::registration::NO_LEADER;
-use crate::kafka::record::{TopicPartition, is_internal};
+pub use super::partitions::user_topics;
+use super::partitions::{Classifier, PartitionClass};
+use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::{Command, Rate, SendSpec};
 use crate::world::{ProducerNode, World};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// The delay between the two records that a producer sends by default. It is long enough to make two batches, and short enough for both
 /// batches to be in flight at once.
 const SECOND_RECORD_DELAY: Micros = 10 * MILLISECOND;
-/// A producer writes to at most this many topics, because each topic adds injection times to try.
-const MAX_TOPICS_PER_PRODUCER: usize = 3;
+/// A producer writes to at most this many partitions, because each partition adds injection times to try.
+const MAX_PARTITIONS_PER_PRODUCER: usize = 6;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
 const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
 
-/// Returns one `rate` command for each of the [`writing_producers`]. Each producer sends `count` records per second, spread over the
+/// Returns one `rate` command for each of the [`streaming_producers`]. Each producer sends `count` records per second, spread over the
 /// partitions of its topic.
 pub fn stream_commands(world: &World, count: u32) -> Vec<Command> {
-    let stream = |(producer, partitions): (Rc<str>, Vec<TopicPartition>)| {
-        let send = SendSpec {
-            topic: partitions.into_iter().next()?.topic,
-            partition: None,
-            key: Some(STREAM_KEYS.into()),
-            value: None,
-            count: None,
-        };
-        Some(Command::Rate { producer, rate: Rate { count, per: SECOND }, send })
+    let stream = |(producer, topic)| {
+        let send = SendSpec { topic, partition: None, key: Some(STREAM_KEYS.into()), value: None, count: None };
+        Command::Rate { producer, rate: Rate { count, per: SECOND }, send }
     };
-    writing_producers(world, None).into_iter().filter_map(stream).collect()
+    streaming_producers(world).into_iter().map(stream).collect()
+}
+
+/// Returns one running producer for each `acks` value, with the topic of its latest record. A producer that has sent nothing gets the topic
+/// with the smallest ISR.
+pub fn streaming_producers(world: &World) -> Vec<(Rc<str>, Rc<str>)> {
+    let smallest_isr = |topic: &&Rc<str>| Some(world.metadata()?.topics.get(*topic)?.partitions.iter().map(|state| state.isr.len()).min());
+    let mut known = BTreeSet::new();
+    let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
+    let with_topic = |(node, producer): (&NodeId, &ProducerNode)| {
+        let latest = world.ledger.recent_sends(*node).next_back().map(|sent| &sent.partition.topic);
+        Some((producer.name.clone(), latest.or_else(|| user_topics(world).min_by_key(smallest_isr))?.clone()))
+    };
+    running.filter_map(with_topic).collect()
 }
 
 /// Whether a running producer sends a steady stream.
@@ -37,72 +45,118 @@ pub fn has_stream(world: &World) -> bool {
     world.producers().any(|(node, producer)| world.is_up(*node) && producer.rate.is_some())
 }
 
-/// Returns the default traffic: each of the `writing_producers` sends two records to each of its partitions.
-pub(super) fn default_traffic(world: &World, topic: Option<&str>) -> Vec<Command> {
-    let sends = |(producer, TopicPartition { topic, partition }): (Rc<str>, TopicPartition)| {
-        // A compacted topic refuses records without a key.
-        let key = world.is_compacted(&topic).then(|| Rc::<str>::from("a"));
-        let send = |value: &str| {
-            let send =
-                SendSpec { topic: topic.clone(), partition: Some(partition), key: key.clone(), value: Some(value.into()), count: None };
-            Command::Send { producer: producer.clone(), send }
-        };
-        [send("record-1"), Command::After { delay: SECOND_RECORD_DELAY, command: Rc::new(send("record-2")) }]
-    };
-    let each = writing_producers(world, topic).into_iter().flat_map(|(producer, partitions)| std::iter::repeat(producer).zip(partitions));
-    each.flat_map(sends).collect()
+/// What the producers write during a search if the user does not say.
+#[derive(Default)]
+pub(super) struct DefaultTraffic {
+    pub(super) commands: Vec<Command>,
+    /// Partitions that differ from all written ones, but exceed the limit per producer.
+    pub(super) left_out: BTreeSet<TopicPartition>,
 }
 
-/// Returns the producers that write during a search, with their partitions. One running producer is chosen per `acks` value, because others
-/// would lose records in the same way. If `topic` is `None`, a producer writes to the partition of its latest record. A producer that has
-/// sent nothing writes to the topics with the smallest ISRs.
-pub fn writing_producers(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
-    let mut known = BTreeSet::new();
-    let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
-    let sends = |(node, producer): (&NodeId, &ProducerNode)| {
-        let chosen = topic.and_then(|topic| smallest_isr_partition(world, topic)).map(|(_, partition)| partition);
-        let latest = world.ledger.recent_sends(*node).next_back().map(|sent| sent.partition.clone());
-        (producer.name.clone(), chosen.or(latest).map_or_else(|| least_replicated_partitions(world), |partition| vec![partition]))
+/// Returns the default traffic: each running producer sends two records to one partition of each class, in a transaction if it is
+/// transactional. Of several producers with the same configuration, only one writes to a class.
+pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>) -> DefaultTraffic {
+    let mut traffic = DefaultTraffic::default();
+    let mut written = BTreeSet::new();
+    for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
+        let is_transactional = producer.client.config().transactional_id.is_some();
+        let settings: BTreeSet<_> =
+            producer.configs.iter().filter(|(name, _)| !matches!(&**name, "client.id" | "transactional.id")).collect();
+        let classes = target_classes(world, classifier, *node, topic).into_iter();
+        let mut partitions: Vec<TopicPartition> =
+            classes.filter(|(class, _)| written.insert((settings.clone(), is_transactional, class.clone()))).map(|(_, one)| one).collect();
+        traffic.left_out.extend(partitions.drain(partitions.len().min(MAX_PARTITIONS_PER_PRODUCER)..));
+        let name = || producer.name.clone();
+        let after = |delay, command| Command::After { delay, command: Rc::new(command) };
+        let send = |partition: &TopicPartition, value: &str| {
+            // A compacted topic refuses records without a key.
+            let key = world.is_compacted(&partition.topic).then(|| Rc::<str>::from("a"));
+            let (topic, partition) = (partition.topic.clone(), Some(partition.partition));
+            Command::Send { producer: name(), send: SendSpec { topic, partition, key, value: Some(value.into()), count: None } }
+        };
+        let in_transaction = is_transactional && !partitions.is_empty();
+        traffic.commands.extend(in_transaction.then(|| Command::Begin { producer: name() }));
+        for partition in &partitions {
+            traffic.commands.extend([send(partition, "record-1"), after(SECOND_RECORD_DELAY, send(partition, "record-2"))]);
+        }
+        traffic.commands.extend(in_transaction.then(|| after(2 * SECOND_RECORD_DELAY, Command::Commit { client: name() })));
+    }
+    traffic
+}
+
+/// Returns the classes of partitions that a producer writes to, each with one of its partitions. The producer writes to `topic`, or else to
+/// the topics that it has written to. It writes to all topics if it has not written yet, or if no fault can hurt its own.
+fn target_classes(
+    world: &World,
+    classifier: &Classifier,
+    producer: NodeId,
+    topic: Option<&str>,
+) -> BTreeMap<PartitionClass, TopicPartition> {
+    let latest = world.ledger.recent_sends(producer).next_back().map(|sent| &sent.partition);
+    let classes_of = |is_wanted: &dyn Fn(&Rc<str>) -> bool| {
+        let mut classes = BTreeMap::new();
+        let latest = latest.filter(|partition| is_wanted(&partition.topic)).cloned();
+        for partition in
+            latest.into_iter().chain(user_topics(world).filter(|topic| is_wanted(topic)).flat_map(|topic| world.partitions(topic)))
+        {
+            if let Some(class) = classifier.class_of(&partition) {
+                classes.entry(class).or_insert(partition);
+            }
+        }
+        classes
     };
-    running.map(sends).filter(|(_, partitions)| !partitions.is_empty()).collect()
+    let has_written = |topic: &Rc<str>| world.partitions(topic).iter().any(|one| world.ledger.latest_record_of(one, producer).is_some());
+    let own: Vec<&Rc<str>> = match user_topics(world).find(|name| topic == Some(name)) {
+        Some(topic) => vec![topic],
+        None => user_topics(world).filter(|topic| has_written(topic) || latest.is_some_and(|latest| latest.topic == **topic)).collect(),
+    };
+    let mut classes = classes_of(&|topic| own.contains(&topic));
+    if topic.is_none() && !classes.keys().any(PartitionClass::can_be_hurt) {
+        let all = classes_of(&|_| true);
+        if classes.is_empty() || all.keys().any(PartitionClass::can_be_hurt) {
+            classes = all;
+        }
+    }
+    // Leave out the classes where a write would show nothing, unless there are no others.
+    for is_useful in [|class: &PartitionClass| !class.is_offline, PartitionClass::is_read, PartitionClass::can_be_hurt] {
+        if classes.keys().any(is_useful) {
+            classes.retain(|class, _| is_useful(class));
+        }
+    }
+    classes
+}
+
+/// Returns the producers that send to a specific partition in these commands, each with its partitions.
+pub fn writes(commands: &[Command]) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
+    let mut writes: BTreeMap<Rc<str>, BTreeSet<TopicPartition>> = BTreeMap::new();
+    for (producer, send) in commands.iter().filter_map(send_of) {
+        if let Some(partition) = send.partition {
+            writes.entry(producer.clone()).or_default().insert(TopicPartition::new(&send.topic, partition));
+        }
+    }
+    writes.into_iter().map(|(producer, partitions)| (producer, partitions.into_iter().collect())).collect()
 }
 
 /// Whether a fault could lose data: acknowledged records exist, or a producer will write during the search.
 pub fn has_something_to_lose(world: &World) -> bool {
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
-    !writing_producers(world, None).is_empty()
+    !streaming_producers(world).is_empty()
         || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.ledger.acknowledged_count(&partition) > 0)
-}
-
-/// Iterates over the non-internal topics.
-pub fn user_topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
-    world.metadata().into_iter().flat_map(|image| image.topics.keys()).filter(|topic| !is_internal(topic))
-}
-
-/// Finds the topic's partition with the smallest ISR, and returns the ISR size and the partition. Leaderless partitions rank last, because
-/// they accept no records.
-fn smallest_isr_partition(world: &World, topic: &str) -> Option<(usize, TopicPartition)> {
-    let (topic, of) = world.metadata()?.topics.iter().find(|(name, _)| ***name == *topic)?;
-    let in_sync = of.partitions.iter().map(|partition| if partition.leader == NO_LEADER { usize::MAX } else { partition.isr.len() });
-    in_sync.zip(0..).min().map(|(in_sync, index)| (in_sync, TopicPartition::new(topic, index)))
-}
-
-/// Returns one partition from each of the topics with the smallest ISRs.
-fn least_replicated_partitions(world: &World) -> Vec<TopicPartition> {
-    let all: BTreeSet<_> = user_topics(world).filter_map(|topic| smallest_isr_partition(world, topic)).collect();
-    all.into_iter().take(MAX_TOPICS_PER_PRODUCER).map(|(_, partition)| partition).collect()
 }
 
 /// Returns the topics that neither the `meanwhile` commands nor a steady stream write to.
 pub(super) fn idle_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
     let streams = world.producers().filter_map(|(_, producer)| Some(&producer.rate.as_ref()?.send));
-    let sends: Vec<&SendSpec> = meanwhile.iter().filter_map(send_of).chain(streams).collect();
+    let sends: Vec<&SendSpec> = meanwhile.iter().filter_map(send_of).map(|(_, send)| send).chain(streams).collect();
     user_topics(world).filter(|topic| sends.iter().all(|send| send.topic != **topic)).map(ToString::to_string).collect()
 }
 
-fn send_of(command: &Command) -> Option<&SendSpec> {
+/// The producer and the records of a command that sends records, now or later.
+pub(super) fn send_of(command: &Command) -> Option<(&Rc<str>, &SendSpec)> {
     match command {
-        Command::Send { send, .. } | Command::Produce { send, .. } | Command::Rate { send, .. } => Some(send),
+        Command::Send { producer, send } | Command::Produce { producer, send } | Command::Rate { producer, send, .. } => {
+            Some((producer, send))
+        }
         Command::After { command, .. } => send_of(command),
         _ => None,
     }

@@ -26,7 +26,7 @@ pub use crate::kafka::record::TopicPartition;
 pub use crate::sim::Micros;
 
 /// A position in a run, at which a command is applied or the run ends.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct When {
     /// The simulated time.
     pub at: Micros,

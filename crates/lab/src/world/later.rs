@@ -142,6 +142,11 @@ impl DeferredCommands {
         self.unapplied.values().filter(|of| of.refusal.is_some() || of.line.is_fault() || matches!(*of.line, Command::On { .. }))
     }
 
+    /// The times at which the registered `after` commands are due.
+    pub(super) fn due_times(&self) -> impl Iterator<Item = Micros> {
+        self.waiting.iter().filter_map(|waiting| if let FireCondition::Instant(at) = waiting.until { Some(at) } else { None })
+    }
+
     /// Whether the command with this id is still registered.
     pub(super) fn is_registered(&self, id: u64) -> bool {
         self.waiting.iter().any(|waiting| waiting.id == id)

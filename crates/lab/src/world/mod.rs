@@ -181,6 +181,11 @@ impl World {
         std::mem::take(&mut self.cluster.replies)
     }
 
+    /// The times at which the pending `after` commands are due.
+    pub(crate) fn deferred_times(&self) -> impl Iterator<Item = Micros> {
+        self.later.due_times()
+    }
+
     /// The number of commands that have not completed yet.
     pub fn pending_command_count(&self) -> usize {
         self.answers.pending_count()

@@ -138,6 +138,11 @@ impl Promise {
         }
     }
 
+    /// For a promise about a time, the longest wait that it allows.
+    pub(crate) fn time_limit(&self) -> Option<Micros> {
+        self.wait_limit().map(|(_, limit)| limit)
+    }
+
     /// Whether the promise is meaningful only for a run with consumers.
     pub fn needs_readers(&self) -> bool {
         use Promise::{EffectOnce, NoAbortedRead, NothingReadLost, ReadAll, ReadOnce, ReadWithin};

@@ -3,11 +3,10 @@
 use crate::app::act::{Act, RailPage, SearchAct, SearchForm};
 use crate::app::stage::rings::CandidateRing;
 use crate::app::ui::{FormFields, Ui, rich};
-use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::search::fault::{FaultKind, NodeClass};
 use kafka_playground::search::job::{MAX_ESTIMATED_FAULTS, SearchCostEstimate};
 use kafka_playground::search::parse_promise;
-use kafka_playground::search::traffic::{has_something_to_lose, user_topics, writing_producers};
+use kafka_playground::search::traffic::{has_something_to_lose, user_topics, writes};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Word;
 use kafka_playground::text::promise::describe_promise as sentence;
@@ -15,6 +14,7 @@ use kafka_playground::text::search::{
     approximate_case_count_label, describe_search_traffic, fault_count_label, fault_kind_label, max_duration_label, node_class_label,
 };
 use kafka_playground::world::World;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use web_sys::HtmlFormElement;
 use yew::prelude::*;
@@ -34,7 +34,6 @@ pub(super) struct FormView {
     missing_client: Option<(Word, Word)>,
     pub(super) nodes: Vec<CandidateRing>,
     topics: Vec<Rc<str>>,
-    senders: Vec<(Rc<str>, Vec<TopicPartition>)>,
 }
 
 impl FormView {
@@ -43,14 +42,15 @@ impl FormView {
             let name = world.name(node);
             CandidateRing { node, is_excluded: asked.spared.iter().any(|spared| **spared == *name), name }
         };
+        // A combined node has two roles.
+        let nodes: BTreeSet<_> = asked.roles.iter().flat_map(|role| role.nodes(world)).collect();
         FormView {
             error: refused,
             estimate: price,
             is_estimate_exact: false,
             missing_client: missing_client(world, asked),
-            nodes: asked.roles.iter().flat_map(|role| role.nodes(world)).filter(|node| world.is_up(*node)).map(ring).collect(),
+            nodes: nodes.into_iter().filter(|node| world.is_up(*node)).map(ring).collect(),
             topics: user_topics(world).cloned().collect(),
-            senders: writing_producers(world, asked.topic.as_deref()),
         }
     }
 }
@@ -69,8 +69,7 @@ pub(super) fn missing_client(world: &World, asked: &SearchForm) -> Option<(Word,
 }
 
 pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) -> Html {
-    let FormView { error: refused, estimate: price, is_estimate_exact: is_price_exact, missing_client: lacks, nodes, topics, senders } =
-        view;
+    let FormView { error: refused, estimate: price, is_estimate_exact: is_price_exact, missing_client: lacks, nodes, topics } = view;
     let oninput = {
         let (form, nodes) = (form.clone(), nodes.clone());
         ui.filter_callback(move |_: InputEvent| {
@@ -98,6 +97,7 @@ pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &N
             </label>
         }
     };
+    let senders = price.iter().flat_map(|price| writes(&price.traffic));
     let is_own = asked.chosen.is_empty();
     html! {
         <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit_callback(|_| Some(Act::Search(SearchAct::Begin)))}>
@@ -161,7 +161,7 @@ pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &N
             </fieldset>
             <button class="button is-primary" disabled={lacks.is_some()}>{ ui.translate(Word::BeginSearch) }{ " " }<kbd>{ "Enter" }</kbd></button>
             for (producer, partitions) in senders {
-                <p class="dim">{ rich(&describe_search_traffic(ui.lang, producer, partitions)) }</p>
+                <p class="dim">{ rich(&describe_search_traffic(ui.lang, &producer, &partitions)) }</p>
             }
         </form>
     }

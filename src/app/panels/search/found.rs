@@ -48,7 +48,7 @@ impl FoundRun {
         moments.extend(others);
         moments.sort_by_cached_key(|moment| moment.at);
         let view = FoundView {
-            headline: describe_violation(lang, promise, &run.kinds),
+            headline: describe_violation(lang, promise, run),
             proof: describe_violation_evidence(lang, promise, &review, lab.world()),
             steps: Rc::new(moments.into_iter().map(|moment| ChainLine::scripted(lang, lab.world(), &moment)).collect()),
         };

@@ -21,10 +21,11 @@ use found::FoundRun;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::fault::NodeSelector;
-use kafka_playground::search::job::{JobControl, JobProgress, JobRequest, RemedyResult, SearchCostEstimate};
+use kafka_playground::search::job::{JobControl, JobProgress, JobRequest, SearchCostEstimate};
 use kafka_playground::search::remedy::{ACKS_1, with_opposite_acks};
-use kafka_playground::search::report::{SearchReport, SearchSpec};
+use kafka_playground::search::report::{SearchReport, SearchSpec, UNLIMITED_RANDOM_RUNS};
 use kafka_playground::search::schedule::ReportedRun;
+use kafka_playground::search::trials::RemedyResult;
 use kafka_playground::search::{SearchError, parse_promise};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{describe_finished_level, describe_no_violation, describe_search_error};
@@ -34,9 +35,6 @@ use pace::TimeEstimator;
 use std::rc::Rc;
 use view::{SearchEntry, SearchPanel, SearchResultView, SearchView};
 use yew::{Html, html};
-
-/// A number of random runs so large that the search continues until the user stops it.
-const UNLIMITED_RANDOM_RUNS: usize = u32::MAX as usize;
 
 #[derive(Default)]
 pub(crate) struct SearchState {
@@ -355,11 +353,7 @@ impl StartedSearch {
         self.report = Some(Rc::new(report.clone()));
         if !goes_on {
             self.open_found(lang);
-            let verdict = self
-                .found
-                .as_ref()
-                .map_or_else(|| describe_no_violation(lang, &self.promise, self.is_done()), |found| &found.view.headline);
-            said.push(verdict.to_owned());
+            said.push(self.found.as_ref().map_or_else(|| describe_no_violation(lang, report), |found| found.view.headline.clone()));
         }
         if !said.is_empty() {
             screen.announce(said.join(". "));
@@ -370,12 +364,6 @@ impl StartedSearch {
         let found = self.report.as_ref().and_then(|report| report.found.as_ref());
         self.found = found.and_then(|found: &ReportedRun| FoundRun::new(lang, found, &self.promise, self.start.commands));
         self.lang = lang;
-    }
-
-    /// Whether every case was tried.
-    fn is_done(&self) -> bool {
-        let last = self.report.as_ref().and_then(|report| Some((report.levels.last()?, report.question.faults)));
-        last.is_some_and(|(level, faults)| level.is_done && level.faults == faults)
     }
 
     /// Whether the screen shows the run that the search started from, or a run that the search found.
@@ -417,7 +405,7 @@ impl StartedSearch {
             can_try_acks_1: self.start.with_acks_1.is_some() && self.promise == Promise::NothingLost,
             report: self.report.clone(),
             is_running: self.is_running,
-            is_done: self.is_done(),
+            is_done: self.report.as_ref().is_some_and(|report| report.is_finished()),
             has_worker_failed: self.has_worker_failed,
             is_outdated: self.is_outdated,
             remaining: self.pace.remaining.filter(|_| self.is_running),

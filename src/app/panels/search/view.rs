@@ -6,19 +6,21 @@ use super::grid::grid;
 use crate::app::act::{Act, RailPage, SearchAct, SearchForm};
 use crate::app::stage::why::render_row_with_action;
 use crate::app::ui::{Ui, ViewProps, icon, rich};
-use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::FaultKind;
-use kafka_playground::search::job::RemedyResult;
 use kafka_playground::search::report::{SearchLevel, SearchReport};
+use kafka_playground::search::traffic::writes;
+use kafka_playground::search::trials::RemedyResult;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{
-    describe_cases_tried, describe_fault_times, describe_interim_violation, describe_level, describe_no_violation, describe_random_runs,
-    describe_remedy_result, describe_search_start, describe_search_traffic, describe_tried_faults, fault_count_label, fault_kind_label,
+    describe_cases_tried, describe_fault_steps, describe_fault_times, describe_interim_violation, describe_level, describe_milder_form,
+    describe_no_violation, describe_no_violation_so_far, describe_random_runs, describe_remedy_cost, describe_remedy_result,
+    describe_search_evidence, describe_search_start, describe_search_traffic, describe_tried_faults, fault_count_label, fault_kind_label,
     found_in_copy_note, max_faults_label, more_untried_topics_label, node_class_label, time_left_label, untested_topics_warning,
-    untried_faults_label, untried_topic_label,
+    untried_brokers_label, untried_faults_label, untried_topic_label,
 };
 use kafka_playground::text::{Word, format_clock, format_list};
-use kafka_playground::world::command::{Command, Promise};
+use kafka_playground::world::command::Promise;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -92,11 +94,13 @@ pub(super) fn SearchEntry(ViewProps { ui, view }: &ViewProps<SearchView>) -> Htm
 }
 
 fn headline(ui: &Ui, answer: &SearchResultView) -> String {
-    let is_broken = answer.report.as_ref().and_then(|report| report.levels.last()).is_some_and(|level| level.tally.broken > 0);
-    match &answer.found {
-        Some(found) => found.headline.clone(),
-        None if is_broken => describe_interim_violation(ui.lang, &answer.promise).to_owned(),
-        None => describe_no_violation(ui.lang, &answer.promise, answer.is_done).to_owned(),
+    match (&answer.found, answer.report.as_deref().map(|report| (report, report.outcome()))) {
+        (Some(found), _) => found.headline.clone(),
+        (None, Some((_, SearchOutcome::Broken))) => describe_interim_violation(ui.lang, &answer.promise).to_owned(),
+        (None, Some((report, outcome))) if !answer.is_running || outcome != SearchOutcome::NotTested(NotTestedReason::Unfinished) => {
+            describe_no_violation(ui.lang, report)
+        }
+        (None, _) => describe_no_violation_so_far(ui.lang, &answer.promise).to_owned(),
     }
 }
 
@@ -104,22 +108,26 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
     let SearchResultView { promise, at, report, is_running: goes_on, is_done, found, .. } = answer;
     let report = report.as_deref();
     let tried = report.map_or(0, |report| report.levels.iter().map(|level| level.tally.tried_count()).sum());
+    let unwritten = report.map(|report| [&report.left_out.topics[..], &report.left_out.partitions].concat()).unwrap_or_default();
     html! {
         <>
             <div class={classes!("verdict", found.is_none().then_some("is-open"))} data-verdict={verdict(answer)}>
                 <b>{ headline(ui, answer) }</b>
                 if let Some(found) = found {
                     <p>{ rich(&found.proof) }</p>
+                    if let Some(run) = report.and_then(|report| report.found.as_ref()).filter(|run| !run.steps.is_empty()) {
+                        <p>{ ui.translate(Word::SearchFaults) }{ ": " }{ describe_fault_steps(ui.lang, &run.steps) }</p>
+                    }
+                    if let Some(milder) = report.and_then(|report| report.milder.as_ref()) {
+                        <p>{ describe_milder_form(ui.lang, milder) }</p>
+                    }
                     if !answer.is_shown {
                         <p>{ found_in_copy_note(ui.lang, at) }</p>
                     }
-                } else if *is_done {
-                    <p>{ describe_cases_tried(ui.lang, tried) }</p>
-                    if report.is_some_and(|report| report.question.meanwhile.is_empty()) {
-                        <p>{ ui.translate(Word::NobodySends) }</p>
-                    }
-                    if let Some(report) = report.filter(|report| !report.other_topics.is_empty()) {
-                        <p>{ rich(&untested_topics_warning(ui.lang, &report.other_topics)) }</p>
+                } else if let Some(report) = report.filter(|_| *is_done) {
+                    <p>{ describe_search_evidence(ui.lang, report) }{ " " }{ describe_cases_tried(ui.lang, tried) }</p>
+                    if !unwritten.is_empty() {
+                        <p>{ rich(&untested_topics_warning(ui.lang, &unwritten)) }</p>
                     }
                 } else {
                     <p>{ rich(&describe_search_start(ui.lang, promise, at)) }</p>
@@ -174,10 +182,11 @@ fn has_grid(report: &SearchReport) -> bool {
 }
 
 fn verdict(answer: &SearchResultView) -> &'static str {
-    match answer {
-        SearchResultView { found: Some(_), .. } => "found",
-        SearchResultView { is_done: true, .. } => "none",
-        SearchResultView { is_running: true, .. } => "searching",
+    match answer.report.as_ref().map(|report| report.outcome()) {
+        _ if answer.found.is_some() => "found",
+        Some(SearchOutcome::Kept) => "none",
+        Some(SearchOutcome::NotTested(reason)) if reason != NotTestedReason::Unfinished => "not-tested",
+        _ if answer.is_running => "searching",
         _ => "stopped",
     }
 }
@@ -203,19 +212,21 @@ fn remedies(ui: &Ui, tried: &[RemedyResult]) -> Html {
     if tried.is_empty() {
         return Html::default();
     }
-    let row = |tried @ RemedyResult { setting, outcome, .. }: &RemedyResult| {
-        let helps = outcome.map(|(_, is_kept)| is_kept);
+    let row = |tried @ RemedyResult { setting, can_compare, .. }: &RemedyResult| {
+        let helps = tried.helps();
         html! {
             <li data-helps={helps.map(|helps| helps.to_string())}>
                 { helps.map(|helps| icon(if helps { "check" } else { "x" })) }
                 <code>{ setting }</code>
                 <span class="dim">{ describe_remedy_result(ui.lang, tried) }</span>
-                if helps == Some(true) && setting.starts_with("min.insync.replicas=") {
-                    <span class="dim">{ ui.translate(Word::PriceOfMinIsr) }</span>
+                if tried.replay != SearchOutcome::Broken {
+                    <span class="dim">{ describe_remedy_cost(ui.lang, tried) }</span>
                 }
-                <button type="button" class="link-button" onclick={ui.callback(Act::Search(SearchAct::Compare(setting.as_str().into())))}>
-                    { ui.translate(Word::CompareWith) }<span class="visually-hidden">{ " " }{ setting }</span>
-                </button>
+                if *can_compare {
+                    <button type="button" class="link-button" onclick={ui.callback(Act::Search(SearchAct::Compare(setting.as_str().into())))}>
+                        { ui.translate(Word::CompareWith) }<span class="visually-hidden">{ " " }{ setting }</span>
+                    </button>
+                }
             </li>
         }
     };
@@ -261,7 +272,7 @@ fn buttons(ui: &Ui, answer: &SearchResultView) -> Html {
             <div class="search-buttons">
                 if answer.is_running {
                     { button(ui, Word::StopSearch, SearchAct::Stop) }
-                } else if answer.found.is_none() && !answer.is_done && answer.report.is_some() {
+                } else if verdict(answer) == "stopped" && answer.report.is_some() {
                     { button(ui, Word::GoOnSearching, SearchAct::Resume) }
                 }
                 { button(ui, Word::AskSomethingElse, SearchAct::AskAgain) }
@@ -271,13 +282,6 @@ fn buttons(ui: &Ui, answer: &SearchResultView) -> Html {
             }
         </>
     }
-}
-
-/// Describes a `send` command of the search's traffic, in the same words as the form. Returns `None` for other commands, including the
-/// delayed second send to each partition.
-fn sends(ui: &Ui, command: &Command) -> Option<Html> {
-    let Command::Send { producer, send } = command else { return None };
-    Some(html! { <div>{ rich(&describe_search_traffic(ui.lang, producer, &[TopicPartition::new(&send.topic, send.partition?)])) }</div> })
 }
 
 /// Renders the search's coverage: a summary of the cases that were tried, and buttons that extend the search to other cases.
@@ -296,16 +300,16 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
         change(&mut more);
         SearchAct::Next(more)
     };
-    let meanwhile = match &question.meanwhile[..] {
+    let meanwhile = match &writes(&question.meanwhile)[..] {
         [] => html! { ui.translate(Word::NobodySends) },
-        commands => commands.iter().filter_map(|command| sends(ui, command)).collect(),
+        all => all.iter().map(|(producer, to)| html! { <div>{ rich(&describe_search_traffic(ui.lang, producer, to)) }</div> }).collect(),
     };
     let others = FaultKind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind));
     html! {
         <>
             <h3>{ ui.translate(Word::Tried) }</h3>
             <dl class="search-tried">
-                { pair(Word::SearchFaults, html! { describe_tried_faults(ui.lang, &question.kinds, question.lasts.unwrap_or_default()) }) }
+                { pair(Word::SearchFaults, html! { describe_tried_faults(ui.lang, &question.kinds, &question.lasts) }) }
                 { pair(Word::SearchWho, html! { format_list(asked.roles.iter().map(|of| node_class_label(ui.lang, *of))) }) }
                 { pair(Word::SearchMany, html! { max_faults_label(ui.lang, most) }) }
                 { pair(Word::SearchWhen, html! { describe_fault_times(ui.lang, times.len(), [&ends[0], &ends[1]]) }) }
@@ -314,17 +318,17 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
             <h3>{ ui.translate(Word::NotTried) }</h3>
             <ul class="search-next" aria-label={ui.translate(Word::NotTried)}>
                 { for others.map(|(_, of)| next(fault_kind_label(ui.lang, *of).to_owned(), more(&|asked| asked.kinds.push(*of)))) }
-                for of in &report.other_roles {
+                for of in &report.left_out.roles {
                     { next(untried_faults_label(ui.lang, node_class_label(ui.lang, *of)), more(&|asked| asked.roles.push(*of))) }
                 }
                 if !question.spared.is_empty() {
                     { next(untried_faults_label(ui.lang, &format_list(&question.spared)), more(&|asked| asked.spared.clear())) }
                 }
-                for topic in report.other_topics.iter().take(MAX_TOPIC_BUTTONS) {
+                for topic in report.left_out.topics.iter().take(MAX_TOPIC_BUTTONS) {
                     { next(untried_topic_label(ui.lang, topic), more(&|asked| asked.topic = Some(topic.clone()))) }
                 }
-                if report.other_topics.len() > MAX_TOPIC_BUTTONS {
-                    { next(more_untried_topics_label(ui.lang, report.other_topics.len() - MAX_TOPIC_BUTTONS), SearchAct::AskAgain) }
+                if report.left_out.topics.len() > MAX_TOPIC_BUTTONS {
+                    { next(more_untried_topics_label(ui.lang, report.left_out.topics.len() - MAX_TOPIC_BUTTONS), SearchAct::AskAgain) }
                 }
                 if report.found.is_none() {
                     { next(fault_count_label(ui.lang, most + 1), more(&|asked| asked.faults += 1)) }
@@ -333,6 +337,9 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
                     }
                 }
             </ul>
+            if report.left_out.brokers > 0 {
+                <p class="dim">{ ui.translate(Word::NotTried) }{ ": " }{ untried_brokers_label(ui.lang, report.left_out.brokers) }</p>
+            }
             <p class="dim">{ ui.translate(Word::NotTriedWhy) }</p>
         </>
     }

@@ -19,7 +19,7 @@ use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::job::{JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, TrialOutcome};
 use kafka_playground::search::schedule::ReportedRun;
-use kafka_playground::search::traffic::{has_stream, writing_producers};
+use kafka_playground::search::traffic::{has_stream, streaming_producers};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Lang;
 use kafka_playground::text::odds::{chart_title, describe_result, point_of_no_return_caption, point_of_no_return_label, run_name};
@@ -204,7 +204,7 @@ impl OddsJob {
     /// A text summary of the results for each setting.
     fn result(&self, lang: Lang) -> String {
         let told = self.counts.iter().map(|count| {
-            let result = describe_result(lang, [count.lost_at.len(), count.runs]);
+            let result = describe_result(lang, count);
             if count.setting.is_empty() { result } else { format!("{}: {result}", count.setting) }
         });
         told.collect::<Vec<_>>().join(". ")
@@ -281,7 +281,7 @@ impl OpenedRun {
 
 impl FoundRun {
     fn of_odds(lang: Lang, event: &Disruption, outcome: &TrialOutcome, first: usize) -> Option<FoundRun> {
-        let found = ReportedRun { kinds: Vec::new(), steps: Vec::new(), scenario: outcome.scenario.clone() };
+        let found = ReportedRun { scenario: outcome.scenario.clone(), ..ReportedRun::default() };
         let name = run_name(lang, event, outcome.number);
         FoundRun::new(lang, &found, &Promise::NothingLost, first).map(|run| FoundRun { name, ..run })
     }
@@ -289,7 +289,7 @@ impl FoundRun {
 
 /// The names of the producers that send in the runs, separated by commas.
 fn sender_names(world: &World) -> Rc<str> {
-    writing_producers(world, None).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
+    streaming_producers(world).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
 }
 
 /// Charts the cumulative number of runs that lost a record, up to the end of the displayed run.

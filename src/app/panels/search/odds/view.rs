@@ -8,8 +8,8 @@ use kafka_playground::search::odds::{Disruption, OddsPlan};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Word;
 use kafka_playground::text::odds::{
-    confidence_interval_label, describe_conditions, describe_point_of_no_return, describe_result, disruption_label, outcome_label,
-    progress_label, send_rate_label,
+    confidence_interval_label, describe_conditions, describe_point_of_no_return, describe_records_per_run, describe_result,
+    disruption_label, outcome_label, progress_label, send_rate_label,
 };
 use kafka_playground::text::search::{format_thousands, time_left_label};
 use std::rc::Rc;
@@ -177,10 +177,18 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
         <div class="odds-setting" role="group" aria-label={count.setting.clone()}>
             <h3><code>{ &count.setting }</code>{ " " }<span class="kicker">{ ui.translate(if of == 0 { Word::PresentSetting } else { Word::OtherSetting }) }</span></h3>
             if count.runs > 0 {
-                <p><b>{ describe_result(ui.lang, [lost, count.runs]) }</b><br /><span class="dim num">{ confidence_interval_label(ui.lang, [lost, count.runs]) }</span></p>
+                <p>
+                    <b>{ describe_result(ui.lang, count) }</b>
+                    if count.is_tested() {
+                        <br /><span class="dim num">{ confidence_interval_label(ui.lang, [lost, count.runs]) }</span>
+                        <br /><span class="dim num">{ describe_records_per_run(ui.lang, count) }</span>
+                    }
+                </p>
             }
-            { bar(true, lost) }
-            { bar(false, count.runs - lost) }
+            if count.runs == 0 || count.is_tested() {
+                { bar(true, lost) }
+                { bar(false, count.runs - lost) }
+            }
         </div>
     }
 }

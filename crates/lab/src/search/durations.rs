@@ -1,0 +1,66 @@
+//! Chooses how long faults last. What a fault does depends on which timeouts it outlasts, so there is one duration between each timeout and
+//! the next.
+
+use super::fault::FaultDuration;
+use crate::sim::{MILLISECOND, Micros, SECOND};
+use crate::world::World;
+
+/// The longest time by which a duration exceeds the timeout that it was chosen for.
+const MAX_MARGIN: Micros = 30 * SECOND;
+
+/// Returns the times after which a node of this cluster, or a client, gives up on another node. They are in ascending order.
+pub(super) fn timeouts(world: &World) -> Vec<Micros> {
+    let mut all = idle_timeouts(world);
+    all.extend(world.producers().map(|(_, producer)| producer.client.config().delivery_timeout));
+    all.sort_unstable();
+    all.dedup();
+    all
+}
+
+/// How long a cluster must stay unchanged, with no record waiting for its ack, until no timeout is left that could change it.
+pub(super) fn settling_time(world: &World) -> Micros {
+    just_over(idle_timeouts(world).into_iter().max().unwrap_or_default())
+}
+
+fn just_over(timeout: Micros) -> Micros {
+    timeout + timeout / 10
+}
+
+/// The timeouts that also run while no record waits for its ack.
+fn idle_timeouts(world: &World) -> Vec<Micros> {
+    let mut all = vec![world.session_timeout()];
+    for settings in world.brokers.values().map(|broker| &broker.settings) {
+        // A leader looks for lagging followers every half of `replica.lag.time.max.ms` (`ReplicaManager.startup`).
+        all.extend([settings.replica_lag_time_max * 3 / 2, settings.request_timeout, settings.replica_socket_timeout]);
+        for config in world.producers().map(|(_, producer)| producer.client.config()) {
+            all.push(config.client.request_timeout);
+            all.extend(config.transactional_id.as_ref().map(|_| config.transaction_timeout + settings.transactions.abort_interval));
+        }
+        for config in world.consumers().map(|(_, consumer)| consumer.client.config()) {
+            let of_broker = settings.groups.consumer.as_ref().filter(|_| config.uses_consumer_protocol);
+            let session = of_broker.map_or(config.session_timeout, |group| Micros::from(group.session_timeout_ms) * MILLISECOND);
+            all.extend([config.client.request_timeout, session]);
+        }
+        if world.share_consumers().next().is_some() {
+            all.extend([settings.share.group.session_timeout, settings.share.record_lock_duration]);
+        }
+    }
+    all
+}
+
+/// A duration, in whole seconds, that outlasts `timeout` and leaves the cluster time to react.
+pub(super) fn outlasting(timeout: Micros) -> Micros {
+    (timeout + (timeout * 2 / 3).min(MAX_MARGIN) + SECOND - 1) / SECOND * SECOND
+}
+
+/// Returns a duration that is shorter than all `timeouts`, durations that outlast each of them, and "for good". Timeouts that are close
+/// together share a duration.
+pub(super) fn default_durations(timeouts: &[Micros]) -> Vec<FaultDuration> {
+    let mut durations = vec![timeouts.first().map_or(SECOND, |first| (first / 2).clamp(MILLISECOND, SECOND))];
+    for timeout in timeouts {
+        if durations.last().is_some_and(|last| *last < just_over(*timeout)) {
+            durations.push(outlasting(*timeout));
+        }
+    }
+    durations.into_iter().map(FaultDuration::For).chain([FaultDuration::Forever]).collect()
+}

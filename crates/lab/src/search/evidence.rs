@@ -1,0 +1,157 @@
+//! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
+
+use super::run::SearchRun;
+use crate::kafka::record::is_internal;
+use crate::lab::runner::ScenarioResult;
+use crate::world::command::{Command, Promise};
+use crate::world::promise::{Outcome, PromiseVerdict};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// The result of a search, or of one of its runs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SearchOutcome {
+    Kept,
+    Broken,
+    NotTested(NotTestedReason),
+}
+
+impl SearchOutcome {
+    pub(super) fn of(verdict: &PromiseVerdict) -> SearchOutcome {
+        match verdict.outcome {
+            Outcome::Broken => SearchOutcome::Broken,
+            Outcome::NotTested => SearchOutcome::NotTested(NotTestedReason::NotExercised),
+            Outcome::Kept => SearchOutcome::Kept,
+        }
+    }
+}
+
+/// Why a search that found nothing says nothing about its promise.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NotTestedReason {
+    /// Kafka refused a line of the scenario, so the cluster is not the one that the user described.
+    Refused(RefusedLine),
+    NoTraffic,
+    /// Records were sent with acks=0. Up to `missing` of them were not stored in a run with faults.
+    NoAcksRequested {
+        missing: u64,
+    },
+    /// Even without a fault, no record was acknowledged in these partitions. The list is empty if no send got as far as a partition.
+    NothingAcknowledged {
+        partitions: Vec<String>,
+    },
+    /// The promise is about consumers, but none read a record.
+    NothingRead,
+    /// The search was stopped, or is still running.
+    Unfinished,
+    /// The report covers only some shards of the search.
+    OtherShards,
+    /// No fault could be injected, or none affects a partition with records.
+    NoFaultStruck,
+    /// Nothing that the promise is about happened in any run.
+    NotExercised,
+}
+
+/// A command of a scenario with the error that Kafka answered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefusedLine {
+    pub command: String,
+    pub error: String,
+}
+
+/// What the runs of a search have observed. The counts of records are those of the run without faults.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Evidence {
+    refused: Option<RefusedLine>,
+    has_traffic: bool,
+    pub acknowledged: u64,
+    pub read: u64,
+    sent_without_ack: u64,
+    /// The partitions with acknowledged records.
+    pub written: Vec<String>,
+    /// The partitions that were sent records, but acknowledged none.
+    unacknowledged: Vec<String>,
+    /// The faults that struck in at least one run, as indices into the report's `faults`.
+    pub struck: BTreeSet<usize>,
+    /// The number of simulated runs with faults that kept the promise.
+    kept_runs: u64,
+    /// The number of those that neither kept nor broke it, for example because a fault prevented every write.
+    pub open_runs: u64,
+    /// The largest number of records that were sent with acks=0 and not stored, in any one run.
+    missing_without_ack: u64,
+}
+
+impl Evidence {
+    /// Starts with the first line of the scenario that failed to create a topic or a client, or to change a configuration.
+    pub(super) fn of_scenario(ScenarioResult { script, answers, world, .. }: &ScenarioResult) -> Evidence {
+        let has_failed = |command: &Command| match command {
+            Command::Topic { topic, .. } => world.partitions(topic).is_empty(),
+            Command::Producer { producer: name, .. } | Command::Consumer { consumer: name, .. } | Command::Share { consumer: name, .. } => {
+                world.client(name).is_none_or(|node| !world.clients.contains_key(&node))
+            }
+            Command::Config { .. } | Command::Partitions { .. } => true,
+            _ => false,
+        };
+        let mut answered = script.iter().flat_map(|script| &script.steps).zip(answers);
+        let refused = answered.find(|(step, answer)| !answer.is_empty() && has_failed(&step.command));
+        let refused = refused.map(|(step, answer)| RefusedLine { command: step.command.to_string(), error: answer.join(" ") });
+        Evidence { refused, ..Evidence::default() }
+    }
+
+    pub(super) fn on_run_without_faults(&mut self, run: &SearchRun) {
+        let report = run.report();
+        let of_clients = || report.top_level_clients().map(|client| &client.tally);
+        self.acknowledged = report.total(|tally| tally.acknowledged);
+        self.read = report.total(|tally| tally.read);
+        self.sent_without_ack = of_clients().map(|tally| tally.sent_without_ack).sum();
+        self.has_traffic =
+            self.acknowledged + of_clients().map(|tally| tally.sent_without_ack + tally.given_up + tally.unacked).sum::<u64>() > 0;
+        for (partition, tally) in report.partitions.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
+            if tally.acknowledged > 0 {
+                self.written.push(partition.to_string());
+            } else if tally.given_up > 0 {
+                self.unacknowledged.push(partition.to_string());
+            }
+        }
+    }
+
+    pub(super) fn on_run_with_faults(&mut self, verdict: &PromiseVerdict) {
+        match SearchOutcome::of(verdict) {
+            SearchOutcome::Kept => self.kept_runs += 1,
+            SearchOutcome::NotTested(_) => self.open_runs += 1,
+            SearchOutcome::Broken => {}
+        }
+        self.missing_without_ack = self.missing_without_ack.max(verdict.missing_without_ack);
+    }
+
+    pub(super) fn merge(&mut self, other: Evidence) {
+        self.struck.extend(other.struck);
+        self.kept_runs += other.kept_runs;
+        self.open_runs += other.open_runs;
+        self.missing_without_ack = self.missing_without_ack.max(other.missing_without_ack);
+    }
+
+    /// Why the cluster or its traffic cannot test `promise`, if that is so.
+    pub(super) fn traffic_gap(&self, promise: &Promise) -> Option<NotTestedReason> {
+        if let Some(refused) = &self.refused {
+            Some(NotTestedReason::Refused(refused.clone()))
+        } else if !self.has_traffic {
+            Some(NotTestedReason::NoTraffic)
+        } else if self.sent_without_ack > 0 && (self.acknowledged == 0 || self.missing_without_ack > 0) {
+            Some(NotTestedReason::NoAcksRequested { missing: self.missing_without_ack })
+        } else if self.acknowledged == 0 || !self.unacknowledged.is_empty() {
+            Some(NotTestedReason::NothingAcknowledged { partitions: self.unacknowledged.clone() })
+        } else {
+            (promise.needs_readers() && self.read == 0).then_some(NotTestedReason::NothingRead)
+        }
+    }
+
+    /// Why the faults of a finished search have not tested its promise, if that is so.
+    pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
+        if self.struck.is_empty() {
+            Some(NotTestedReason::NoFaultStruck)
+        } else {
+            (self.kept_runs == 0).then_some(NotTestedReason::NotExercised)
+        }
+    }
+}

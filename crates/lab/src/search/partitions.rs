@@ -1,0 +1,157 @@
+//! Groups partitions that the faults of a search affect in the same way. A partition depends on few brokers, so the search examines one
+//! partition of each class and leaves the other brokers alone.
+
+use super::fault::{CandidateFault, FaultKind};
+use crate::kafka::group::partition_for;
+use crate::kafka::metadata::registration::NO_LEADER;
+use crate::kafka::record::{TopicPartition, is_internal};
+use crate::sim::NodeId;
+use crate::world::World;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// The topic configurations that decide whether a fault loses records.
+const DURABILITY_CONFIGS: [&str; 4] = ["unclean.leader.election.enable", "flush.messages", "flush.ms", "cleanup.policy"];
+
+/// A fault as one partition sees it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Exposure {
+    kind: FaultKind,
+    /// The affected replicas, as positions in the partition's list of replicas.
+    replicas: Vec<usize>,
+    /// The other end of a link, if that is not a broker.
+    peer: Option<NodeId>,
+    /// The controllers that fail too, each with whether it is the active one.
+    controllers: Vec<bool>,
+}
+
+/// Everything about a partition that decides what the faults do to it. Partitions that are more easily hurt sort first.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct PartitionClass {
+    pub(super) is_offline: bool,
+    in_sync: usize,
+    min_in_sync: i32,
+    /// For each replica: whether it leads, whether it is in the ISR, and whether it lacks records that another replica has.
+    replicas: Vec<[bool; 3]>,
+    configs: [Option<Rc<str>>; DURABILITY_CONFIGS.len()],
+    faults: BTreeSet<Exposure>,
+    /// The groups and the consumers without a group that read the partition, each with whether the reading consumer can fail.
+    readers: BTreeSet<(Rc<str>, bool)>,
+}
+
+impl PartitionClass {
+    /// Whether a fault affects a replica or a reader of the partition.
+    pub(super) fn can_be_hurt(&self) -> bool {
+        !self.faults.is_empty() || self.readers.iter().any(|(_, can_fail)| *can_fail)
+    }
+
+    pub(super) fn is_read(&self) -> bool {
+        !self.readers.is_empty()
+    }
+}
+
+/// Computes the classes of partitions for one set of faults.
+pub(super) struct Classifier<'a> {
+    world: &'a World,
+    faults_by_node: BTreeMap<NodeId, Vec<&'a CandidateFault>>,
+    readers: BTreeMap<TopicPartition, BTreeSet<(Rc<str>, bool)>>,
+}
+
+impl<'a> Classifier<'a> {
+    /// If `with_readers` is false, it does not matter who reads a partition.
+    pub(super) fn new(world: &'a World, faults: &'a [CandidateFault], with_readers: bool) -> Classifier<'a> {
+        let mut faults_by_node: BTreeMap<NodeId, Vec<&CandidateFault>> = BTreeMap::new();
+        for fault in faults {
+            fault.nodes.iter().for_each(|node| faults_by_node.entry(*node).or_default().push(fault));
+        }
+        let mut readers: BTreeMap<TopicPartition, BTreeSet<_>> = BTreeMap::new();
+        let mut add = |partition: TopicPartition, name: &Rc<str>, node: &NodeId| {
+            if with_readers && world.is_up(*node) {
+                readers.entry(partition).or_default().insert((name.clone(), faults_by_node.contains_key(node)));
+            }
+        };
+        for (node, consumer) in world.consumers() {
+            let name = consumer.group.as_ref().unwrap_or(&consumer.name);
+            consumer.client.positions().for_each(|(partition, _)| add(partition.clone(), name, node));
+        }
+        for (node, share) in world.share_consumers() {
+            share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, &share.group, node));
+        }
+        Classifier { world, faults_by_node, readers }
+    }
+
+    /// The class of a partition, or `None` if the partition does not exist.
+    pub(super) fn class_of(&self, partition: &TopicPartition) -> Option<PartitionClass> {
+        let image = self.world.metadata()?;
+        let state = image.partition(partition)?;
+        let log_end = |id: &i32| self.world.brokers.get(id).and_then(|broker| broker.log(partition)).map(|log| log.end_offset());
+        let longest = state.replicas.iter().map(log_end).max().flatten();
+        let faults = state.replicas.iter().filter_map(|id| self.faults_by_node.get(&NodeId(*id))).flatten();
+        Some(PartitionClass {
+            is_offline: state.leader == NO_LEADER,
+            in_sync: state.isr.len(),
+            min_in_sync: self.world.min_insync_replicas(&partition.topic),
+            replicas: state.replicas.iter().map(|id| [*id == state.leader, state.isr.contains(id), log_end(id) < longest]).collect(),
+            configs: DURABILITY_CONFIGS.map(|name| image.topic_config(&partition.topic, name).cloned()),
+            faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
+            readers: self.readers.get(partition).cloned().unwrap_or_default(),
+        })
+    }
+
+    /// Returns `None` for a link to a broker without a replica, which the partition does not use.
+    fn exposure(&self, fault: &CandidateFault, replicas: &[i32]) -> Option<Exposure> {
+        let is_link = fault.kind.affects_link();
+        let peer = fault.nodes.iter().find(|node| is_link && !replicas.contains(&node.0)).copied();
+        if peer.is_some_and(|peer| self.world.brokers.contains_key(&peer.0)) {
+            return None;
+        }
+        let mut replicas: Vec<usize> = fault.nodes.iter().filter_map(|node| replicas.iter().position(|id| *id == node.0)).collect();
+        let mut controllers: Vec<bool> = fault.nodes.iter().filter_map(|node| controller_role(self.world, *node)).collect();
+        controllers.sort_unstable();
+        if fault.kind != FaultKind::CutOneWay {
+            replicas.sort_unstable();
+        }
+        Some(Exposure { kind: fault.kind, replicas, peer, controllers })
+    }
+
+    /// Adds to `chosen` one of `candidates` for each class that `chosen` lacks. Prefers partitions on the brokers of those already chosen.
+    pub(super) fn add_missing_classes(&self, chosen: &mut BTreeSet<TopicPartition>, candidates: impl Iterator<Item = TopicPartition>) {
+        let mut classes: BTreeMap<Option<PartitionClass>, Vec<TopicPartition>> = BTreeMap::new();
+        candidates.for_each(|partition| classes.entry(self.class_of(&partition)).or_default().push(partition));
+        chosen.iter().for_each(|partition| _ = classes.remove(&self.class_of(partition)));
+        for members in classes.into_values() {
+            let known = brokers_of(self.world, chosen.iter());
+            chosen.extend(members.into_iter().min_by_key(|partition| brokers_of(self.world, [partition]).difference(&known).count()));
+        }
+    }
+}
+
+/// Whether the controller in a node's process is the active one, or `None` if the process has no controller.
+pub(super) fn controller_role(world: &World, node: NodeId) -> Option<bool> {
+    let is_zookeeper_controller = world.brokers.get(&node.0).is_some_and(|broker| broker.is_zk_controller());
+    let controller = world.controllers.get(&world.combined_controller(node).unwrap_or(node).0);
+    controller.map(|controller| controller.is_active).or(is_zookeeper_controller.then_some(true))
+}
+
+/// The brokers that have a replica of one of these partitions.
+pub(super) fn brokers_of<'a>(world: &World, partitions: impl IntoIterator<Item = &'a TopicPartition>) -> BTreeSet<NodeId> {
+    let states = partitions.into_iter().filter_map(|partition| world.metadata()?.partition(partition));
+    states.flat_map(|state| &state.replicas).copied().map(NodeId).collect()
+}
+
+/// Iterates over the non-internal topics.
+pub fn user_topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
+    world.metadata().into_iter().flat_map(|image| image.topics.keys()).filter(|topic| !is_internal(topic))
+}
+
+/// The partitions of the internal topics that hold the state of the clients' transactions and, if `with_groups` is set, of their groups.
+pub(super) fn coordinator_partitions(world: &World, with_groups: bool) -> Vec<TopicPartition> {
+    let transactions = world.producers().filter_map(|(_, producer)| producer.client.config().transactional_id.as_ref());
+    let groups = world.clients.values().filter_map(|client| client.group()).filter(|_| with_groups);
+    let keys = transactions.map(|id| ("__transaction_state", id)).chain(groups.map(|group| ("__consumer_offsets", group)));
+    let partition = |(topic, key): (&str, &Rc<str>)| {
+        let mut all = world.partitions(&topic.into());
+        (!all.is_empty()).then(|| all.swap_remove(partition_for(key, all.len() as u32) as usize))
+    };
+    keys.filter_map(partition).collect()
+}

@@ -1,0 +1,133 @@
+//! Turns the parameters of a search into its scope: the faults, their durations, the traffic, and the partitions whose state is followed.
+
+use super::fault::{self, CandidateFault, FaultDuration, NodeClass};
+use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
+use super::report::{LeftOut, SearchSpec};
+use super::run::SearchRun;
+use super::{SearchError, durations, traffic};
+use crate::kafka::record::{TopicPartition, is_internal};
+use crate::lab::what_if::LARGE_CLUSTER_BROKERS;
+use crate::sim::{Micros, NodeId};
+use crate::world::World;
+use crate::world::command::{Command, Promise};
+use crate::world::error::LineError;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// If the traffic goes to at most this many partitions, all of them are followed. Otherwise one of each class is.
+const MAX_FOLLOWED_WRITES: usize = 8;
+
+#[derive(Debug)]
+pub(super) struct Scope {
+    pub(super) promise: Promise,
+    pub(super) faults: Vec<Rc<CandidateFault>>,
+    /// How long a fault can last, in ascending order.
+    pub(super) durations: Vec<FaultDuration>,
+    /// The timeouts of the cluster and its clients, in ascending order.
+    pub(super) timeouts: Vec<Micros>,
+    /// The partitions and nodes whose state decides when a fault is tried, and which cases are equal.
+    pub(super) partitions: BTreeSet<TopicPartition>,
+    pub(super) nodes: BTreeSet<NodeId>,
+    /// The run at the end of the scenario.
+    pub(super) base: SearchRun,
+    /// A copy of `base` with the traffic applied.
+    pub(super) with_traffic: SearchRun,
+    pub(super) left_out: LeftOut,
+}
+
+impl Scope {
+    /// Resolves `spec` for the world at the end of its scenario, and fills in the spec's default traffic and durations.
+    pub(super) fn new(world: World, spec: &mut SearchSpec) -> Result<Scope, SearchError> {
+        let base = SearchRun::new(world, &spec.promise);
+        let (world, follows_readers) = (&base.world, base.follows_readers);
+        let nodes = fault::resolve_nodes(world, &spec.nodes).map_err(SearchError::Nodes)?;
+        let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
+        let roles = NodeClass::ALL.into_iter().filter(|role| is_left_out(role.nodes(world))).collect();
+        let mut faults = CandidateFault::all(world, &spec.kinds, &nodes);
+        faults.retain(|fault| !fault.is_excluded_by(world, &spec.spared));
+
+        let classifier = Classifier::new(world, &faults, follows_readers);
+        let mut unwritten = BTreeSet::new();
+        if spec.meanwhile.is_empty() {
+            let traffic = traffic::default_traffic(world, &classifier, spec.topic.as_deref());
+            (spec.meanwhile, unwritten) = (traffic.commands, traffic.left_out);
+        }
+        let mut with_traffic = base.clone();
+        with_traffic.apply_traffic(&spec.meanwhile).map_err(|(index, refusal)| {
+            let line = spec.meanwhile.get(index).map(Command::to_string).unwrap_or_default();
+            SearchError::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
+        })?;
+
+        // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.
+        let mut trial = with_traffic.clone();
+        while !trial.advance_as_scheduled(usize::MAX) {}
+        let partitions = followed_partitions(&classifier, &trial, &spec.meanwhile);
+        let mut brokers = brokers_of(&trial.world, &partitions);
+        brokers.extend(brokers_of(world, &partitions));
+        // A client can ask any broker for metadata, so every broker of a small cluster can delay it.
+        let keeps_all = follows_readers && world.brokers.len() < LARGE_CLUSTER_BROKERS;
+        let matters = |node: &NodeId| {
+            keeps_all || !world.brokers.contains_key(&node.0) || brokers.contains(node) || controller_role(world, *node).is_some()
+        };
+        faults.retain(|fault| if fault.rack.is_some() { fault.nodes.iter().any(matters) } else { fault.nodes.iter().all(matters) });
+
+        let left_out = LeftOut {
+            roles,
+            brokers: nodes.iter().filter(|node| !matters(node)).count(),
+            topics: traffic::idle_topics(world, &spec.meanwhile),
+            partitions: unwritten.iter().map(ToString::to_string).collect(),
+        };
+        let timeouts = durations::timeouts(&trial.world);
+        if spec.lasts.is_empty() {
+            let with_promise: BTreeSet<Micros> =
+                timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
+            spec.lasts = durations::default_durations(&Vec::from_iter(with_promise));
+        }
+        spec.lasts.sort_unstable();
+        spec.lasts.dedup();
+        let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
+        let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
+        let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
+        let (promise, durations, faults) = (spec.promise.clone(), spec.lasts.clone(), faults.into_iter().map(Rc::new).collect());
+        Ok(Scope { promise, faults, durations, timeouts, partitions, nodes, base, with_traffic, left_out })
+    }
+
+    /// Whether this duration of this fault is in scope.
+    pub(super) fn can_last(&self, fault: &CandidateFault, lasts: FaultDuration) -> bool {
+        // An application that is gone for good breaks every promise about reading, whatever Kafka does.
+        let is_client = fault.nodes.iter().any(|node| self.base.world.clients.contains_key(node)) && !fault.kind.affects_link();
+        lasts == self.shortest_duration() || (self.durations.contains(&lasts) && !(is_client && lasts == FaultDuration::Forever))
+    }
+
+    /// The next longer duration of a fault that has lasted `lasts`, or `None` if the fault must end.
+    pub(super) fn longer(&self, fault: &CandidateFault, lasts: FaultDuration) -> Option<FaultDuration> {
+        self.durations.iter().copied().find(|longer| *longer > lasts && self.can_last(fault, *longer))
+    }
+
+    pub(super) fn shortest_duration(&self) -> FaultDuration {
+        self.durations.first().copied().unwrap_or(FaultDuration::Forever)
+    }
+
+    /// A duration after which the controller has noticed the fault and the cluster has reacted.
+    pub(super) fn noticeable_duration(&self) -> Micros {
+        durations::outlasting(self.base.world.session_timeout())
+    }
+}
+
+/// Returns the partitions that the traffic writes to, one partition of each other class that has something to lose, and the partitions of
+/// the clients' coordinators. `trial` is a finished run without faults.
+fn followed_partitions(classifier: &Classifier, trial: &SearchRun, meanwhile: &[Command]) -> BTreeSet<TopicPartition> {
+    let world = &trial.world;
+    let sent = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node)).map(|sent| sent.partition.clone());
+    let acknowledged = trial.report().partitions.into_iter().filter(|(_, tally)| tally.acknowledged > 0).map(|(partition, _)| partition);
+    let mut chosen: BTreeSet<TopicPartition> = acknowledged.filter(|partition| !is_internal(&partition.topic)).collect();
+    if chosen.len() > MAX_FOLLOWED_WRITES {
+        chosen.clear();
+    }
+    chosen.extend(traffic::writes(meanwhile).into_iter().flat_map(|(_, partitions)| partitions));
+    let all = user_topics(world).flat_map(|topic| world.partitions(topic));
+    let at_risk = all.filter(|partition| trial.follows_readers || world.ledger.acknowledged_count(partition) > 0);
+    classifier.add_missing_classes(&mut chosen, at_risk.chain(sent));
+    chosen.extend(coordinator_partitions(world, trial.follows_readers));
+    chosen
+}

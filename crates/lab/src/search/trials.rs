@@ -1,0 +1,119 @@
+//! Tests remedies, for the page and the command line alike. Each remedy is tried on the run that the search found, its cost is measured, and
+//! the search is then repeated with it.
+
+use super::availability::{self, AckWaits, Situation};
+use super::evidence::SearchOutcome;
+use super::remedy::{Remedy, remedies};
+use super::report::{SearchReport, SearchSpec, Shard};
+use super::schedule::Schedule;
+use super::scope::Scope;
+use super::{FaultSearch, SearchError};
+use crate::sim::Micros;
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+
+/// If a random run broke the promise, each remedy gets as many random runs as the search was given, but at most this many.
+const MAX_RANDOM_RUNS: usize = 10_000;
+
+/// What is known about one remedy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemedyResult {
+    /// The position of the remedy in the list of all remedies.
+    pub index: usize,
+    /// The changed settings, such as `acks=all`.
+    pub setting: String,
+    /// Whether `setting` is a single setting that a comparison can apply.
+    pub can_compare: bool,
+    /// The result of the found run with this remedy. It is "not tested" if, for example, the remedy makes all writes of that run fail.
+    pub replay: SearchOutcome,
+    /// The result of the repeated search, or `None` while it is running.
+    pub search: Option<SearchOutcome>,
+    /// The number of faults that broke the promise in the repeated search, or else the number up to which all cases were tried.
+    pub faults: usize,
+    /// The number of cases and random runs that the repeated search has tried.
+    pub cases: u64,
+    pub waits: Vec<AckWaits>,
+}
+
+impl RemedyResult {
+    /// Whether the remedy saves the found run, and the repeated search found nothing. `None` until that is known.
+    pub fn helps(&self) -> Option<bool> {
+        self.search.as_ref().map(|search| *search == SearchOutcome::Kept && self.replay != SearchOutcome::Broken)
+    }
+}
+
+/// The incremental test of the remedies for a broken promise. Call `advance` until it returns `false`.
+#[derive(Clone, Debug)]
+pub struct RemedyTrials {
+    spec: SearchSpec,
+    found: Schedule,
+    waits_without: Vec<(Situation, Micros)>,
+    /// The remedies that have not been tried on the found run yet, with their indices.
+    waiting: VecDeque<(usize, Remedy)>,
+    trials: Vec<(RemedyResult, FaultSearch)>,
+}
+
+impl RemedyTrials {
+    /// Prepares the test of one shard of the remedies. There are none if the search found nothing.
+    ///
+    /// # Errors
+    /// Fails if the report's spec is invalid.
+    pub fn new(report: &SearchReport, shard: Shard) -> Result<RemedyTrials, SearchError> {
+        // The levels alone would find nothing again where only a random run found the violation.
+        let random = if report.random.broken > 0 { report.question.random.min(MAX_RANDOM_RUNS) } else { 0 };
+        let spec = SearchSpec { random, ..report.question.clone() };
+        let found = report.found.as_ref().map(|found| found.schedule.clone());
+        let (mut waiting, mut waits_without) = (VecDeque::new(), Vec::new());
+        if let Some(found) = &found {
+            let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
+            let all = remedies(&spec.scenario, &scope.base.world, &spec.promise).into_iter().enumerate();
+            waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
+            waits_without = availability::measure(&scope.base, &spec.meanwhile, found);
+        }
+        Ok(RemedyTrials { spec, found: found.unwrap_or_default(), waits_without, waiting, trials: Vec::new() })
+    }
+
+    /// The results so far.
+    pub fn results(&self) -> Vec<RemedyResult> {
+        self.trials.iter().map(|(result, _)| result.clone()).collect()
+    }
+
+    /// Tries the next remedy on the found run, or else runs at most `steps` steps of a repeated search. Returns `false` once all are done.
+    pub fn advance(&mut self, steps: usize) -> bool {
+        if let Some((index, remedy)) = self.waiting.pop_front() {
+            let trial = self.begin_trial(index, remedy);
+            self.trials.extend(trial);
+            return true;
+        }
+        // All remedies get their result with one fault before any of them is searched with two.
+        let open = self.trials.iter_mut().filter(|(result, _)| result.search.is_none());
+        let Some((result, search)) = open.min_by_key(|(_, search)| search.level().faults) else { return false };
+        let goes_on = search.advance(steps);
+        let (report, level) = (search.report(), search.level());
+        let is_broken = level.tally.broken + report.random.broken > 0;
+        result.cases = report.levels.iter().map(|level| level.tally.tried_count()).sum::<u64>() + report.random.run;
+        result.faults = match &report.found {
+            Some(found) => found.steps.len(),
+            None => level.faults.saturating_sub(usize::from(!is_broken && !level.is_done)),
+        };
+        result.search = (is_broken || !goes_on).then(|| report.outcome());
+        true
+    }
+
+    /// Returns `None` if the remedy makes the scenario invalid.
+    fn begin_trial(&self, index: usize, remedy: Remedy) -> Option<(RemedyResult, FaultSearch)> {
+        let search = FaultSearch::new(SearchSpec { scenario: remedy.scenario, ..self.spec.clone() }, Shard::ALL).ok()?;
+        let Scope { base, promise, .. } = &*search.scope;
+        let result = RemedyResult {
+            index,
+            setting: remedy.setting,
+            can_compare: remedy.can_compare,
+            replay: SearchOutcome::of(&self.found.run(base)?.verdict(promise)),
+            search: None,
+            faults: 0,
+            cases: 0,
+            waits: availability::compare(&self.waits_without, &availability::measure(base, &self.spec.meanwhile, &self.found)),
+        };
+        Some((result, search))
+    }
+}

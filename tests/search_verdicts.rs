@@ -1,0 +1,219 @@
+//! Tests what the search concludes: when it is an all-clear and when not, which faults and traffic are in its scope, and which remedies it
+//! offers.
+
+use kafka_playground::lab::player::Player;
+use kafka_playground::search::FaultSearch;
+use kafka_playground::search::availability::Situation;
+use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
+use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
+use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
+use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
+use kafka_playground::sim::SECOND;
+use kafka_playground::text::Lang;
+use kafka_playground::text::search::{describe_no_violation, describe_remedy_cost, describe_remedy_result, describe_search_evidence};
+use kafka_playground::world::command::{Command, Promise};
+
+const SAFE: &str = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
+const UNCLEAN: &str = "cluster brokers=2\ntopic orders replicas=1,2 unclean.leader.election.enable=true\nproducer p1\nwait 8s\n";
+const ONE_REPLICA: &str = "cluster brokers=1\ntopic orders replicas=1\nproducer p1\nwait 8s\n";
+
+fn spec(scenario: &str, kinds: &[FaultKind], faults: usize) -> SearchSpec {
+    SearchSpec { kinds: kinds.to_vec(), faults, ..SearchSpec::new(scenario) }
+}
+
+/// Runs the search to its end, or until it finds the first broken promise.
+fn search(spec: SearchSpec) -> SearchReport {
+    let mut search = FaultSearch::new(spec, Shard::ALL).expect("a search");
+    while search.level().tally.broken == 0 && search.advance(100_000) {}
+    search.finish();
+    search.report().clone()
+}
+
+fn found_faults(report: &SearchReport) -> Vec<&str> {
+    report.found.iter().flat_map(|found| &found.steps).map(|step| &*step.line).collect()
+}
+
+fn headline(spec: SearchSpec) -> String {
+    describe_no_violation(Lang::En, &search(spec))
+}
+
+fn remedies(report: &SearchReport) -> Vec<RemedyResult> {
+    let mut trials = RemedyTrials::new(report, Shard::ALL).expect("a search");
+    while trials.advance(100_000) {}
+    trials.results()
+}
+
+fn remedy<'a>(all: &'a [RemedyResult], setting: &str) -> &'a RemedyResult {
+    all.iter().find(|result| result.setting == setting).unwrap_or_else(|| panic!("{setting} is not among {all:#?}"))
+}
+
+#[test]
+fn a_search_that_rests_on_nothing_is_no_all_clear() {
+    // Why: each of these once said "No loss found".
+    let kill = |scenario: &str| spec(scenario, &[FaultKind::Kill], 1);
+    let refused = headline(kill("cluster brokers=2\ntopic orders partitions=6 replication=3\nproducer p1 acks=1\n"));
+    assert!(
+        refused.starts_with("Not tested: Kafka refused “topic orders partitions=6 replication=3” with INVALID_REPLICATION"),
+        "{refused}"
+    );
+    let unanswered = headline(kill(&SAFE.replace("producer p1", "producer p1 acks=0")));
+    assert!(unanswered.starts_with("Not tested: with acks=0, no record is acknowledged, and the faults lost up to"), "{unanswered}");
+    assert_eq!(headline(SearchSpec { promise: Promise::ReadOnce, ..kill(SAFE) }), "Not tested: no consumer reads the records");
+    assert_eq!(headline(kill(&SAFE.replace("producer p1\n", ""))), "Not tested: no producer sends records");
+    let rejected = headline(kill(&format!("{SAFE}stop 2\nstop 3\n")));
+    assert_eq!(rejected, "Not tested: even without a fault, no record was acknowledged in orders-0");
+    let elsewhere = SearchSpec { nodes: vec![NodeSelector::Name("3".into())], ..kill(&UNCLEAN.replace("brokers=2", "brokers=3")) };
+    assert_eq!(search(elsewhere).outcome(), SearchOutcome::NotTested(NotTestedReason::NoFaultStruck));
+}
+
+#[test]
+fn a_search_that_is_stopped_is_no_all_clear() {
+    // Why: the cases that lose a record may be the ones that were not reached.
+    let mut search = FaultSearch::new(SearchSpec::new(SAFE), Shard::ALL).expect("a search");
+    while search.level().faults < 2 && search.level().tally.run < 5 && search.advance(1_000) {}
+    search.finish();
+    assert_eq!(search.report().outcome(), SearchOutcome::NotTested(NotTestedReason::Unfinished));
+
+    // One shard can finish before another has begun.
+    let shard = |index| FaultSearch::new(spec(SAFE, &[FaultKind::Kill], 1), Shard { index, of: 2 }).expect("a search");
+    let mut finished = shard(0);
+    while finished.advance(100_000) {}
+    let mut merged = finished.report().clone();
+    merged.merge(shard(1).report().clone()).expect("shards of one search");
+    assert_eq!(merged.outcome(), SearchOutcome::NotTested(NotTestedReason::Unfinished));
+}
+
+#[test]
+fn an_all_clear_says_what_it_rests_on_and_what_it_left_out() {
+    // Why: a topic with one replica survives all default faults, because none of them destroys data.
+    let report = search(spec(ONE_REPLICA, &FaultKind::DEFAULTS, 1));
+    assert_eq!(report.outcome(), SearchOutcome::Kept);
+    assert_eq!(
+        describe_no_violation(Lang::En, &report),
+        "No loss found, but power loss and lost disks, which destroy data, were not tried"
+    );
+    let evidence = describe_search_evidence(Lang::En, &report);
+    assert!(evidence.starts_with("Without a fault: 2 records acknowledged in orders-0, 0 read. 4 of 4 faults struck."), "{evidence}");
+    assert_eq!(headline(spec(SAFE, &FaultKind::DESTRUCTIVE, 1)), "No loss found");
+}
+
+#[test]
+fn a_transactional_producer_writes_in_a_transaction() {
+    // Why: without `begin`, none of its sends succeeded, and so nothing could be lost.
+    let scenario = ONE_REPLICA.replace("producer p1", "producer p1 transactional.id=t");
+    assert_eq!(found_faults(&search(spec(&scenario, &[FaultKind::LoseDisk], 2))), ["lose-disk 1"]);
+}
+
+#[test]
+fn a_leader_is_killed_after_the_isr_has_shrunk() {
+    // Why: the records are acknowledged only once the ISR has shrunk to the leader, and the ack must reach the producer before the leader
+    // dies. The search missed that instant, and its default faults were too short to shrink an ISR. Real Kafka loses these records too.
+    for lasts in [vec![FaultDuration::For(60 * SECOND)], Vec::new()] {
+        let report = search(SearchSpec { spared: vec!["kill 2".into()], lasts, ..spec(UNCLEAN, &[FaultKind::Cut, FaultKind::Kill], 2) });
+        assert_eq!(found_faults(&report), ["cut 1 2", "kill 1"]);
+        let replayed = Player::open(&report.found.expect("a loss").scenario).expect("a scenario");
+        assert!(replayed.lab.world().ledger.lost_after_ack().count() > 0);
+    }
+}
+
+#[test]
+fn faults_outlast_each_timeout_and_can_be_permanent() {
+    // Why: a fault that ends before a timeout never shows what happens after that timeout.
+    let seconds =
+        |scenario: &str| Vec::from_iter(search(spec(scenario, &[], 0)).question.lasts.iter().map(|lasts| Some(lasts.finite()? / SECOND)));
+    assert_eq!(seconds(SAFE), [Some(1), Some(15), Some(50), Some(150), None]);
+    assert!(seconds(&SAFE.replace("brokers=3", "brokers=3 replica.lag.time.max.ms=200000")).contains(&Some(330)));
+    let promise = Promise::OnlineWithin(100 * SECOND);
+    let found = search(SearchSpec { promise, ..spec(ONE_REPLICA, &[FaultKind::Kill], 1) }).found.expect("a long outage");
+    assert!(found.steps[0].lasts > FaultDuration::For(100 * SECOND), "{:?}", found.steps);
+}
+
+#[test]
+fn a_rack_and_an_isolated_broker_are_one_fault_each() {
+    // Why: both happen at once in real life, but took several faults in the search. Only the second partition is in a single rack.
+    let racks = "cluster brokers=4 racks=a,a,b,b\ntopic orders replicas=1,3/3,4 min.insync.replicas=2\nproducer p1\nwait 8s\n";
+    assert_eq!(found_faults(&search(spec(racks, &[FaultKind::PowerLoss], 1))), ["power-loss rack b"]);
+    let without = SearchSpec { spared: vec!["rack b".into()], ..spec(racks, &[FaultKind::PowerLoss], 1) };
+    assert_eq!(search(without).outcome(), SearchOutcome::Kept);
+    let early_acks = SAFE.replace("producer p1", "producer p1 acks=1");
+    assert_eq!(found_faults(&search(spec(&early_acks, &[FaultKind::Isolate], 1))), ["isolate 1"]);
+}
+
+#[test]
+fn traffic_goes_to_partitions_that_the_faults_can_hurt() {
+    // Why: the search wrote to the first partition, whichever brokers were allowed to fail.
+    let scenario = "cluster brokers=3\ntopic orders replicas=1/2/3\nproducer p1\nproduce p1 orders partition=0 value=a\n";
+    let report = search(SearchSpec { nodes: vec![NodeSelector::Name("3".into())], ..spec(scenario, &[FaultKind::LoseDisk], 1) });
+    assert_eq!((found_faults(&report), &report.evidence.written[..]), (vec!["lose-disk 3"], &["orders-2".to_owned()][..]));
+}
+
+#[test]
+fn only_the_brokers_that_a_partition_depends_on_fail() {
+    // Why: failing every broker and link of a large cluster takes hours, and shows nothing that three of its brokers do not show.
+    let scenario = "cluster brokers=12\ntopic orders partitions=60 replication=3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
+    let search = FaultSearch::new(SearchSpec::new(scenario), Shard::ALL).expect("a search");
+    assert_eq!((search.report().faults.len(), search.report().left_out.brokers), (15, 9));
+}
+
+#[test]
+fn the_found_faults_are_in_scope_and_a_milder_form_is_separate() {
+    // Why: the search showed two planned restarts, and listed planned restarts as not tried.
+    let report = search(spec(UNCLEAN, &[FaultKind::Cut, FaultKind::Kill], 2));
+    assert!(report.found.expect("a loss").kinds.iter().all(|kind| report.question.kinds.contains(kind)));
+    assert!(report.milder.expect("a milder form").kinds.contains(&FaultKind::Stop));
+}
+
+#[test]
+fn a_loss_from_a_random_run_is_not_saved_by_every_setting() {
+    // Why: only the levels that had never failed were repeated, so every setting seemed to help.
+    let scenario = SAFE.replace("min.insync.replicas=2", "min.insync.replicas=1 unclean.leader.election.enable=true");
+    let report = search(SearchSpec { random: 100, ..spec(&scenario, &[FaultKind::Stop], 0) });
+    let all = remedies(&report);
+    assert_eq!(remedy(&all, "flush.messages=1").replay, SearchOutcome::Broken);
+    assert_eq!(remedy(&all, "flush.messages=1").helps(), Some(false));
+    assert_eq!(remedy(&all, "unclean.leader.election.enable=false").helps(), Some(true));
+}
+
+#[test]
+fn a_remedy_can_save_the_found_run_and_still_be_broken() {
+    // Why: "still broken" hid that the setting does save the run that is shown. The cost shows why people hesitate to use it.
+    let scenario = "cluster brokers=2\ntopic orders replicas=1,2\nproducer p1\nwait 8s\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::PowerLoss], 2) }));
+    let min_isr = remedy(&all, "min.insync.replicas=2");
+    assert_eq!(min_isr.search, Some(SearchOutcome::Broken));
+    assert_ne!(min_isr.replay, SearchOutcome::Broken, "{}", describe_remedy_result(Lang::En, min_isr));
+    let follower_down = min_isr.waits.iter().find(|waits| waits.situation == Situation::FollowerDown).expect("a measurement");
+    assert!(follower_down.without < 15 * SECOND && follower_down.with > 45 * SECOND, "{follower_down:?}");
+    assert!(describe_remedy_cost(Lang::En, min_isr).contains("if a follower is down for 60 s"));
+}
+
+#[test]
+fn idempotence_and_more_replicas_are_among_the_remedies() {
+    // Why: these are the first things that an operator would try, and they were never offered.
+    let retries = SAFE.replace("producer p1", "producer p1 enable.idempotence=false");
+    let all = remedies(&search(SearchSpec { promise: Promise::StoredOnce, ..spec(&retries, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "enable.idempotence=true").helps(), Some(true));
+
+    let all = remedies(&search(spec(ONE_REPLICA, &[FaultKind::LoseDisk], 1)));
+    assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(true));
+
+    // The group's offsets are on one broker. Without them, its next consumer starts at the end of the log, and skips a record.
+    let offsets = "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\ntopic orders replicas=1,2,3\n\
+                   producer p1\nconsumer c topics=orders group=g\nwait 8s\n";
+    let meanwhile = ["send p1 orders", "after 7s close c", "after 8s send p1 orders", "after 30s consumer c topics=orders group=g"];
+    let meanwhile = meanwhile.iter().map(|line| Command::parse(line).expect("a command")).collect();
+    let lasts = vec![FaultDuration::For(SECOND)];
+    let all = remedies(&search(SearchSpec { promise: Promise::ReadAll, meanwhile, lasts, ..spec(offsets, &[FaultKind::LoseDisk], 1) }));
+    assert_eq!(remedy(&all, "offsets.topic.replication.factor=3").replay, SearchOutcome::Kept);
+}
+
+#[test]
+fn a_site_fails_with_its_controllers() {
+    // Why: two data centres look safe as long as the controllers are in neither of them.
+    let sites = "cluster brokers=4 racks=a,a,b,b controllers=3 controller-racks=a,a,b\n\
+                 topic orders replicas=1,3,2,4 min.insync.replicas=2\nproducer p1\nwait 8s\n";
+    for promise in [Promise::OnlineWithin(30 * SECOND), Promise::WriteWithin(30 * SECOND)] {
+        assert_eq!(found_faults(&search(SearchSpec { promise, ..spec(sites, &[FaultKind::Kill], 1) })), ["kill rack a"]);
+    }
+}
