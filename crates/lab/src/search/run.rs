@@ -140,7 +140,7 @@ impl SearchRun {
         self.account.on_facts(&self.world, &facts);
         for entry in &facts {
             match &entry.fact {
-                Fact::OffsetsCommitted { group, offsets } if self.follows_readers => {
+                Fact::OffsetsCommitted { group, offsets, .. } if self.follows_readers => {
                     for (partition, offset) in offsets {
                         self.milestones.committed.insert((group.clone(), partition.clone()), *offset);
                     }
