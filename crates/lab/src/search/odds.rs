@@ -8,7 +8,6 @@ use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, SECOND};
 use crate::world::World;
-use crate::world::account::find_lost_records;
 use crate::world::apply::CommandId;
 use crate::world::command::{Command, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
@@ -101,7 +100,7 @@ impl OddsSampler {
     /// Fails if a line of the scenario is invalid or refused.
     pub fn new(scenario: &str, plan: &OddsPlan, share: Shard) -> Result<OddsSampler, SearchError> {
         let base = World::from_scenario(scenario)?;
-        let (lost, plan) = (find_lost_records(&base), plan.routine(&base));
+        let (lost, plan) = (base.lost_records(), plan.routine(&base));
         Ok(OddsSampler { scenario: scenario.to_owned(), lost, base, plan, shard: share, trial: None, outcomes: Vec::new() })
     }
 
@@ -150,7 +149,7 @@ impl OddsSampler {
         while run.world.now < lost_at || run.lost_at.is_none() {
             run.step(&self.lost).then(|| steps += 1)?;
         }
-        let record = find_lost_records(&run.world).into_iter().find(|record| !self.lost.contains(record))?;
+        let record = run.world.lost_records().into_iter().find(|record| !self.lost.contains(record))?;
         let turn =
             PointOfNoReturn { number: outcome.number, lost_at, record, savable_step: 0, inevitable_step: steps, at: run.world.now - EPOCH };
         self.time_if_inevitable(&turn, steps).map(|at| PointOfNoReturn { at, ..turn })
@@ -177,7 +176,7 @@ impl OddsSampler {
         (0..after).for_each(|_| _ = run.step(&self.lost));
         let loses = |number| {
             let mut fork = run.fork(number);
-            let is_lost = |fork: &Trial| fork.lost_at.is_some() && find_lost_records(&fork.world).contains(&turn.record);
+            let is_lost = |fork: &Trial| fork.lost_at.is_some() && fork.world.lost_records().contains(&turn.record);
             // Allow extra time, because a fork with longer operator delays loses the record later.
             while fork.world.now < turn.lost_at + 2 * MAX_OPERATOR_DELAY && !is_lost(&fork) && fork.step(&self.lost) {}
             is_lost(&fork)
@@ -257,7 +256,7 @@ impl Trial {
         if !self.world.facts.is_empty() {
             self.world.facts.clear();
             let is_lost = self.world.ledger.lost_after_ack().next().is_some()
-                && find_lost_records(&self.world).iter().any(|record| !lost_before.contains(record));
+                && self.world.lost_records().iter().any(|record| !lost_before.contains(record));
             self.lost_at = if is_lost { self.lost_at.or(Some(self.world.now)) } else { None };
         }
         true

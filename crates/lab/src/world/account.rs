@@ -20,7 +20,7 @@ pub use lane::ActivityTimeline;
 pub use report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientStats, ClientWait, Coverage, Note, ReportedClient, Reread};
 
 use super::command::SubscriptionSpec;
-use super::fate::{Losses, OffsetAndEpoch};
+use super::fate::Losses;
 use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
 use crate::kafka::errors::ErrorCode;
@@ -346,8 +346,4 @@ impl ClientAccounting {
         self.unacked.values().any(|open| open.since < at)
             || self.partitions.values().flat_map(|of| of.readers.values()).any(|reader| reader.waits_since.is_some_and(|since| since < at))
     }
-}
-
-pub(crate) fn find_lost_records(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
-    world.lost_records()
 }

@@ -17,6 +17,7 @@ use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
 use groups::GroupProgress;
 use records::{Attempt, Identity, Origin, Records, StoredCopy};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use transactions::{Marker, TransactionalBatch, Transactions};
 
@@ -53,6 +54,7 @@ pub(super) struct Audit {
     topics: SortedMap<Topic, TopicAudit>,
     /// The deleted topics, each with the time of its deletion. Tests often delete their topics before they end.
     deleted: Vec<(Topic, Micros, TopicAudit)>,
+    lost_topics: BTreeSet<Topic>,
     /// The number of the latest fact that gives a client a reason to send a record again.
     last_trouble: u64,
 }
@@ -213,6 +215,9 @@ impl Audit {
                 let groups: SortedMap<_, _> = started.map(|(group, _)| (group.clone(), GroupProgress::starting_at(0))).collect();
                 (*from..*to).for_each(|index| partitions.entry(index).or_default().groups = groups.clone());
             }
+            // A topic can take the name of one that the controllers have lost. The ledger keeps the losses of that one.
+            Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
+            Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => _ = self.topics.remove(topic),
             Fact::TopicDeleted { topic } => self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit))),
             Fact::ConnectionLost { .. } | Fact::Disconnected | Fact::Stopped | Fact::RebalanceStarted { .. } => {
                 self.last_trouble = when.fact

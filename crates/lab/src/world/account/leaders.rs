@@ -110,6 +110,12 @@ impl Leaders {
                 outages.into_iter().for_each(|outage| self.longest.add_wait(Finding::Offline, outage));
                 return self.partitions.retain(|partition, _| partition.topic != *topic);
             }
+            // Clients cannot find the leaders of these topics any more. A new topic with the same name starts at epoch 0.
+            Fact::MetadataLost { topics } => {
+                for (_, leader) in self.partitions.iter_mut().filter(|(partition, _)| topics.contains(&partition.topic)) {
+                    (leader.epoch, leader.broker) = (0, None);
+                }
+            }
             Fact::Started => _ = running.insert(*node),
             Fact::Killed | Fact::Stopped | Fact::Disconnected | Fact::PowerLost | Fact::DiskLost => {
                 running.remove(node);
