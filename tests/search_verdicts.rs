@@ -198,13 +198,16 @@ fn idempotence_and_more_replicas_are_among_the_remedies() {
     let all = remedies(&search(spec(ONE_REPLICA, &[FaultKind::LoseDisk], 1)));
     assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(true));
 
-    // The group's offsets are on one broker. Without them, its next consumer starts at the end of the log, and skips a record.
+    // The group's offsets are on one broker. Once its disk is lost, the group has no coordinator, and never reads the second record.
     let offsets = "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\ntopic orders replicas=1,2,3\n\
                    producer p1\nconsumer c topics=orders group=g\nwait 8s\n";
     let meanwhile = ["send p1 orders", "after 7s close c", "after 8s send p1 orders", "after 30s consumer c topics=orders group=g"];
     let meanwhile = meanwhile.iter().map(|line| Command::parse(line).expect("a command")).collect();
     let lasts = vec![FaultDuration::For(SECOND)];
-    let all = remedies(&search(SearchSpec { promise: Promise::ReadAll, meanwhile, lasts, ..spec(offsets, &[FaultKind::LoseDisk], 1) }));
+    let read_all = SearchSpec { promise: Promise::ReadAll, meanwhile, lasts, ..spec(offsets, &[FaultKind::LoseDisk], 1) };
+    let faults = vec!["lose-disk 1".to_owned()];
+    assert_eq!(search(read_all.clone()).outcome(), SearchOutcome::NotTested(NotTestedReason::Undecided { faults }));
+    let all = remedies(&search(SearchSpec { promise: Promise::ReadWithin(60 * SECOND), ..read_all }));
     assert_eq!(remedy(&all, "offsets.topic.replication.factor=3").replay, SearchOutcome::Kept);
 }
 

@@ -272,6 +272,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         NotTestedReason::NoFaultStruck => {
             plain("no fault struck a node that the records depend on", "레코드와 관련된 노드에 발생한 장애가 없음")
         }
+        NotTestedReason::Undecided { faults } => say(
+            lang,
+            "the cluster or a client did not recover from “%0”, so the promise remained in doubt",
+            "‘%0’ 뒤에 클러스터나 클라이언트가 복구되지 않아 조건을 판정할 수 없음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::NotExercised => {
             plain("nothing that the promise is about happened in any run", "어느 실행에서도 이 조건과 관련된 일이 일어나지 않음")
         }

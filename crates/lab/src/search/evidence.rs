@@ -48,6 +48,10 @@ pub enum NotTestedReason {
     OtherShards,
     /// No fault could be injected, or none affects a partition with records.
     NoFaultStruck,
+    /// Long after these faults had ended, the promise was still in doubt, for example because a group never read a record.
+    Undecided {
+        faults: Vec<String>,
+    },
     /// Nothing that the promise is about happened in any run.
     NotExercised,
 }
@@ -77,6 +81,8 @@ pub struct Evidence {
     kept_runs: u64,
     /// The number of those that neither kept nor broke it, for example because a fault prevented every write.
     pub open_runs: u64,
+    /// The faults of the first run that left the promise in doubt although all of them had ended.
+    undecided: Option<Vec<String>>,
     /// The largest number of records that were sent with acks=0 and not stored, in any one run.
     missing_without_ack: u64,
 }
@@ -115,7 +121,10 @@ impl Evidence {
         }
     }
 
-    pub(super) fn on_run_with_faults(&mut self, verdict: &PromiseVerdict) {
+    pub(super) fn on_run_with_faults(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
+        if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && run.active.is_empty() {
+            self.undecided.get_or_insert_with(|| run.injections.iter().map(|injection| injection.fault.to_string()).collect());
+        }
         match SearchOutcome::of(verdict) {
             SearchOutcome::Kept => self.kept_runs += 1,
             SearchOutcome::NotTested(_) => self.open_runs += 1,
@@ -126,6 +135,7 @@ impl Evidence {
 
     pub(super) fn merge(&mut self, other: Evidence) {
         self.struck.extend(other.struck);
+        self.undecided = self.undecided.take().or(other.undecided);
         self.kept_runs += other.kept_runs;
         self.open_runs += other.open_runs;
         self.missing_without_ack = self.missing_without_ack.max(other.missing_without_ack);
@@ -148,7 +158,9 @@ impl Evidence {
 
     /// Why the faults of a finished search have not tested its promise, if that is so.
     pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
-        if self.struck.is_empty() {
+        if let Some(faults) = &self.undecided {
+            Some(NotTestedReason::Undecided { faults: faults.clone() })
+        } else if self.struck.is_empty() {
             Some(NotTestedReason::NoFaultStruck)
         } else {
             (self.kept_runs == 0).then_some(NotTestedReason::NotExercised)

@@ -355,7 +355,7 @@ impl FaultSearch {
     fn judge(&mut self, run: &SearchRun, schedule: impl FnOnce(&FaultSearch) -> Schedule) -> bool {
         let verdict = run.verdict(&self.scope.promise);
         if !run.injections.is_empty() {
-            self.report.evidence.on_run_with_faults(&verdict);
+            self.report.evidence.on_run_with_faults(run, &verdict);
         }
         let is_broken = SearchOutcome::of(&verdict) == SearchOutcome::Broken;
         if is_broken {
