@@ -135,8 +135,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "레코드 %0개의 내용이 기록되지 않았습니다. 테스트 명령이나 `--save`와 함께 실행하세요.",
         ),
         Finding::UncertainOrder if has_case => (
-            "%1 follows a record that was sent later, but perhaps by another producer with the same `client.id`.",
-            "%1|이 더 나중에 보낸 레코드 뒤에 저장됐지만, `client.id`가 같은 다른 프로듀서가 보낸 것일 수 있습니다.",
+            "%1 follows a record that reached the cluster later. That one may be older, or from another producer with the same `client.id`.",
+            "%1|이 클러스터에 더 늦게 도착한 레코드 뒤에 저장됐습니다. 그 레코드가 더 오래됐거나, `client.id`가 같은 다른 프로듀서가 보낸 것일 수 있습니다.",
         ),
         Finding::UncertainOrder => (
             "Requests failed, and their records can't be told apart: their contents are equal or were not recorded.",

@@ -81,7 +81,15 @@ pub enum Fact {
     /// The leader acknowledged a record; `offset` is `None` with acks=0. The record was written in `leader_epoch`.
     RecordAcknowledged { record: RecordId, partition: TopicPartition, offset: Option<i64>, leader_epoch: i32, sent_at: Micros },
     /// An external client sent a batch. Unless `acks` is 0, it waits for the acknowledgement. `producer_id` is -1 without idempotence.
-    BatchSent { partition: TopicPartition, records: i32, acks: i16, connection: u64, producer_id: i64, digests: Digests },
+    BatchSent {
+        partition: TopicPartition,
+        records: i32,
+        acks: i16,
+        connection: u64,
+        producer_id: i64,
+        max_timestamp_ms: i64,
+        digests: Digests,
+    },
     /// An external client received the acknowledgement for a batch.
     BatchAcknowledged {
         partition: TopicPartition,

@@ -375,15 +375,21 @@ impl RecordLedger {
             let logs = cluster.brokers.values().filter_map(|broker| broker.log(partition));
             gone.add_all(&logs.fold(of.written.clone(), |missing, log| missing.missing_in(log)));
         }
-        let mut lost = gone.without(&of.aborted);
+        let mut lost = gone.clone();
         if !lost.is_empty() {
-            // Nothing has been promised for the records of a transaction until it commits.
-            let open = self.transactions.values().flat_map(|transaction| &transaction.acknowledged);
-            open.filter(|(of, _)| of == partition).for_each(|(_, records)| lost.remove(*records));
+            lost = lost.without(&self.uncommitted(partition));
             let surviving = of.twins.iter().filter(|copies| copies.iter().any(|copy| !gone.has(*copy)));
             surviving.flatten().for_each(|copy| lost.remove((*copy).into()));
         }
         Losses { acknowledged: lost.intersection(&of.acknowledged), read: lost.intersection(&of.read), gone }
+    }
+
+    /// The acknowledged records of transactions that their coordinator has not committed. Nothing has been promised for these.
+    pub(super) fn uncommitted(&self, partition: &TopicPartition) -> RecordSet {
+        let mut records = self.partitions.get(partition).map(|of| of.aborted.clone()).unwrap_or_default();
+        let open = self.transactions.values().flat_map(|transaction| &transaction.acknowledged);
+        open.filter(|(of, _)| of == partition).for_each(|(_, range)| records.add(*range));
+        records
     }
 
     /// The losses of every existing partition that has any.

@@ -133,9 +133,16 @@ impl Audit {
                 Some(offset) => self.partition(partition).acknowledged.add(OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }),
                 None => self.topic(partition).records.on_sent_without_ack(*record),
             },
-            Fact::BatchSent { partition, acks, connection, producer_id, digests: Some(digests), .. } => {
+            Fact::BatchSent { partition, acks, connection, producer_id, max_timestamp_ms, digests: Some(digests), .. } => {
                 let origin = if *producer_id >= 0 { Origin::ProducerId(*producer_id) } else { Origin::Connection(*connection) };
-                let attempt = Attempt { sender: node, partition: partition.partition, origin, wants_ack: *acks != 0, when };
+                let attempt = Attempt {
+                    sender: node,
+                    partition: partition.partition,
+                    origin,
+                    wants_ack: *acks != 0,
+                    max_timestamp_ms: *max_timestamp_ms,
+                    when,
+                };
                 let (last_trouble, records) = (self.last_trouble, &mut self.topic(partition).records);
                 digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble));
             }
@@ -275,5 +282,5 @@ impl Audit {
 }
 
 fn simulated_attempt(sender: NodeId, partition: i32, when: FactAt) -> Attempt {
-    Attempt { sender, partition, origin: Origin::Simulated, wants_ack: true, when }
+    Attempt { sender, partition, origin: Origin::Simulated, wants_ack: true, max_timestamp_ms: 0, when }
 }

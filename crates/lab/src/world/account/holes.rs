@@ -20,8 +20,8 @@ use std::rc::Rc;
 struct Unacknowledged {
     partition: TopicPartition,
     key: Option<Rc<str>>,
-    /// The position at which a leader last appended the record.
-    appended: Option<OffsetAndEpoch>,
+    /// The positions at which leaders appended the record.
+    appended: Vec<OffsetAndEpoch>,
     given_up: Option<FactAt>,
     /// The offset of the first acknowledged record that has the same key and was sent after this one.
     successor: Option<i64>,
@@ -40,12 +40,12 @@ impl Holes {
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } => {
                 let (partition, key) = (partition.clone(), key.clone());
-                self.records.insert(*record, Unacknowledged { partition, key, appended: None, given_up: None, successor: None });
+                self.records.insert(*record, Unacknowledged { partition, key, appended: Vec::new(), given_up: None, successor: None });
             }
             Fact::Appended { base_offset, leader_epoch, records, .. } => {
                 for (offset, record) in (*base_offset..).zip(records.iter()) {
                     if let Some(known) = self.records.get_mut(record) {
-                        known.appended = known.appended.max(Some(OffsetAndEpoch { epoch: *leader_epoch, offset }));
+                        known.appended.push(OffsetAndEpoch { epoch: *leader_epoch, offset });
                     }
                 }
             }
@@ -79,7 +79,7 @@ impl Holes {
     pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = WorstCase> {
         self.records.iter().chain(self.settled.iter().map(|(record, of)| (record, of))).filter_map(|(record, of)| {
             let (given_up, offset) = of.given_up.zip(of.successor)?;
-            let is_stored = of.appended.is_some_and(|position| !world.ledger.fate(&of.partition, position).lost);
+            let is_stored = of.appended.iter().any(|position| !world.ledger.fate(&of.partition, *position).lost);
             // A transaction with a failed record can only be aborted, which also discards the later records.
             let aborts =
                 world.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.config().transactional_id.is_some());

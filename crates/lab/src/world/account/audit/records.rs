@@ -42,6 +42,8 @@ pub(super) struct Attempt {
     pub(super) partition: i32,
     pub(super) origin: Origin,
     pub(super) wants_ack: bool,
+    /// The largest timestamp in an external client's batch.
+    pub(super) max_timestamp_ms: i64,
     pub(super) when: FactAt,
 }
 
@@ -85,7 +87,7 @@ pub(super) struct Records {
 /// A copy that follows a later record with the same key.
 pub(super) struct Reordering {
     pub(super) copy: StoredCopy,
-    /// Whether both records are known to come from one producer.
+    /// Whether both records are known to come from one producer, in the order in which they were first seen.
     pub(super) is_certain: bool,
 }
 
@@ -183,7 +185,7 @@ impl Records {
                 match latest {
                     _ if record.is_ambiguous => {}
                     Some((highest, later)) if sequence < highest => {
-                        found.push(Reordering { copy, is_certain: record.shares_origin(later) })
+                        found.push(Reordering { copy, is_certain: record.is_known_to_precede(later) })
                     }
                     _ => latest = Some((sequence, record)),
                 }
@@ -224,7 +226,9 @@ impl Origin {
 }
 
 impl TrackedRecord {
-    fn shares_origin(&self, other: &TrackedRecord) -> bool {
-        [self.first, self.latest].iter().any(|own| [other.first.origin, other.latest.origin].contains(&own.origin))
+    /// A record can be seen first although it is newer, if the first attempt of the other one was lost with its connection.
+    fn is_known_to_precede(&self, other: &TrackedRecord) -> bool {
+        let shares_origin = [self.first, self.latest].iter().any(|own| [other.first.origin, other.latest.origin].contains(&own.origin));
+        shares_origin && self.first.max_timestamp_ms <= other.first.max_timestamp_ms
     }
 }

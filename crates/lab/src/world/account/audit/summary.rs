@@ -31,6 +31,8 @@ struct Fates<'a> {
     /// The records that were acknowledged, and those that were read, outside of transactions that have not committed.
     acknowledged: RecordSet,
     read: RecordSet,
+    /// For each group, the copies of the records of which it has read another copy.
+    read_elsewhere: SortedMap<Rc<str>, RecordSet>,
     is_deleted: bool,
 }
 
@@ -72,8 +74,14 @@ impl Audit {
 fn count_once(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
     let is_stored = copies.iter().any(|copy| fates.get(&copy.partition).is_some_and(|of| of.stored.has(copy.position)));
     let mut is_counted = [false, false, is_stored, is_stored];
+    let mut readers = Vec::new();
     for copy in copies {
-        let Some(Fates { acknowledged, read, losses, .. }) = fates.get_mut(&copy.partition) else { continue };
+        let groups = fates.get(&copy.partition).into_iter().flat_map(|of| &of.audit.groups);
+        readers.extend(groups.filter(|(_, progress)| progress.read.has(copy.position)).map(|(group, _)| group.clone()));
+    }
+    for copy in copies {
+        let Some(Fates { acknowledged, read, losses, read_elsewhere, .. }) = fates.get_mut(&copy.partition) else { continue };
+        readers.iter().for_each(|group| read_elsewhere.entry(group.clone()).or_default().add(copy.position));
         for (records, is_counted) in [acknowledged, read, &mut losses.acknowledged, &mut losses.read].into_iter().zip(&mut is_counted) {
             if records.has(copy.position) && std::mem::replace(is_counted, true) {
                 records.remove(copy.position.into());
@@ -158,13 +166,26 @@ impl<'a> Fates<'a> {
                 }
             }
         }
+        // A transaction is committed once its coordinator has decided so, even if the marker never arrives.
+        open = open.without(&audit.acknowledged.without(&world.ledger.uncommitted(&partition)));
         losses.acknowledged = losses.acknowledged.without(&aborted);
         losses.acknowledged.add_all(&undone.intersection(&audit.acknowledged));
-        losses.read = losses.read.without(&aborted);
+        losses.read = losses.read.without(&aborted).without(&open);
         losses.read.add_all(&undone.intersection(&audit.read));
         let stored = audit.appended.without(&losses.gone).without(&aborted).without(&undone);
         let [acknowledged, read] = [&audit.acknowledged, &audit.read].map(|records| records.without(&aborted).without(&open));
-        Fates { partition, audit, losses, aborted, open, stored, acknowledged, read, is_deleted: deleted_at.is_some() }
+        Fates {
+            partition,
+            audit,
+            losses,
+            aborted,
+            open,
+            stored,
+            acknowledged,
+            read,
+            read_elsewhere: SortedMap::new(),
+            is_deleted: deleted_at.is_some(),
+        }
     }
 
     fn summarize(&self, summary: &mut Summary) {
@@ -200,11 +221,13 @@ impl<'a> Fates<'a> {
         if progress.has_shared_member {
             return summary.tallies.findings.add(Finding::SharedClientId, expected.len(), case(&expected, &|_| None));
         }
-        let unread = self.not_compacted(world, expected.without(&progress.read));
+        let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();
+        read.add_all(&progress.read);
+        let unread = self.not_compacted(world, expected.without(&read));
         let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
         let position = progress.position.max(furthest_read);
         let mut skipped = unread.within(0..position);
-        skipped.add_all(&from_start(&self.losses.acknowledged).without(&progress.read));
+        skipped.add_all(&from_start(&self.losses.acknowledged).without(&read));
         let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
         summary.tallies.findings.add(Finding::Skipped, skipped.len(), case(&skipped, &jump));
         if !progress.transactional_commits.is_empty() {

@@ -215,9 +215,17 @@ impl OutsideNode {
 
     /// Records a batch that the client sends. Returns the facts to emit, including `BatchRetried` for a retry.
     fn on_batch_sent(&mut self, now: Micros, connection: u64, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
-        let (records, producer_id) = (batch.records.len() as i32, batch.producer_id);
-        let mut told =
-            vec![Fact::BatchSent { partition: partition.clone(), records, acks, connection, producer_id, digests: batch.digests() }];
+        let (records, producer_id, max_timestamp_ms) =
+            (batch.records.len() as i32, batch.producer_id, batch.max_timestamp_ms().unwrap_or(-1));
+        let mut told = vec![Fact::BatchSent {
+            partition: partition.clone(),
+            records,
+            acks,
+            connection,
+            producer_id,
+            max_timestamp_ms,
+            digests: batch.digests(),
+        }];
         if !self.writes.contains_key(partition) && self.writes.len() >= MAX_TRACKED_PARTITIONS {
             return told;
         }
