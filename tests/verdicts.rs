@@ -76,7 +76,7 @@ fn a_fault_that_does_not_strike_fails_the_run() {
         ("on Produce orders after 10s kill 1", "was never triggered."),
     ] {
         assert!(!with(fault).review().has_passed(), "{fault}");
-        assert_says(&with(fault), &["Not tested: 1 fault never struck.", &format!("{fault} {reason}")]);
+        assert_says(&with(fault), &["Not tested: 1 command had no effect.", &format!("{fault} {reason}")]);
     }
     assert!(with("after 1s kill 3 · after 10s start 3").review().has_passed(), "a restart need not happen");
 }
@@ -132,6 +132,34 @@ fn a_key_in_several_partitions_has_no_order() {
     // Why: adding partitions moves keys, and each partition's log still looks in order.
     let moved = "cluster brokers=1 · topic t replicas=1/1 · producer p · produce p t partition=0 key=a value=1 · produce p t partition=1 key=a value=2";
     assert_verdict(moved, "key-order", (NotTested, Some(Finding::KeyInSeveralPartitions)));
+}
+
+#[test]
+fn a_run_that_stops_short_of_the_harm_is_no_all_clear() {
+    // Why: in each of these runs, nothing has gone wrong only because a leader, a consumer or a commit has not got that far.
+    let isolated =
+        A.replace("producer p1", "producer p1 acks=1") + " · cut 1 2 · cut 1 3 · cut 1 3001 · produce p1 orders value=a · wait 5s";
+    assert_verdict(&isolated, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+    assert!(!run(&isolated).review().has_passed());
+    let absent = format!("{GROUP} · consumer d topics=orders group=h · isolate d · produce p1 orders value=a · wait 2m");
+    assert_verdict(&absent, "read-all", (NotTested, Some(Finding::NeverStarted)));
+    let added =
+        format!("{GROUP} · produce p1 orders value=a · partitions orders 2 · producer q · produce q orders partition=1 value=b · wait 1m");
+    assert_verdict(&added, "read-all", (NotTested, Some(Finding::Unread)));
+    assert_verdict(&added, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    let killed = format!(
+        "{A} · consumer c assign=orders-0 · wait 1s · produce p1 orders value=a · wait 1s · kill c · produce p1 orders value=b · wait 1m"
+    );
+    assert_verdict(&killed, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(PIPELINE, "write-within 10s", (NotTested, Some(Finding::OpenTransaction)));
+}
+
+#[test]
+fn a_refused_setting_fails_the_run() {
+    // Why: a topic with a misspelt setting is refused, and the producer then creates one with a single replica.
+    let lab = run("cluster brokers=3 · topic t replicas=1,2,3 min.insync.replica=2 · producer p · produce p t value=a");
+    assert!(!lab.review().has_passed());
+    assert_says(&lab, &["min.insync.replica=2 was refused."]);
 }
 
 #[test]

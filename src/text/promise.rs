@@ -81,7 +81,7 @@ type Template = (&'static str, &'static str);
 /// `has_case` says whether a record or partition is known, and `has_fact` whether an event shows the finding.
 fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Template {
     match finding {
-        Finding::Lost => ("%0 record|s lost; the first is %1.", "레코드 %0개 유실. 첫 레코드는 %1입니다."),
+        Finding::Lost | Finding::LostOutput => ("%0 record|s lost; the first is %1.", "레코드 %0개 유실. 첫 레코드는 %1입니다."),
         Finding::Discarded => (
             "%0 record|s acknowledged and never stored. The producer reused the sequence number of %1, so the leader saw a duplicate.",
             "레코드 %0개가 ack를 받았지만 저장되지 않았습니다. 프로듀서가 %1의 시퀀스 번호를 다시 써서 리더가 중복으로 판단했습니다.",
@@ -110,6 +110,13 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "레코드 %0개가 전송에 실패했습니다. 첫 레코드는 %3|이 %1에 보낸 것입니다.",
         ),
         Finding::WriteFailed => ("%0 record|s failed.", "레코드 %0개가 전송에 실패했습니다."),
+        Finding::TransactionFailed => ("A transaction failed or timed out.", "트랜잭션이 실패했거나 시간 초과됐습니다."),
+        Finding::OpenTransaction => {
+            ("The transaction of %1 was still open when the run ended.", "실행이 끝날 때 %1의 트랜잭션이 아직 열려 있었습니다.")
+        }
+        Finding::NeverStarted => {
+            ("%3 never began to read %1, which has records.", "%1에 레코드가 있는데도 %3|은 읽기를 시작하지 못했습니다.")
+        }
         Finding::EffectTwice => (
             "Group %3 processed %0 input record|s in two committed transactions, from %1 on.",
             "그룹 %3|이 %1부터 입력 레코드 %0개를 커밋된 트랜잭션 두 개에서 처리했습니다.",
@@ -123,8 +130,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::WriteDelay => ("%3 got no ack from %1 for %2.", "%3|이 %2 동안 %1에서 ack를 받지 못했습니다."),
         Finding::Offline => ("Clients could not reach a leader of %1 for %2.", "%2 동안 클라이언트가 %1의 리더에 접근할 수 없었습니다."),
         Finding::Unreplicated => (
-            "The run ended without a leader for %1, and some replica lacks %0 acknowledged record|s. Let it run until a leader is elected.",
-            "%1의 리더가 없는 채로 실행이 끝났고, ack를 받은 레코드 %0개가 일부 복제본에 없습니다. 리더가 선출될 때까지 실행해 보세요.",
+            "The run ended while the leader of %1 was down or cut off, and some replica lacks %0 acknowledged record|s. Let it run until that is over.",
+            "%1의 리더가 멈추거나 단절된 채로 실행이 끝났고, ack를 받은 레코드 %0개가 일부 복제본에 없습니다. 장애가 끝날 때까지 실행해 보세요.",
         ),
         Finding::EqualContents => (
             "The key and value of %0 record|s equal those of an earlier one, such as %1. The clients also repeat records without any failure, so these need not be duplicates. Give each record a unique value.",
@@ -171,8 +178,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
 /// `has_wait` says whether a promise about a time has a longest wait.
 fn kept_template(promise: &Promise, has_wait: bool) -> Template {
     match promise {
-        Promise::NothingLost => ("%0 record|s acknowledged and still stored.", "ack를 받은 레코드 %0개가 모두 보존됐습니다."),
-        Promise::NothingReadLost => ("%0 record|s read and still stored.", "읽은 레코드 %0개가 모두 보존됐습니다."),
+        Promise::NothingLost => ("%0 record|s acknowledged, none lost.", "ack를 받은 레코드 %0개 중 유실은 없습니다."),
+        Promise::NothingReadLost => ("%0 record|s read, none lost.", "읽은 레코드 %0개 중 유실은 없습니다."),
         Promise::StoredOnce => ("%0 record|s stored, each once.", "레코드 %0개가 한 번씩 저장됐습니다."),
         Promise::KeyOrder => ("%0 record|s in order.", "레코드 %0개의 순서가 맞습니다."),
         Promise::ReadAll => ("%0 record|s read, none skipped.", "레코드 %0개를 빠짐없이 읽었습니다."),

@@ -23,7 +23,7 @@ pub fn report_headline(lang: Lang, review: &RunReview) -> String {
     let [broken, untested, kept] = [Outcome::Broken, Outcome::NotTested, Outcome::Kept].map(|outcome| review.count(outcome));
     let (en, ko) = match (broken, untested, kept) {
         (1.., ..) => ("%0 of %2 promise|s broken", "조건 %2개 중 %0개 위반"),
-        _ if !review.unapplied.is_empty() => ("Not tested: %3 fault|s never struck", "시험하지 못함: 장애 %3개가 일어나지 않음"),
+        _ if !review.unapplied.is_empty() => ("Not tested: %3 command|s had no effect", "시험하지 못함: 명령 %3개가 적용되지 않음"),
         (0, _, 0) if review.verdicts.iter().all(|verdict| verdict.finding.is_none()) => ("Nothing was tested", "시험한 조건 없음"),
         (0, 1.., _) => ("%1 of %2 promise|s not tested", "조건 %2개 중 %1개 시험하지 못함"),
         _ if !review.other_harm.is_empty() => ("The promises were kept, but there was other harm", "조건은 충족했지만 다른 피해가 있음"),
@@ -59,10 +59,7 @@ pub fn format_report(lang: Lang, review: &RunReview, world: &World, causes: &[Ca
     };
     let evidence = |verdict| describe_evidence(lang, verdict, |node| world.name(node)).text();
     let verdicts: Vec<String> = review.verdicts.iter().flat_map(|verdict| verdict_lines(lang, verdict, world)).collect();
-    section(
-        Word::NeverStruck,
-        review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref()).text()).collect(),
-    );
+    section(Word::Unapplied, review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref()).text()).collect());
     section(Word::OtherHarmSeen, review.other_harm.iter().map(evidence).collect());
     section(Word::EventsBefore, causes.iter().map(|step| format_cause_step(lang, world, step)).collect());
     section(Word::ErrorsSeen, describe_client_errors(lang, &review.report).iter().map(Rich::text).collect());

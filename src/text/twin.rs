@@ -26,7 +26,7 @@ pub struct ComparedStat {
     pub is_loss: [bool; 2],
 }
 
-/// The statistics of both runs. Skipped and reordered records are listed only if a run has any.
+/// The statistics of both runs. Skipped and reordered records and losses with acks=0 are listed only if a run has any.
 pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat> {
     let count = |en, ko, of: fn(&RunMetrics) -> u64| ComparedStat {
         label: lang.pick(en, ko),
@@ -47,6 +47,8 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
     let stats = [
         Some(count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged)),
         Some(ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) }),
+        (a.missing_without_ack + b.missing_without_ack > 0)
+            .then(|| count("lost with acks=0", "acks=0 유실", |of| of.missing_without_ack)),
         (a.skipped + b.skipped > 0).then_some(skipped),
         Some(count("stored twice", "중복 저장", |outcome| outcome.stored_twice)),
         (a.out_of_order + b.out_of_order > 0).then(|| count("out of order", "순서 뒤바뀜", |outcome| outcome.out_of_order)),
@@ -280,7 +282,10 @@ pub fn comparison_lines(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, mo
     lines.extend(figures.iter().map(|ComparedStat { label, values: [a, b], .. }| line(label, [a, b])));
     lines.push(String::new());
     let Some((first, rest)) = comparison.differences.split_first() else {
-        lines.push(lang.pick("No difference, apart from timing.", "타이밍 외에는 차이가 없습니다.").to_owned());
+        lines.push(match a.is_similar_to(b) {
+            true => lang.pick("No difference, apart from timing.", "타이밍 외에는 차이가 없습니다.").to_owned(),
+            false => lang.pick("The figures differ, but no event does so far.", "수치는 다르지만, 아직 다른 이벤트는 없습니다.").to_owned(),
+        });
         return lines;
     };
     let told = |one: &RunDifference| {

@@ -100,7 +100,7 @@ words! {
     CopyReport "Copy report" "보고서 복사",
     Broken "broken" "위반",
     NotTested "not tested" "시험 안 됨",
-    NeverStruck "Faults that never struck" "일어나지 않은 장애",
+    Unapplied "Commands that had no effect" "적용되지 않은 명령",
     OtherHarmSeen "Not promised, but observed" "조건에는 없지만 관찰된 피해",
     EventsBefore "What led to it" "그 전에 일어난 일",
     ErrorsSeen "Errors returned to clients" "클라이언트가 받은 오류",

@@ -57,7 +57,8 @@ fn leads_from_the_opening_scene_to_a_loss_and_back() -> TestResult {
     ensure(told.contains("in a copy of the run") && !is_playing(&browser)?, || format!("playback is running, or the verdict is {told:?}"))?;
     let searched_at = time(&browser)?;
     browser.wait_for("return !!one('button', 'Runs: acks=1') && !!one('button', 'compare acks=all')")?;
-    browser.click("one('button', 'compare acks=all')")?;
+    // The results of other remedies replace the button, so a click at its coordinates could miss.
+    browser.wait_for("const button = one('button', 'compare acks=all'); button?.click(); return !!button")?;
     browser.wait_for("return !!one('row', 'lost after ack10', section('acks=all'))")?;
     let colours = "const colour = (element) => getComputedStyle(element).color, cells = one('row', 'lost after ack10', section('acks=all')).cells; \
                    return [cells[1], one('button', 'lost', one('group', 'A: ')), cells[2]].map(colour)";
@@ -123,7 +124,7 @@ fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> TestResult {
     click_tool(&browser, "Start over")?;
     browser.wait_for("return !!playground.state().topics.orders")?;
     browser.js_with("location.hash = new URL(arguments[0]).hash", &[link])?;
-    browser.wait_for("return !!playground.state().topics.t && !!section('1 of 1 promises broken')").map(|_| ())
+    browser.wait_for("return !!playground.state().topics.t && !!section('1 of 1 promise broken')").map(|_| ())
 }
 
 /// A JavaScript expression that finds a bar of the chart. The bar counts the runs with `setting` that lost a record (if `loses`) or lost
@@ -242,6 +243,7 @@ fn runs_in_the_background_and_can_be_stopped_and_resumed() -> TestResult {
     // Why: a search can take minutes. The user should not have to wait for it, or lose its progress.
     const KEPT: &str = "document.querySelectorAll('td [data-outcome=kept]').length";
     let (browser, _site) = open_paused()?;
+    start_small_cluster(&browser, "min.insync.replicas=2", "all")?;
     open_form(&browser)?;
     browser.click("one('input', '2 faults')?.closest('label')")?;
     browser.click("one('button', 'Search', section('Can this lose my data?'))")?;

@@ -78,7 +78,8 @@ fn print(a: &Lab, b: &Lab, comparison: &Comparison, out: &mut impl Write) -> io:
     for line in twin::comparison_lines(Lang::En, [a, b], comparison, MAX_EXTRA_DIFFERENCES) {
         writeln!(out, "{}", line.trim_end())?;
     }
-    Ok(if comparison.differences.is_empty() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
+    let [one, other] = &comparison.metrics;
+    Ok(if comparison.differences.is_empty() && one.is_similar_to(other) { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
 }
 
 /// Reruns the scenario with each candidate change and prints the outcome of each.

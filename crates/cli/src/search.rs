@@ -20,6 +20,7 @@ use kafka_playground::text::search::{
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::command::Command as Line;
 use kafka_playground::world::error::{LineError, ScenarioError};
+use kafka_playground::world::script::Script;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -43,9 +44,9 @@ pub(crate) struct SearchArgs {
     #[arg(required = true)]
     file: Option<String>,
     /// The promise to check: nothing-lost, nothing-read-lost, stored-once, key-order, read-once, "read-within 30s" and others; see
-    /// `kafka-playground help promise`
-    #[arg(long, default_value = "nothing-lost")]
-    promise: String,
+    /// `kafka-playground help promise` [default: the promise in FILE, or nothing-lost]
+    #[arg(long)]
+    promise: Option<String>,
     /// Maximum number of faults in one run
     #[arg(long, value_name = "N", default_value_t = 2)]
     faults: usize,
@@ -141,11 +142,20 @@ impl SearchArgs {
         let parse = |line: &String| {
             Line::parse(line).map_err(|error| SearchError::Meanwhile(line.as_str().into(), Box::new(LineError::Unreadable(error))))
         };
-        let (meanwhile, promise) =
-            match (self.meanwhile.iter().map(parse).collect(), search::parse_promise(&format!("promise {}", self.promise))) {
-                (Ok(meanwhile), Ok(promise)) => (meanwhile, promise),
-                (Err(wrong), _) | (_, Err(wrong)) => return print_error(format_error(&file, wrong)),
-            };
+        let steps = Script::parse(&usual.scenario).map(|script| script.steps).unwrap_or_default();
+        let in_file: Vec<_> = steps.into_iter().map(|step| step.command).filter(|command| matches!(command, Line::Promise(_))).collect();
+        let promise = match (self.promise, &in_file[..]) {
+            (Some(promise), _) => format!("promise {promise}"),
+            (None, []) => usual.promise.to_string(),
+            (None, [only]) => only.to_string(),
+            (None, several) => {
+                return print_error(format!("{file}: found {} promises, expected one; choose one with --promise", several.len()));
+            }
+        };
+        let (meanwhile, promise) = match (self.meanwhile.iter().map(parse).collect(), search::parse_promise(&promise)) {
+            (Ok(meanwhile), Ok(promise)) => (meanwhile, promise),
+            (Err(wrong), _) | (_, Err(wrong)) => return print_error(format_error(&file, wrong)),
+        };
         let question = SearchSpec {
             promise,
             kinds: if self.kinds.is_empty() { usual.kinds.clone() } else { self.kinds },

@@ -56,7 +56,7 @@ fn a_fault_that_is_never_triggered_fails_the_run() {
     let run =
         test("never", "cluster brokers=1\ntopic orders replicas=1\non Produce order nth=40 kill 1\n", |address| _ = metadata(address));
     assert_eq!(run.code, Some(1), "{}", run.said);
-    assert!(run.said.contains("Faults that never struck:\n  on Produce order nth=40 kill 1 was never triggered.\n"), "{}", run.said);
+    assert!(run.said.contains("Commands that had no effect:\n  on Produce order nth=40 kill 1 was never triggered.\n"), "{}", run.said);
     assert!(run.junit.contains(r#"failures="1""#), "{}", run.junit);
 }
 

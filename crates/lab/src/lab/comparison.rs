@@ -39,6 +39,8 @@ pub struct RunMetrics {
     pub acknowledged: u64,
     /// Acknowledged records that were lost.
     pub lost: u64,
+    /// Records that were sent with acks=0 and are not stored.
+    pub missing_without_ack: u64,
     /// Records that a group passed without reading them.
     pub skipped: u64,
     pub stored_twice: u64,
@@ -56,6 +58,7 @@ impl RunMetrics {
         RunMetrics {
             acknowledged: report.total(|tally| tally.acknowledged),
             lost: report.lost_count(),
+            missing_without_ack: report.findings.count(Finding::MissingWithoutAck),
             skipped: report.findings.count(Finding::Skipped),
             stored_twice: report.findings.count(Finding::StoredTwice),
             out_of_order: report.findings.count(Finding::OutOfOrder),
@@ -67,7 +70,9 @@ impl RunMetrics {
 
     /// Whether the two sets of metrics have equal record counts, and none of their durations differ significantly.
     pub fn is_similar_to(&self, other: &RunMetrics) -> bool {
-        let counts = |of: &RunMetrics| (of.acknowledged, of.lost, of.skipped, of.stored_twice, of.out_of_order, of.read_twice);
+        let counts = |of: &RunMetrics| {
+            (of.acknowledged, of.lost, of.missing_without_ack, of.skipped, of.stored_twice, of.out_of_order, of.read_twice)
+        };
         counts(self) == counts(other)
             && !durations_differ_significantly(self.leaderless, other.leaderless)
             && !durations_differ_significantly(self.slowest_ack, other.slowest_ack)

@@ -2,9 +2,11 @@
 
 use super::why::{CauseStep, WhyTarget, combined_cause_chain};
 use super::{Lab, RecordedCommand, Replay};
+use crate::kafka::config::ConfigError;
 use crate::kafka::record::TopicPartition;
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, Finding};
+use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise};
 use crate::world::error::LineError;
 use crate::world::promise::{Outcome, PromiseVerdict};
@@ -22,7 +24,7 @@ pub struct RunReview {
     /// Verdicts that show harm which no promise of the run covers. They do not fail the run.
     pub other_harm: Vec<PromiseVerdict>,
     pub report: ClientImpactReport,
-    /// The lines that should have injected a fault and did not, each with the reason if it was refused.
+    /// The faults that never struck and the settings that Kafka refused, each with the reason if it was refused.
     pub unapplied: Vec<(String, Option<LineError>)>,
     has_own_promises: bool,
 }
@@ -41,7 +43,11 @@ impl RunReview {
         let mut other_harm: Vec<_> = others.filter(|other| !promises.contains(other)).map(|other| other.evaluate(&report, world)).collect();
         let is_new = |other: &PromiseVerdict| verdicts.iter().all(|verdict| verdict.finding != other.finding);
         other_harm.retain(|other| (other.outcome == Outcome::Broken && is_new(other)) || other.missing_without_ack > 0);
-        let unapplied = world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused))).collect();
+        let mut unapplied: Vec<_> =
+            world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused))).collect();
+        let refused =
+            |error: &ConfigError| (format!("{}={}", error.name, error.found), Some(LineError::Refused(Refusal::Config(error.clone()))));
+        unapplied.extend(report.refused_configs.iter().map(|error| refused(error)));
         RunReview { verdicts, other_harm, report, unapplied, has_own_promises }
     }
 
@@ -56,10 +62,11 @@ impl RunReview {
     }
 
     /// Whether a verdict fails the run. The run's own promises must be tested. Without any, it is enough that one default promise was
-    /// tested, or that an external client connected.
+    /// tested, or that an external client connected, as long as no loss is pending.
     pub fn fails_run(&self, verdict: &PromiseVerdict) -> bool {
         match verdict.outcome {
             Outcome::Broken => true,
+            Outcome::NotTested if verdict.finding == Some(Finding::Unreplicated) => true,
             Outcome::NotTested => self.has_own_promises || (self.count(Outcome::Kept) == 0 && !self.report.coverage.has_external_clients),
             Outcome::Kept => false,
         }

@@ -91,7 +91,8 @@ impl Evidence {
     /// Starts with the first line of the scenario that failed to create a topic or a client, or to change a configuration.
     pub(super) fn of_scenario(ScenarioResult { script, answers, world, .. }: &ScenarioResult) -> Evidence {
         let has_failed = |command: &Command| match command {
-            Command::Topic { topic, .. } => world.partitions(topic).is_empty(),
+            // A producer may have created the topic afterwards, with other settings.
+            Command::Topic { .. } => true,
             Command::Producer { producer: name, .. } | Command::Consumer { consumer: name, .. } | Command::Share { consumer: name, .. } => {
                 world.client(name).is_none_or(|node| !world.clients.contains_key(&node))
             }

@@ -23,8 +23,9 @@ use super::command::SubscriptionSpec;
 use super::fate::Losses;
 use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
+use crate::kafka::config::ConfigError;
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::fact::{Fact, FactKind, ShareChange};
+use crate::kafka::fact::{Fact, FactKind, ShareChange, TransactionEndReason};
 use crate::kafka::log::Log;
 use crate::kafka::record::{RecordId, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SortedMap};
@@ -108,6 +109,7 @@ pub struct ClientAccounting {
     /// The first fact of each fault, and the origin of the latest one.
     faults: Vec<FactAt>,
     last_fault_origin: Option<Origin>,
+    refused_configs: Vec<Rc<ConfigError>>,
     expired: Vec<i32>,
     has_silent_failure: bool,
     /// What was already lost when accounting began.
@@ -245,7 +247,16 @@ impl ClientAccounting {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.
             Fact::RequestFailed { error: Some(error), .. } if *error != ErrorCode::NetworkException => self.count_error(node, error.name()),
             Fact::Connected => _ = self.outside.insert(node),
+            // An external client gets the error of its own request.
+            Fact::AdminRefused { config: Some(config), .. } if self.outside.is_empty() => self.refused_configs.push(config.clone()),
+            Fact::TransactionDecided { by: TransactionEndReason::TimedOut, .. } => {
+                self.tallies.findings.add(Finding::TransactionFailed, 1, None)
+            }
+            Fact::PartitionsAdded { topic, from, to } => self.on_partitions_added(at, topic, *from..*to),
+            // The records of a simulated consumer without a group wait for its restart.
+            Fact::Killed if !self.outside.contains(&node) && !self.groups.contains_key(&node) => {}
             Fact::TransactionFailed { error, .. } => {
+                self.tallies.findings.add(Finding::TransactionFailed, 1, None);
                 self.count_error(node, error.name());
                 ClientStats::add(&mut self.tallies.clients.entry(ReportedClient::Producer(node)).or_default().errors, error.name(), 1);
             }

@@ -303,11 +303,13 @@ impl RecordLedger {
                 }
             }
             Fact::TransactionBegun { id } => {
-                // An earlier transaction without a decision was forgotten by its coordinator.
-                let earlier = self.transactions.iter().filter(|((producer, _), _)| *producer == node).flat_map(|(_, of)| &of.acknowledged);
-                earlier.for_each(|(partition, records)| records_of(&mut self.partitions, partition).abort(*records));
+                self.abort_undecided(|producer, _| producer == node);
                 self.transactions.retain(|(producer, _), _| *producer != node);
                 self.transactions.insert((node, id.clone()), OpenTransaction::default());
+            }
+            Fact::ProducerIdAssigned { .. } => {
+                let id = cluster.producer(node).and_then(|producer| producer.client.config().transactional_id.clone());
+                self.abort_undecided(|producer, other| producer != node && Some(other) == id.as_ref());
             }
             Fact::TransactionDecided { id, commit: true, .. } => self.transactions.retain(|(_, other), _| other != id),
             Fact::TransactionDecided { id, commit: false, .. } => {
@@ -331,6 +333,13 @@ impl RecordLedger {
             }
             _ => {}
         }
+    }
+
+    /// Ends the selected transactions, which their coordinator has forgotten without a decision. They can never commit.
+    fn abort_undecided(&mut self, is_over: impl Fn(NodeId, &Rc<str>) -> bool) {
+        let over = self.transactions.iter().filter(|((producer, id), _)| is_over(*producer, id)).flat_map(|(_, of)| &of.acknowledged);
+        over.for_each(|(partition, records)| records_of(&mut self.partitions, partition).abort(*records));
+        self.transactions.retain(|(producer, id), of| !is_over(*producer, id) || of.aborted);
     }
 
     fn sent_mut(&mut self, record: RecordId) -> Option<&mut LedgerSend> {

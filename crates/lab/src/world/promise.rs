@@ -97,12 +97,14 @@ impl Promise {
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
-            Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread]),
+            Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread, F::NeverStarted]),
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
-            Promise::EffectOnce => (&[F::EffectTwice, F::NoEffect, F::SkippedInput], &[F::UncertainEffect, F::SharedClientId]),
+            Promise::EffectOnce => {
+                (&[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput], &[F::UncertainEffect, F::SharedClientId])
+            }
             Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId]),
-            Promise::WriteWithin(_) => (&[F::WriteDelay, F::WriteFailed], &[F::HiddenWait]),
-            Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId]),
+            Promise::WriteWithin(_) => (&[F::WriteDelay, F::WriteFailed, F::TransactionFailed], &[F::HiddenWait, F::OpenTransaction]),
+            Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId, F::NeverStarted]),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),
         }

@@ -145,7 +145,8 @@ impl RecordSet {
 fn offsets_of(log: &Log, epoch: i32) -> (i64, i64) {
     let entries = log.epochs.entries();
     match entries.iter().position(|entry| entry.epoch == epoch) {
-        Some(at) => (entries[at].start_offset, entries.get(at + 1).map_or(log.end_offset(), |next| next.start_offset)),
+        // After a power loss, the cache has epochs beyond the end of the log until the broker starts.
+        Some(at) => (entries[at].start_offset, entries.get(at + 1).map_or(i64::MAX, |next| next.start_offset).min(log.end_offset())),
         None => (i64::MAX, i64::MAX),
     }
 }

@@ -55,11 +55,7 @@ pub(super) fn build_view(lang: Lang, review: &RunReview, world: &World, name: &s
         ],
         promises: review.verdicts.iter().map(promised).collect(),
         sections: [
-            (
-                Word::NeverStruck,
-                true,
-                review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref())).collect(),
-            ),
+            (Word::Unapplied, true, review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref())).collect()),
             (Word::OtherHarmSeen, true, review.other_harm.iter().map(|verdict| promised(verdict).proof).collect()),
             (Word::ErrorsSeen, false, describe_client_errors(lang, report)),
         ],

@@ -82,8 +82,7 @@ impl Audit {
     /// Registers a group that is already reading a partition when the audit begins, and the records that it has yet to read.
     pub(super) fn begin_group(&mut self, world: &World, group: &Rc<str>, partition: &TopicPartition, next: i64, owner: Option<NodeId>) {
         let known_from = self.partition(partition).groups.values().filter_map(|progress| progress.start).min().unwrap_or(i64::MAX);
-        let mut progress = GroupProgress::starting_at(next);
-        progress.was_assigned = true;
+        let mut progress = GroupProgress::assigned_at(next);
         progress.members.extend(owner);
         self.partition(partition).groups.insert(group.clone(), progress);
         let Some(replica) = world.leader(partition).and_then(|leader| world.brokers.get(&leader)?.replicas.get(partition)) else { return };
@@ -219,7 +218,7 @@ impl Audit {
             Fact::PartitionsAdded { topic, from, to } => {
                 let partitions = &mut self.topics.get_mut(topic)?.partitions;
                 let started = partitions.values().flat_map(|of| &of.groups).filter(|(_, of)| of.was_assigned && of.start.is_some());
-                let groups: SortedMap<_, _> = started.map(|(group, _)| (group.clone(), GroupProgress::starting_at(0))).collect();
+                let groups: SortedMap<_, _> = started.map(|(group, _)| (group.clone(), GroupProgress::assigned_at(0))).collect();
                 (*from..*to).for_each(|index| partitions.entry(index).or_default().groups = groups.clone());
             }
             // A topic can take the name of one that the controllers have lost. The ledger keeps the losses of that one.

@@ -31,6 +31,10 @@ pub enum Finding {
     ReadTwice,
     /// A producer gave up on records.
     WriteFailed,
+    /// Transactions failed or timed out.
+    TransactionFailed,
+    /// A pipeline's committed output was lost.
+    LostOutput,
     /// Committed transactions processed input records twice.
     EffectTwice,
     /// A transaction committed the offsets of input records that only an aborted transaction had processed.
@@ -45,7 +49,7 @@ pub enum Finding {
     /// The time in which clients could not reach a leader of a partition.
     Offline,
     // ---- doubts
-    /// Acknowledged records are missing on some replica of a partition that has no leader at the end.
+    /// Acknowledged records are missing on some replica of a partition whose leader is missing or cut off at the end.
     Unreplicated,
     /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
     EqualContents,
@@ -59,6 +63,10 @@ pub enum Finding {
     SharedClientId,
     /// A group had not read records when the run ended.
     Unread,
+    /// A running consumer has no position in partitions that it subscribes to and that have records.
+    NeverStarted,
+    /// Acknowledged records belong to a transaction that is still open.
+    OpenTransaction,
     /// A pipeline may have processed input records twice or not at all, and its output does not show it.
     UncertainEffect,
     /// Partitions have no leader at the end.

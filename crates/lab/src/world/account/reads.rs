@@ -4,9 +4,10 @@ use super::finding::{Finding, WorstCase};
 use super::history::FactAt;
 use super::report::{ClientWait, ReportedClient, Reread};
 use super::{ClientAccounting, Tallies};
-use crate::kafka::record::{OffsetRange, RecordId, TopicPartition};
+use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
 use crate::world::trace::TraceEntry;
+use std::ops::Range;
 use std::rc::Rc;
 
 /// Ordering is checked for at most this many keys per reader. Further keys are not checked.
@@ -84,6 +85,17 @@ impl ClientAccounting {
             if let Some(reader) = of.readers.get_mut(&client) {
                 reader.is_done = reader.waits_since.is_none();
             }
+        }
+    }
+
+    /// Lets the records of new partitions wait for the groups that are reading the topic.
+    pub(super) fn on_partitions_added(&mut self, at: Micros, topic: &Topic, indexes: Range<i32>) {
+        let readers = self.partitions.get(&TopicPartition::new(topic, 0)).into_iter().flat_map(|of| &of.readers);
+        let groups = readers.filter(|(client, reader)| matches!(client, ReportedClient::Group(_)) && !reader.is_done);
+        let readers: SortedMap<_, _> =
+            groups.map(|(client, _)| (client.clone(), ReaderProgress { next: Some(0), ..ReaderProgress::new(at) })).collect();
+        for index in indexes {
+            self.partitions.entry(TopicPartition::new(topic, index)).or_default().readers = readers.clone();
         }
     }
 

@@ -3,6 +3,7 @@
 use super::finding::{Finding, Findings};
 use super::history::FactAt;
 use super::lane::ActivityTimeline;
+use crate::kafka::config::ConfigError;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId, SortedMap};
@@ -137,6 +138,8 @@ pub struct ClientImpactReport {
     /// The first fact of each fault that struck.
     pub(crate) faults: Vec<FactAt>,
     pub notes: Vec<Note>,
+    /// The settings of the scenario that Kafka refused. The cluster is then not the one that the scenario describes.
+    pub(crate) refused_configs: Vec<Rc<ConfigError>>,
     /// Sorted by error, then by client.
     pub errors: Vec<ClientErrorCount>,
     pub acks: ActivityTimeline,

@@ -7,9 +7,11 @@ use super::{ClientAccounting, Tallies};
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::record::TopicPartition;
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
+use crate::world::command::SubscriptionSpec;
 use crate::world::fate::{Losses, OffsetAndEpoch};
+use std::collections::BTreeSet;
 
 /// A client that sends the same request this many times in a row is probably stuck.
 const MIN_REPORTED_REPEATS: u64 = 1_000;
@@ -35,6 +37,7 @@ impl ClientAccounting {
         let mut tallies = self.tallies.clone();
         self.add_ongoing_ack_waits(world, now, &mut tallies);
         self.add_ongoing_read_waits(world, now, &mut tallies);
+        self.add_unstarted_consumers(world, now, &mut tallies);
         self.holes.cases(world).for_each(|hole| tallies.findings.add(Finding::Gap, 1, Some(hole)));
         let coverage = Coverage {
             partitions: self.leaders.report(now, &mut tallies.findings),
@@ -43,8 +46,21 @@ impl ClientAccounting {
             ..Coverage::default()
         };
         let offline: Vec<TopicPartition> = self.leaders.outages(now).map(|outage| outage.partition).collect();
-        for partition in &offline {
-            let at_risk = world.ledger.unreplicated(world, partition);
+        let cut: BTreeSet<NodeId> = world.network.changed_links().filter(|(_, link)| link.cut).flat_map(|((a, b), _)| [*a, *b]).collect();
+        let cut_leader = |partition: &TopicPartition| {
+            let leader = world.leader(partition).filter(|leader| cut.contains(&NodeId(*leader)))?;
+            Some(world.brokers.get(&leader)?.replicas.get(partition)?.high_watermark)
+        };
+        // A leader with a cut link may be about to be replaced. Its uncommitted records are at risk then.
+        let cut_off = self.partitions.keys().filter(|of| !offline.contains(of)).filter_map(|of| Some((of, cut_leader(of)?)));
+        for (partition, from) in offline.iter().map(|partition| (partition, 0)).chain(cut_off) {
+            let at_risk = world.ledger.unreplicated(world, partition).within(from..i64::MAX);
+            let is_in_flight = |offset| {
+                self.partitions.get(partition).and_then(|of| of.history.stored_at(offset)).is_some_and(|stored| now - stored.at < SECOND)
+            };
+            if !offline.contains(partition) && at_risk.lowest().is_some_and(|first| is_in_flight(first.offset)) {
+                continue;
+            }
             let case = at_risk.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
             tallies.findings.add(Finding::Unreplicated, at_risk.len(), case);
         }
@@ -79,6 +95,7 @@ impl ClientAccounting {
             largest_reread: self.largest_reread.clone(),
             faults: self.faults.clone(),
             notes: self.notes(world),
+            refused_configs: self.refused_configs.clone(),
             errors: self.error_counts(world),
             acks,
             reads,
@@ -98,6 +115,25 @@ impl ClientAccounting {
                 if let Some(stored) = of.history.stored_at(offset).filter(|_| is_independent) {
                     let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
                     tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: now, fact: None });
+                }
+            }
+        }
+    }
+
+    /// Finds the simulated consumers that have never come to a partition with records, for example because they are cut off.
+    fn add_unstarted_consumers(&self, world: &World, now: Micros, tallies: &mut Tallies) {
+        for (node, consumer) in world.consumers().filter(|(node, _)| world.is_up(**node)) {
+            let (partitions, client) = match (&consumer.subscription, &consumer.group) {
+                (SubscriptionSpec::Topics(topics), Some(group)) => {
+                    (topics.iter().flat_map(|topic| world.partitions(topic)).collect(), ReportedClient::Group(group.clone()))
+                }
+                (SubscriptionSpec::Partitions(partitions), _) => (partitions.clone(), ReportedClient::Consumer(*node)),
+                (SubscriptionSpec::Topics(_), None) => continue,
+            };
+            for partition in &partitions {
+                if self.partitions.get(partition).is_some_and(|of| of.end > 0 && !of.readers.contains_key(&client)) {
+                    let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, -1, None, now) };
+                    tallies.findings.add(Finding::NeverStarted, 1, Some(case));
                 }
             }
         }

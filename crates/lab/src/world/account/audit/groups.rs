@@ -57,8 +57,13 @@ pub(super) struct GroupProgress {
 }
 
 impl GroupProgress {
-    pub(super) fn starting_at(offset: i64) -> GroupProgress {
+    fn starting_at(offset: i64) -> GroupProgress {
         GroupProgress { start: Some(offset), position: offset, ..GroupProgress::default() }
+    }
+
+    /// The progress of a group that is expected to read from `offset` on.
+    pub(super) fn assigned_at(offset: i64) -> GroupProgress {
+        GroupProgress { was_assigned: true, ..GroupProgress::starting_at(offset) }
     }
 
     pub(super) fn assign(&mut self, node: NodeId) {

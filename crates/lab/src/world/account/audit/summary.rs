@@ -40,7 +40,7 @@ impl Audit {
     /// Adds the findings about all records to a report.
     pub(in crate::world::account) fn summarize(&self, summary: &mut Summary) {
         let existing = self.topics.iter().map(|(name, topic)| (name, None, topic));
-        let (mut inputs, mut outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut inputs, mut lost_outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new());
         for (name, deleted_at, topic) in self.deleted.iter().map(|(name, at, topic)| (name, Some(*at), topic)).chain(existing) {
             let fates = topic.partitions.iter().map(|(index, audit)| (*index, Fates::new(summary, name, *index, audit, deleted_at)));
             let mut fates: SortedMap<i32, Fates> = fates.collect();
@@ -50,11 +50,19 @@ impl Audit {
                 fates.summarize(summary);
                 let groups = fates.audit.groups.iter().filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member);
                 inputs.extend(groups.map(|(group, progress)| (fates.partition.clone(), group, progress)));
+                if !fates.losses.acknowledged.is_empty() {
+                    let outputs: RecordSet = fates.audit.transactions.batches.iter().map(|batch| batch.offsets).collect();
+                    let lost = fates.losses.acknowledged.intersection(&outputs);
+                    lost_outputs.extend(
+                        lost.lowest().map(|first| (lost.len(), WorstCase::of_record(&fates.partition, first.offset, None, summary.now))),
+                    );
+                }
                 losses.push((fates.audit, fates.losses.gone));
             }
         }
         if inputs.iter().any(|(.., progress)| !progress.transactional_commits.is_empty()) {
-            outputs.extend(losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)));
+            lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
+            let outputs: Vec<_> = losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)).collect();
             pipelines::check(&inputs, &outputs, &mut summary.tallies.findings);
         }
     }
@@ -196,6 +204,10 @@ impl<'a> Fates<'a> {
         summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
         summary.coverage.aborted_before_readers += self.aborted.without(&self.losses.gone).within(0..audit.committed_reads_end).len();
+
+        let open = self.open.intersection(&audit.acknowledged);
+        let case = open.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));
+        summary.tallies.findings.add(Finding::OpenTransaction, open.len(), case);
 
         let mut uncommitted = self.aborted.clone();
         uncommitted.add_all(&self.open);
