@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        option: ["--all", "--failures"]
+        option: ["--all", "--failures", "--verdicts --all"]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-java@v5

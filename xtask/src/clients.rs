@@ -15,6 +15,7 @@ mod report;
 mod server;
 mod speed;
 mod steps;
+mod verdicts;
 
 use crate::Arguments;
 use list::{CLIENTS, Client};
@@ -28,10 +29,16 @@ const OUTPUT_TIMEOUT: Duration = Duration::from_secs(60);
 /// Tests the selected clients, and prints the tables of results.
 pub fn run(given: &[String]) -> Result<(), String> {
     let (names, options): (Vec<_>, Vec<_>) = given.iter().cloned().partition(|word| CLIENTS.iter().any(|client| client.name == word));
-    let given = Arguments::read(&options, &["--all", "--kafka", "--failures", "--page", "--speed", "--franz-tests"], &["--bootstrap"])?;
+    let given = Arguments::read(
+        &options,
+        &["--all", "--kafka", "--failures", "--page", "--speed", "--franz-tests", "--verdicts"],
+        &["--bootstrap"],
+    )?;
     let cluster = if given.has("--kafka") { ClusterKind::Kafka } else { ClusterKind::Playground };
     if given.has("--failures") {
         return failures::check_exactly_once(100_000).and_then(|()| failures::check_acks_one_data_loss());
+    } else if given.has("--verdicts") {
+        return if given.has("--all") { verdicts::run(10_000, 500) } else { verdicts::run(500, 0) };
     } else if given.has("--page") {
         return page::run();
     } else if given.has("--speed") {

@@ -31,6 +31,7 @@ cargo xtask lint                                                 check the forma
 cargo xtask clients [NAME... | --all]                            test stock clients' features, and run them through broker faults
 cargo xtask clients [NAME...] --kafka | --bootstrap HOST:PORT    test their features against a real broker, or yours
 cargo xtask clients --failures | --speed | --franz-tests         test rebalances and data loss; measure them; run franz-go's own tests
+cargo xtask clients --verdicts [--all]                           compare reports with an independent checker in random runs
 cargo xtask clients --page                                       break the cluster on its page under two of them, and measure the page
 cargo xtask mutants [NAME...]                                    remove one replication rule at a time, and check that the search finds data loss
 cargo xtask docs                                                 build the documentation in dist/docs, after `dist`

@@ -74,6 +74,12 @@ pub(super) fn stdout_lines(process: &mut Child) -> Receiver<String> {
     lines
 }
 
+/// Compiles `kafka-playground` with a Cargo profile, and returns its path.
+pub(super) fn compile(profile: &str) -> Result<PathBuf, String> {
+    build::run_command("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
+    Ok(build::target_dir().join(build::profile_dir(profile)).join("kafka-playground"))
+}
+
 impl ClusterProcess {
     fn new(command: &mut Command) -> Result<ClusterProcess, String> {
         let mut process = command.spawn().map_err(|e| format!("{:?}: {e}", command.get_program()))?;
@@ -92,12 +98,7 @@ impl ClusterProcess {
 
     /// Compiles the simulated cluster with a Cargo profile, and starts it with the extra arguments.
     pub(super) fn start_simulated(profile: &str, arguments: &[&str]) -> Result<ClusterProcess, String> {
-        build::run_command(
-            "compiling the server",
-            Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]),
-        )?;
-        let folder = build::profile_dir(profile);
-        ClusterProcess::serve(&build::target_dir().join(folder).join("kafka-playground"), arguments)
+        ClusterProcess::serve(&compile(profile)?, arguments)
     }
 
     /// Starts the simulated cluster with a scenario. `name` names the scenario's file.

@@ -1,0 +1,129 @@
+"""Finds harm in what clients saw and in the final logs, as Jepsen's Kafka workload does. Every record has a unique value."""
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+from itertools import combinations
+
+NO_ANSWER = "a commit got no answer"
+
+
+@dataclass
+class Send:
+    producer: str
+    partition: int
+    key: str
+    value: str
+    sent: int = 0  # The step at which it was sent; 0 if it may be older than the groups.
+    pending: int = -1  # A step at which it had no result yet.
+    answered: int = 0  # A step by which it had one.
+    offset: int | None = None  # Set if it was acknowledged.
+    failed: bool = False
+    unseen_ack: bool = False  # A broker may have acknowledged it, after the application had got an error.
+    transaction: str | None = None  # "committed", "aborted", "abandoned" without an end, or "unknown" if the commit got no answer.
+
+
+@dataclass(frozen=True)
+class Read:
+    group: str
+    read_committed: bool
+    partition: int
+    offset: int
+    value: str
+
+
+@dataclass
+class History:
+    sends: list = field(default_factory=list)  # In the order in which they were sent.
+    reads: list = field(default_factory=list)
+    logs: dict = field(default_factory=dict)  # Partition: {offset: value, "COMMIT" or "ABORT"}. One transactional id writes to each.
+    deleted: list = field(default_factory=list)  # The parts of logs that `delete-records` removed, in the same form.
+    starts: dict = field(default_factory=dict)  # (group, partition): its first position.
+    prefetches: bool = False  # Whether a consumer can fetch records that the application never gets.
+
+
+@dataclass
+class Finding:
+    checked: int  # The number of records that the promise applies to.
+    harmed: set  # Their values.
+    unseen: int = 0  # How many more the cluster may count.
+    undecided: dict = field(default_factory=dict)  # Value: why the clients can't tell whether it was harmed.
+    unread: set = field(default_factory=set)  # The values that a group has not reached.
+    invented: set = field(default_factory=set)  # The missing values whose ack had no offset, so no broker gave it.
+
+
+def check(history):
+    """Returns a Finding for each promise."""
+    sends = {send.value: send for send in history.sends}
+    copies, marker = {}, {}  # Each value's offsets, and the first marker after it.
+    for log in [*history.deleted, *history.logs.values()]:
+        following = None
+        for offset, value in sorted(log.items(), reverse=True):
+            if value in ("COMMIT", "ABORT"):
+                following = value
+            else:
+                copies.setdefault(value, set()).add(offset)
+                marker[value] = following if sends[value].transaction else None
+    deleted = {value for log in history.deleted for value in log.values()}  # These come first, even if their offsets are used again.
+    # An ABORT marker doesn't settle an unanswered commit: a COMMIT marker before it may have been lost.
+    unknown = {value for value, send in sends.items() if send.transaction == "unknown" and marker.get(value) != "COMMIT"}
+    aborted = {value for value, send in sends.items() if send.transaction in ("aborted", "abandoned")}
+    # A committed record is of no use if its marker was lost and a later one aborts it.
+    stored = {value for value in copies if value not in aborted and marker[value] != "ABORT"}
+    acked = {value for value, send in sends.items() if send.offset is not None} - aborted
+    read = {read.value for read in history.reads} - aborted
+    read_committed = {read.value for read in history.reads if read.read_committed}
+    hanging = sum(sends[value].transaction == "abandoned" or not marker[value] for value in aborted & copies.keys())
+    inferred = {value for value in acked & stored if sends[value].offset < 0}  # librdkafka infers these acks from later ones.
+    unseen_acks = sum(send.unseen_ack for send in history.sends) + len(inferred)
+
+    def finding(checked, harmed, unseen=0):
+        undecided = dict.fromkeys(harmed & unknown, NO_ANSWER)
+        return Finding(len(checked - unknown), harmed - unknown, unseen + len(checked & unknown), undecided)
+
+    findings = {
+        "nothing-lost": finding(acked - inferred, acked - stored, unseen_acks),
+        "nothing-read-lost": finding(read, read - stored, len(sends.keys() - read) if history.prefetches else 0),
+        "stored-once": finding(stored, {f"{value}@{offset}" for value in stored for offset in sorted(copies[value])[1:]}, hanging),
+        "key-order": key_order(history, {value: (value not in deleted, min(copies[value])) for value in stored}, acked, aborted | unknown - stored),
+        "read-all": read_all(history, sends, copies, stored, acked, unknown, len(read)),
+        "no-aborted-read": finding(aborted | unknown, read_committed & (aborted | unknown)),
+    }
+    findings["nothing-lost"].invented = findings["read-all"].invented = {value for value in acked - stored if sends[value].offset < 0}
+    return findings
+
+
+def key_order(history, first_copy, acked, aborted):
+    found, by_key = Finding(len(first_copy), set()), defaultdict(list)
+    for send in history.sends:
+        if send.value not in aborted:
+            by_key[send.producer, send.partition, send.key].append(send)
+    for earlier, later in (pair for sends in by_key.values() for pair in combinations(sends, 2)):
+        if earlier.value in first_copy:
+            if later.value in first_copy and first_copy[later.value] < first_copy[earlier.value]:
+                found.harmed.add(earlier.value)
+        elif earlier.failed and later.value in acked and later.sent < earlier.answered:
+            if later.value not in first_copy:
+                found.undecided[earlier.value] = "the record after a gap is missing too"
+            elif later.sent <= earlier.pending:
+                found.harmed.add(earlier.value)
+            else:
+                found.undecided[earlier.value] = "a send failed, perhaps before the next was made"
+    return found
+
+
+def read_all(history, sends, copies, stored, acked, unknown, read_count):
+    found = Finding(read_count, set())
+    for (group, partition), start in history.starts.items():
+        reads = [read for read in history.reads if (read.group, read.partition) == (group, partition)]
+        reached = max((read.offset for read in reads if read.offset in copies.get(read.value, ())), default=-1)
+        for value in (value for value in (stored | acked) - {read.value for read in reads} if sends[value].partition == partition):
+            offsets = copies[value] if value in stored else {sends[value].offset}
+            if not sends[value].sent and max(offsets) < start:
+                continue
+            if value in unknown:
+                found.undecided[value] = NO_ANSWER
+            elif value not in stored or min(offsets) < reached:
+                found.harmed.add(value)
+            else:
+                found.unread.add(value)
+    return found
