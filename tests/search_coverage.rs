@@ -156,7 +156,7 @@ fn random_schedule(rng: &mut Rng, spec: &SearchSpec, faults: &[Fault], start: Mi
         anchors = [at, at, at + 3 * SECOND].into_iter().chain(lasts.map(|lasts| at + lasts)).collect();
         last = Some((fault, lasts.map_or(Micros::MAX, |lasts| at + lasts)));
     }
-    lines.sort_by_key(|(at, _)| *at);
+    lines.sort_by_cached_key(|(at, _)| *at);
     lines
 }
 

@@ -44,7 +44,7 @@ pub(crate) enum SelectionPanel {
     Outside(OutsidePanel),
     Group(Rc<GroupView>),
     Link(LinkPanel),
-    Message(MessagePanel),
+    Message(Box<MessagePanel>),
     /// Only a chain of causes is shown.
     Why,
     /// Nothing is selected, or the selected item doesn't exist at this instant.
@@ -156,7 +156,7 @@ fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, selected: &Selected)
         Selected::Outside(node) => SelectionPanel::Outside(outside::read_panel(lab, cluster, *node)?),
         Selected::Group(name) => SelectionPanel::Group(cluster.groups.iter().find(|group| group.name == *name)?.clone()),
         Selected::Link(from, to) => SelectionPanel::Link(link::read_panel(world, cluster, *from, *to)),
-        Selected::Message(id) => SelectionPanel::Message(message::read_panel(world, *id)?),
+        Selected::Message(id) => SelectionPanel::Message(Box::new(message::read_panel(world, *id)?)),
         Selected::Why(_) => SelectionPanel::Why,
     })
 }

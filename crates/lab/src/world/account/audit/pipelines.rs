@@ -45,7 +45,7 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
             }
         }
     }
-    commits.iter_mut().for_each(|(_, commits)| commits.sort_by_key(|(_, commit)| commit.when.fact));
+    commits.iter_mut().for_each(|(_, commits)| commits.sort_by_cached_key(|(_, commit)| commit.when.fact));
 
     // After an abort, an application has to read its input again or send its output again (KAFKA-17582).
     let mut reported = BTreeSet::new();
