@@ -57,11 +57,16 @@ fn a_search_that_rests_on_nothing_is_no_all_clear() {
         "{refused}"
     );
     let unanswered = headline(kill(&SAFE.replace("producer p1", "producer p1 acks=0")));
-    assert!(unanswered.starts_with("Not tested: with acks=0, no record is acknowledged, and the faults lost up to"), "{unanswered}");
+    assert!(
+        unanswered.starts_with("Not tested: records that are sent with acks=0 are never acknowledged, and the faults lost"),
+        "{unanswered}"
+    );
     assert_eq!(headline(SearchSpec { promise: Promise::ReadOnce, ..kill(SAFE) }), "Not tested: no consumer reads the records");
     assert_eq!(headline(kill(&SAFE.replace("producer p1\n", ""))), "Not tested: no producer sends records");
     let rejected = headline(kill(&format!("{SAFE}stop 2\nstop 3\n")));
     assert_eq!(rejected, "Not tested: even without a fault, no record was acknowledged in orders-0");
+    let unsafe_one = headline(kill(&format!("{SAFE}producer q acks=1 max.request.size=10\n")));
+    assert_eq!(unsafe_one, "Not tested: even without a fault, no record of q was acknowledged");
     let elsewhere = SearchSpec { nodes: vec![NodeSelector::Name("3".into())], ..kill(&UNCLEAN.replace("brokers=2", "brokers=3")) };
     assert_eq!(search(elsewhere).outcome(), SearchOutcome::NotTested(NotTestedReason::NoFaultStruck));
 }
@@ -219,4 +224,50 @@ fn a_site_fails_with_its_controllers() {
     for promise in [Promise::OnlineWithin(30 * SECOND), Promise::WriteWithin(30 * SECOND)] {
         assert_eq!(found_faults(&search(SearchSpec { promise, ..spec(sites, &[FaultKind::Kill], 1) })), ["kill rack a"]);
     }
+}
+
+#[test]
+fn acks_1_is_never_called_safe() {
+    // Why: a single fault loses such a record only if its ack wins a race, which it may never do in the runs that are tried.
+    for seed in 0..8 {
+        let scenario = format!("cluster brokers=3 combined=1,2,3 seed={seed}\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nwait 8s\n");
+        assert_eq!(found_faults(&search(spec(&scenario, &[FaultKind::Isolate], 1))), ["isolate 1"], "seed {seed}");
+    }
+    let headline = headline(spec(&SAFE.replace("producer p1", "producer p1 acks=1"), &[FaultKind::Cut], 1));
+    assert!(headline.ends_with("so other timing can lose them"), "{headline}");
+}
+
+#[test]
+fn a_remedy_applies_to_every_client() {
+    // Why: a restarted consumer came back without the remedy, and the cost was that of the first producer, which was already safe.
+    let latest = format!("{SAFE}consumer c topics=orders group=g auto.offset.reset=latest enable.auto.commit=false\nwait 8s\n");
+    let meanwhile = ["send p1 orders", "after 500ms send p1 orders", "after 70s send p1 orders"];
+    let meanwhile = meanwhile.iter().map(|line| Command::parse(line).expect("a command")).collect();
+    let (nodes, lasts) = (vec![NodeSelector::Name("c".into())], vec![FaultDuration::For(SECOND)]);
+    let all = remedies(&search(SearchSpec { promise: Promise::ReadAll, nodes, lasts, meanwhile, ..spec(&latest, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "auto.offset.reset=earliest").helps(), Some(true));
+
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { lasts, ..spec(&format!("{SAFE}producer q acks=1\n"), &[FaultKind::Isolate], 1) }));
+    assert!(describe_remedy_cost(Lang::En, remedy(&all, "acks=all")).contains("if a follower is down"));
+}
+
+#[test]
+fn a_promise_about_time_gets_remedies_about_time() {
+    // Why: no setting for durability ends an outage sooner.
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { promise: Promise::OnlineWithin(6 * SECOND), lasts, ..spec(SAFE, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=750").helps(), Some(true));
+    assert_eq!(remedy(&all, "controllers=3").helps(), Some(false));
+    assert!(all.iter().all(|result| result.setting != "flush.messages=1"));
+}
+
+#[test]
+fn a_run_goes_on_until_a_removed_member_has_noticed() {
+    // Why: random schedules found this reread, and the search did not. It ended the run while the consumer still held its old positions.
+    let scenario = "cluster brokers=4 offsets.topic.num.partitions=1 group.initial.rebalance.delay.ms=0\ntopic t replicas=4\nproducer p\n\
+        consumer c topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=2000\nwait 3s\n";
+    let (nodes, lasts) = (["brokers", "c"].map(|name| NodeSelector::from(name.to_owned())).into(), vec![FaultDuration::For(9 * SECOND)]);
+    let report = search(SearchSpec { promise: Promise::ReadOnce, nodes, lasts, ..spec(scenario, &[FaultKind::Cut], 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Broken);
 }

@@ -62,6 +62,9 @@ fn records_that_acks_0_loses_are_reported() {
         A.replace("producer p1", "producer p1 acks=0") + " · produce p1 orders value=a · cut p1 1 · send p1 orders value=b · wait 5s";
     assert_verdict(&scenario, "nothing-lost", (NotTested, None));
     assert_says(&run(&scenario), &["1 record sent with acks=0 went missing."]);
+    let lab = run(&scenario);
+    let acks = Change::parse("acks=1", lab.commands()).expect("a change");
+    assert_eq!(Twin::simulate_to_playhead(&lab, acks).expect("a twin").compare(&lab).metrics.map(|metrics| metrics.missing_without_ack), [1, 0]);
 }
 
 #[test]
@@ -159,7 +162,12 @@ fn a_refused_setting_fails_the_run() {
     // Why: a topic with a misspelt setting is refused, and the producer then creates one with a single replica.
     let lab = run("cluster brokers=3 · topic t replicas=1,2,3 min.insync.replica=2 · producer p · produce p t value=a");
     assert!(!lab.review().has_passed());
-    assert_says(&lab, &["min.insync.replica=2 was refused."]);
+    assert_says(&lab, &["min.insync.replica=2 was refused. Found min.insync.replica=2"]);
+    for refused in ["topic u replication=4", "reassign orders-0 1,9", "config u retention.ms=1", "after 1s delete-records orders-0 9"] {
+        let lab = run(&format!("{A} · {refused} · produce p1 orders value=a · wait 2s"));
+        assert_says(&lab, &["Not tested: 1 command had no effect.", " was refused. Kafka answered"]);
+    }
+    assert!(run(&format!("{A} · elect preferred orders-0 · produce p1 orders value=a")).review().has_passed());
 }
 
 #[test]
@@ -167,6 +175,42 @@ fn an_owner_that_never_fetches_is_late() {
     // Why: a member can hold its partitions with heartbeats alone.
     let scenario = format!("{A} · produce p1 orders value=a count=5 · consumer c1 topics=orders group=g auto.offset.reset=none · wait 12s");
     assert_verdict(&scenario, "read-within 2s", (Broken, Some(Finding::ReadDelay)));
+}
+
+#[test]
+fn a_wait_begins_when_the_application_begins_to_wait() {
+    // Why: a consumer that cannot join its group and a producer that waits for its commit have no record in flight, but both are stuck.
+    let late =
+        "consumer c topics=orders group=g auto.offset.reset=earliest · isolate c · produce p1 orders value=a · wait 1m · heal · wait 1m";
+    assert_verdict(&format!("{A} · {late}"), "read-within 30s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(
+        &format!("{A} · {}", late.replace("topics=orders group=g", "assign=orders-0")),
+        "read-within 30s",
+        (Broken, Some(Finding::ReadDelay)),
+    );
+    let slow = format!("{PIPELINE} · on EndTxn delay response 20s · commit tx · wait 2s");
+    assert_verdict(&slow, "write-within 10s", (Broken, Some(Finding::CommitDelay)));
+    assert_verdict(&slow, "write-within 25s", (Kept, None));
+}
+
+#[test]
+fn a_reset_is_no_reread() {
+    // Why: the operator asked for these records again, whether or not the group had committed them.
+    for commits in [true, false] {
+        let consumer = format!("topics=orders group=g enable.auto.commit={commits}");
+        let scenario = format!(
+            "{A} · consumer c1 {consumer} · wait 6s · produce p1 orders value=a · wait 1s · close c1 · reset g orders-0@0 · consumer c2 {consumer} · wait 6s"
+        );
+        assert_verdict(&scenario, "read-once", (Kept, None));
+    }
+}
+
+#[test]
+fn a_pipelines_lost_output_breaks_its_promise() {
+    // Why: the input stays committed, so it never takes effect.
+    let lost =
+        format!("{} · offsets tx c1 · commit tx · wait 1s · lose-disk 2 · wait 30s", PIPELINE.replace("replicas=2,3,1", "replicas=2"));
+    assert_verdict(&lost, "effect-once", (Broken, Some(Finding::LostOutput)));
 }
 
 #[test]

@@ -167,6 +167,7 @@ fn refused(lang: Lang, refusal: &Refusal) -> Rich {
         Refusal::Taken { found } => say(lang, "The name %0 is already in use.", "%0|은 이미 쓰고 있는 이름입니다.", &[Arg::Code(found)]),
         Refusal::Unexpected { found, expected } => unmet_requirement(lang, found, expected),
         Refusal::Config(error) => invalid_config(lang, error),
+        Refusal::Admin(error) => say(lang, "Kafka answered %0.", "Kafka의 응답은 %0입니다.", &[Arg::Code(error)]),
         Refusal::World(LoadWorldError::Damaged) => say(
             lang,
             "The stored cluster is damaged: its text has changed since it was saved.",

@@ -115,6 +115,9 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             &[Text(producer_id), Text(epoch)],
         ),
         Fact::TransactionBegun { id } => producer("begins a transaction as %0", "%0 트랜잭션 시작", &[Code(id)]),
+        Fact::CommitRequested { id } => producer("asks to commit the transaction of %0", "%0 트랜잭션 커밋 요청", &[Code(id)]),
+        Fact::CommitConfirmed { id } => producer("learns that the transaction of %0 is committed", "%0 트랜잭션 커밋 확인", &[Code(id)]),
+        Fact::ConsumerStarted => consumer("starts", "시작", &[]),
         Fact::TransactionFailed { error, fatal: false, .. } => {
             producer("can only abort its transaction now: %0", "이제 트랜잭션을 중단할 수만 있음: %0", &[Code(error)])
         }

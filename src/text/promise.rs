@@ -128,6 +128,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::ReadDelay if has_fact => ("%3 took %2 to read %1.", "%3|이 %2 뒤에야 %1|을 읽었습니다."),
         Finding::ReadDelay => ("%3 had still not read %1 after %2.", "%3|이 %2 동안 %1|을 읽지 않았습니다."),
         Finding::WriteDelay => ("%3 got no ack from %1 for %2.", "%3|이 %2 동안 %1에서 ack를 받지 못했습니다."),
+        Finding::CommitDelay => ("%3 waited %2 for the commit of a transaction.", "%3|이 트랜잭션 커밋을 %2 동안 기다렸습니다."),
         Finding::Offline => ("Clients could not reach a leader of %1 for %2.", "%2 동안 클라이언트가 %1의 리더에 접근할 수 없었습니다."),
         Finding::Unreplicated => (
             "The run ended while the leader of %1 was down or cut off, and some replica lacks %0 acknowledged record|s. Let it run until that is over.",
@@ -160,6 +161,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::Unread => (
             "The run ended with %0 record|s still unread. Group %3 had not reached %1.",
             "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",
+        ),
+        Finding::FetchedBeforeRestart => (
+            "Group %3 rejoined without a committed offset, and went on after %1. The cluster can't see whether it had processed what it had fetched until then.",
+            "그룹 %3|이 커밋한 오프셋 없이 다시 참여해 %1 다음부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
         ),
         Finding::UncertainEffect => (
             "Group %3 may have processed %1 twice or not at all. Its output doesn't show which.",

@@ -59,7 +59,7 @@ pub fn more_untried_topics_label(lang: Lang, count: usize) -> String {
 /// Describes what a producer sends while faults are injected.
 pub fn describe_search_traffic(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
     let args = [Arg::Name(&producer), Arg::Code(&format_list(partitions))];
-    say(lang, "During each run, %0 sends two records to %1.", "실행마다 %0|이 %1에 레코드를 두 개씩 보냅니다.", &args)
+    say(lang, "During each run, %0 sends a few records to %1.", "실행마다 %0|이 %1에 레코드를 몇 개씩 보냅니다.", &args)
 }
 
 /// Formats a number with thousands separators: `43,219`.
@@ -235,7 +235,12 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
             ". 단, 데이터를 파괴하는 전원 꺼짐과 디스크 유실은 시험하지 않음",
         ),
     };
-    format!("{found}{left_out}")
+    let is_race = report.evidence.has_early_acks && matches!(report.question.promise, Promise::NothingLost | Promise::ReadAll);
+    let race = lang.pick(
+        ". With acks=1, records are acknowledged before they are replicated, so other timing can lose them",
+        ". acks=1은 복제 전에 ack를 보내므로 타이밍이 다르면 유실될 수 있음",
+    );
+    format!("{found}{left_out}{}", if is_race { race } else { "" })
 }
 
 /// Says why a search has not tested its promise. The text continues "Not tested:".
@@ -247,12 +252,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         }
         NotTestedReason::NoTraffic => plain("no producer sends records", "레코드를 보내는 프로듀서가 없음"),
         NotTestedReason::NoAcksRequested { missing: 0 } => {
-            plain("with acks=0, no record is acknowledged", "acks=0이면 ack를 받는 레코드가 없음")
+            plain("records that are sent with acks=0 are never acknowledged", "acks=0으로 보낸 레코드는 ack를 받지 않음")
         }
         NotTestedReason::NoAcksRequested { missing } => say(
             lang,
-            "with acks=0, no record is acknowledged, and the faults lost up to %0 record|s that had been sent",
-            "acks=0이면 ack를 받는 레코드가 없으며, 보낸 레코드가 장애로 최대 %0개 유실됨",
+            "records that are sent with acks=0 are never acknowledged, and the faults lost up to %0 of them",
+            "acks=0으로 보낸 레코드는 ack를 받지 않으며, 장애로 최대 %0개 유실됨",
             &[Arg::Text(missing)],
         ),
         NotTestedReason::NothingAcknowledged { partitions } if partitions.is_empty() => {
@@ -263,6 +268,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "even without a fault, no record was acknowledged in %0",
             "장애가 없어도 %0에서 ack를 받은 레코드가 없음",
             &[Arg::Text(&first_few(partitions))],
+        ),
+        NotTestedReason::ProducersFailed { producers } => say(
+            lang,
+            "even without a fault, no record of %0 was acknowledged",
+            "장애가 없어도 %0의 레코드는 ack를 받지 못함",
+            &[Arg::Text(&first_few(producers))],
         ),
         NotTestedReason::NothingRead => plain("no consumer reads the records", "레코드를 읽는 컨슈머가 없음"),
         NotTestedReason::Unfinished => {
@@ -310,7 +321,10 @@ pub fn describe_search_evidence(lang: Lang, report: &SearchReport) -> String {
         "실행 %0번은 장애로 쓰기가 모두 막히는 등의 이유로 판정할 수 없었습니다.",
     );
     let open = (evidence.open_runs > 0).then(|| say(lang, en, ko, &[Arg::Text(&evidence.open_runs)]));
-    Rich::join_sentences([records, struck].into_iter().chain(open)).text()
+    // Without a violation, the headline names the refusal.
+    let refused = evidence.refused.clone().filter(|_| report.found.is_some());
+    let refused = refused.map(|line| Rich::plain(&(describe_not_tested(lang, &NotTestedReason::Refused(line)) + ".")));
+    Rich::join_sentences(refused.into_iter().chain([records, struck]).chain(open)).text()
 }
 
 /// The entry in the "Not tried" list for brokers that did not fail because they add nothing new.

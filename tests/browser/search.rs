@@ -78,7 +78,7 @@ fn playback_pauses_while_the_form_is_open() -> TestResult {
     browser.js("playground.apply('rate p1 orders 1/s key=a,b,c,d'); playground.play()")?;
     open_form(&browser)?;
     let cases = browser.wait_for("return one('input', '1 fault').closest('label').textContent.match(/fault([\\d,]+ cases)/)?.[1]")?;
-    let traffic = browser.js("return section('Can this lose my data?').textContent.match(/p1 sends two records to orders-\\d/)[0]")?;
+    let traffic = browser.js("return section('Can this lose my data?').textContent.match(/p1 sends a few records to orders-\\d/)[0]")?;
     browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
     verdict(&browser, "none")?;
     let told = browser.js("return section('Can this lose my data?').textContent")?.to_string();

@@ -72,7 +72,7 @@ def check(history):
     acked = {value for value, send in sends.items() if send.offset is not None} - aborted
     read = {read.value for read in history.reads} - aborted
     read_committed = {read.value for read in history.reads if read.read_committed}
-    hanging = sum(sends[value].transaction == "abandoned" or not marker[value] for value in aborted & copies.keys())
+    hanging = sum(sends[value].transaction == "abandoned" or marker[value] != "ABORT" for value in aborted & copies.keys())
     inferred = {value for value in acked & stored if sends[value].offset < 0}  # librdkafka infers these acks from later ones.
     unseen_acks = sum(send.unseen_ack for send in history.sends) + len(inferred)
 

@@ -193,11 +193,13 @@ def history_of(commands):
             transactions[client] = []
             committing.discard(client)
         elif verb in ("commit", "abort") and client in transactions:
-            for send in (send for send in transactions[client] if not send.unseen_ack):
+            for send in (send for send in transactions[client] if not send.unseen_ack and send.transaction != "aborted"):
                 if not answer:
                     send.transaction = "committed" if verb == "commit" else "aborted"
                 elif verb == "commit" and answer[0] not in ("INVALID_TXN_STATE", "INVALID_PRODUCER_EPOCH"):
                     send.transaction = "unknown"
+                elif verb == "commit" and send.transaction == "abandoned":  # The coordinator has already aborted it.
+                    send.transaction = "aborted"
             if not answer:
                 del transactions[client]
             elif verb == "commit":

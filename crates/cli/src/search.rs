@@ -63,7 +63,7 @@ pub(crate) struct SearchArgs {
     /// How long a fault can last: 15s,2m,forever [default: shorter than all timeouts of the cluster, longer than each of them, and forever]
     #[arg(long, value_name = "DURATIONS", value_delimiter = ',', value_parser = fault_duration)]
     lasts: Vec<FaultDuration>,
-    /// Client commands to run when fault injection starts: "send p1 orders", "after 10ms send p1 orders" [default: a producer sends two
+    /// Client commands to run when fault injection starts: "send p1 orders", "after 10ms send p1 orders" [default: a producer sends a few
     /// records]
     #[arg(long, value_name = "COMMAND")]
     meanwhile: Vec<String>,

@@ -111,6 +111,12 @@ pub enum Fact {
     ProducerIdAssigned { producer_id: i64, epoch: i16 },
     /// A producer began a transaction.
     TransactionBegun { id: Rc<str> },
+    /// A producer asked for the commit of its transaction.
+    CommitRequested { id: Rc<str> },
+    /// A producer learned that its transaction is committed.
+    CommitConfirmed { id: Rc<str> },
+    /// A simulated consumer was created.
+    ConsumerStarted,
     /// A producer's transaction failed and must be aborted. If `fatal`, the producer can no longer be used.
     TransactionFailed { id: Rc<str>, error: Exception, fatal: bool },
     // ---- consumers
@@ -469,9 +475,11 @@ impl Fact {
             Fact::TransactionBegun { id } | Fact::TransactionFailed { id, .. } | Fact::TransactionDecided { id, .. } => {
                 (Some(FactSubject::Transaction(id)), FactKind::Records)
             }
-            Fact::TransactionExtended { id, .. } | Fact::TransactionCompleted { id, .. } => {
-                (Some(FactSubject::Transaction(id)), FactKind::Detail)
-            }
+            Fact::TransactionExtended { id, .. }
+            | Fact::TransactionCompleted { id, .. }
+            | Fact::CommitRequested { id }
+            | Fact::CommitConfirmed { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
+            Fact::ConsumerStarted => (None, FactKind::Detail),
             Fact::BrokerFenced { broker, .. }
             | Fact::BrokerUnfenced { broker }
             | Fact::SessionEnded { broker, .. }

@@ -72,8 +72,12 @@ impl AdminClient {
         self.calls.insert(call, id);
     }
 
-    /// Removes and returns the result of a request. Returns `None` while the request is pending, `Some(None)` if it succeeded, and
-    /// `Some(Some(exception))` if it failed.
+    /// The result of a request: `None` while it is pending, `Some(None)` if it succeeded, and `Some(Some(exception))` if it failed.
+    pub fn result(&self, id: u64) -> Option<Option<Exception>> {
+        self.results.get(&id).copied()
+    }
+
+    /// Like [`Self::result`], but forgets the result.
     pub fn take_result(&mut self, id: u64) -> Option<Option<Exception>> {
         self.results.remove(&id)
     }

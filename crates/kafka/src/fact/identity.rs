@@ -82,6 +82,9 @@ impl Fact {
             Fact::DataLost { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::RequestFailed { request: _, partition: _, error: _ }
             | Fact::TransactionBegun { id: _ }
+            | Fact::CommitRequested { id: _ }
+            | Fact::CommitConfirmed { id: _ }
+            | Fact::ConsumerStarted
             | Fact::TransactionFailed { id: _, error: _, fatal: _ }
             | Fact::PartitionsRevoked { group: _, partitions: _ }
             | Fact::PollingStopped

@@ -94,7 +94,7 @@ pub struct RebalanceProgress {
 /// A member as DescribeGroups shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberDescription {
-    pub(crate) member_id: Rc<str>,
+    pub member_id: Rc<str>,
     pub client_id: Rc<str>,
     /// The `group.instance.id` of a static member.
     pub(crate) instance_id: Option<Rc<str>>,

@@ -2,11 +2,9 @@
 
 use super::why::{CauseStep, WhyTarget, combined_cause_chain};
 use super::{Lab, RecordedCommand, Replay};
-use crate::kafka::config::ConfigError;
 use crate::kafka::record::TopicPartition;
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, Finding};
-use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise};
 use crate::world::error::LineError;
 use crate::world::promise::{Outcome, PromiseVerdict};
@@ -24,7 +22,7 @@ pub struct RunReview {
     /// Verdicts that show harm which no promise of the run covers. They do not fail the run.
     pub other_harm: Vec<PromiseVerdict>,
     pub report: ClientImpactReport,
-    /// The faults that never struck and the settings that Kafka refused, each with the reason if it was refused.
+    /// The faults that never struck and the commands that Kafka refused, each with the reason if it was refused.
     pub unapplied: Vec<(String, Option<LineError>)>,
     has_own_promises: bool,
 }
@@ -43,11 +41,7 @@ impl RunReview {
         let mut other_harm: Vec<_> = others.filter(|other| !promises.contains(other)).map(|other| other.evaluate(&report, world)).collect();
         let is_new = |other: &PromiseVerdict| verdicts.iter().all(|verdict| verdict.finding != other.finding);
         other_harm.retain(|other| (other.outcome == Outcome::Broken && is_new(other)) || other.missing_without_ack > 0);
-        let mut unapplied: Vec<_> =
-            world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused))).collect();
-        let refused =
-            |error: &ConfigError| (format!("{}={}", error.name, error.found), Some(LineError::Refused(Refusal::Config(error.clone()))));
-        unapplied.extend(report.refused_configs.iter().map(|error| refused(error)));
+        let unapplied = world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused))).collect();
         RunReview { verdicts, other_harm, report, unapplied, has_own_promises }
     }
 

@@ -7,12 +7,15 @@ use super::traffic;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::{Command, Rate, SendSpec, When};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// How long a broker is down in a measurement.
 pub const OUTAGE_DURATION: Micros = 60 * SECOND;
 /// The time between two writes.
 const WRITE_INTERVAL: Micros = SECOND;
+/// How many pairs of a producer and a topic are measured.
+const MAX_MEASURED_WRITERS: usize = 6;
 
 /// A situation in which the wait for acks is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,33 +47,40 @@ impl AckWaits {
     }
 }
 
-/// Returns the longest wait for an ack in each situation that can occur. `found` gives the faults, and `traffic` the written partition.
-pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -> Vec<(Situation, Micros)> {
-    let wait = |situation| {
+/// The longest wait for an ack of one producer that writes to one topic, in each situation that can occur.
+pub(super) type Measurement = Vec<(Situation, Micros)>;
+
+/// Measures the first few producers and topics of `traffic`. `found` gives the faults.
+pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -> Vec<Measurement> {
+    let mut known = BTreeSet::new();
+    let writes = traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic)));
+    let wait = |situation, producer: &Rc<str>, send: &SendSpec| {
         let injections = match situation {
             Situation::NoFault => Vec::new(),
             Situation::FoundFaults => found.injections.clone(),
-            Situation::FollowerDown | Situation::LeaderDown => {
-                vec![outage(base, traffic, situation == Situation::LeaderDown, found.begin)?]
-            }
+            Situation::FollowerDown | Situation::LeaderDown => vec![outage(base, send, situation == Situation::LeaderDown, found.begin)?],
         };
-        let report = Schedule { begin: found.begin, meanwhile: steady_writes(traffic), injections }.run(base)?.report();
-        let waits = report.clients.iter().filter_map(|client| Some(client.tally.longest_ack_wait.as_ref()?.duration()));
-        Some((situation, waits.max().unwrap_or(0)))
+        let report = Schedule { begin: found.begin, meanwhile: steady_writes(traffic, producer, send), injections }.run(base)?.report();
+        let own = report.clients.iter().filter(|client| client.name == *producer);
+        Some((situation, own.filter_map(|client| Some(client.tally.longest_ack_wait.as_ref()?.duration())).max().unwrap_or(0)))
     };
-    Situation::ALL.into_iter().filter_map(wait).collect()
+    let measure = |(producer, send)| Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, send)).collect();
+    writes.take(MAX_MEASURED_WRITERS).map(measure).collect()
 }
 
-/// Pairs the measurements without a remedy and with it. Without the remedy, a partition may have no follower that could fail, so that
-/// situation is compared with the one without a fault.
-pub(super) fn compare(without: &[(Situation, Micros)], with: &[(Situation, Micros)]) -> Vec<AckWaits> {
-    let before = |situation| without.iter().find(|(other, _)| *other == situation).or(without.first()).map_or(0, |(_, wait)| *wait);
-    with.iter().map(|(situation, with)| AckWaits { situation: *situation, without: before(*situation), with: *with }).collect()
+/// Pairs the measurements without a remedy and with it, and keeps for each situation the wait that grew most. Without the remedy, a
+/// partition may have no follower that could fail, so that situation is compared with the one without a fault.
+pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckWaits> {
+    let pair = |situation, (without, with): (&Measurement, &Measurement)| {
+        let find = |waits: &Measurement| waits.iter().find(|(other, _)| *other == situation).copied();
+        Some(AckWaits { situation, without: find(without).or(without.first().copied()).map_or(0, |(_, wait)| wait), with: find(with)?.1 })
+    };
+    let worst = |situation| without.iter().zip(with).filter_map(|both| pair(situation, both)).max_by_key(|of| of.with - of.without);
+    Situation::ALL.into_iter().filter_map(worst).collect()
 }
 
-/// Kills the leader or a follower of the first partition that the traffic writes to.
-fn outage(base: &SearchRun, traffic: &[Command], is_leader: bool, at: Micros) -> Option<Injection> {
-    let (_, send) = traffic.iter().find_map(traffic::send_of)?;
+/// Kills the leader or a follower of the partition that `send` writes to.
+fn outage(base: &SearchRun, send: &SendSpec, is_leader: bool, at: Micros) -> Option<Injection> {
     let partitions = &base.world.metadata()?.topics.get(&send.topic)?.partitions;
     let state = partitions.get(usize::try_from(send.partition.unwrap_or(0)).ok()?)?;
     let broker = state.isr.iter().find(|id| (**id == state.leader) == is_leader)?;
@@ -78,10 +88,9 @@ fn outage(base: &SearchRun, traffic: &[Command], is_leader: bool, at: Micros) ->
     Some(Injection { when: When { at, steps: None }, fault, lasts: FaultDuration::For(OUTAGE_DURATION) })
 }
 
-/// Returns the traffic, followed by commands that repeat its first write once per `WRITE_INTERVAL`.
-fn steady_writes(traffic: &[Command]) -> Vec<Command> {
+/// Returns the traffic, followed by commands that repeat one of its writes once per `WRITE_INTERVAL`.
+fn steady_writes(traffic: &[Command], producer: &Rc<str>, send: &SendSpec) -> Vec<Command> {
     let mut commands = traffic.to_vec();
-    let Some((producer, send)) = traffic.iter().find_map(traffic::send_of) else { return commands };
     let (producer, send) = (|| producer.clone(), || SendSpec { count: None, ..send.clone() });
     let after = |delay, command| Command::After { delay, command: Rc::new(command) };
     if traffic.contains(&Command::Begin { producer: producer() }) {

@@ -3,6 +3,7 @@
 use super::run::SearchRun;
 use crate::kafka::record::is_internal;
 use crate::lab::runner::ScenarioResult;
+use crate::world::account::ClientStats;
 use crate::world::command::{Command, Promise};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use serde::{Deserialize, Serialize};
@@ -40,6 +41,10 @@ pub enum NotTestedReason {
     NothingAcknowledged {
         partitions: Vec<String>,
     },
+    /// Even without a fault, these producers got no record acknowledged.
+    ProducersFailed {
+        producers: Vec<String>,
+    },
     /// The promise is about consumers, but none read a record.
     NothingRead,
     /// The search was stopped, or is still running.
@@ -66,7 +71,7 @@ pub struct RefusedLine {
 /// What the runs of a search have observed. The counts of records are those of the run without faults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evidence {
-    refused: Option<RefusedLine>,
+    pub refused: Option<RefusedLine>,
     has_traffic: bool,
     pub acknowledged: u64,
     pub read: u64,
@@ -75,6 +80,10 @@ pub struct Evidence {
     pub written: Vec<String>,
     /// The partitions that were sent records, but acknowledged none.
     unacknowledged: Vec<String>,
+    /// The producers that sent records, but got none acknowledged.
+    failed_producers: Vec<String>,
+    /// Whether a producer with acks=1 wrote to a partition with followers. Whether a fault loses its records is then a race.
+    pub has_early_acks: bool,
     /// The faults that struck in at least one run, as indices into the report's `faults`.
     pub struck: BTreeSet<usize>,
     /// The number of simulated runs with faults that kept the promise.
@@ -96,7 +105,7 @@ impl Evidence {
             Command::Producer { producer: name, .. } | Command::Consumer { consumer: name, .. } | Command::Share { consumer: name, .. } => {
                 world.client(name).is_none_or(|node| !world.clients.contains_key(&node))
             }
-            Command::Config { .. } | Command::Partitions { .. } => true,
+            Command::Config { .. } | Command::Partitions { .. } | Command::Reassign { .. } => true,
             _ => false,
         };
         let mut answered = script.iter().flat_map(|script| &script.steps).zip(answers);
@@ -113,6 +122,13 @@ impl Evidence {
         self.sent_without_ack = of_clients().map(|tally| tally.sent_without_ack).sum();
         self.has_traffic =
             self.acknowledged + of_clients().map(|tally| tally.sent_without_ack + tally.given_up + tally.unacked).sum::<u64>() > 0;
+        let has_failed = |tally: &ClientStats| tally.acknowledged + tally.sent_without_ack == 0 && tally.given_up + tally.unacked > 0;
+        self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
+        let world = &run.world;
+        let has_followers =
+            |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);
+        let mut early = world.producers().filter(|(_, producer)| producer.client.config().acks == 1);
+        self.has_early_acks = early.any(|(node, _)| world.ledger.recent_sends(*node).any(|sent| has_followers(&sent.partition)));
         for (partition, tally) in report.partitions.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
             if tally.acknowledged > 0 {
                 self.written.push(partition.to_string());
@@ -152,6 +168,8 @@ impl Evidence {
             Some(NotTestedReason::NoAcksRequested { missing: self.missing_without_ack })
         } else if self.acknowledged == 0 || !self.unacknowledged.is_empty() {
             Some(NotTestedReason::NothingAcknowledged { partitions: self.unacknowledged.clone() })
+        } else if !self.failed_producers.is_empty() {
+            Some(NotTestedReason::ProducersFailed { producers: self.failed_producers.clone() })
         } else {
             (promise.needs_readers() && self.read == 0).then_some(NotTestedReason::NothingRead)
         }

@@ -3,7 +3,7 @@
 use super::partitions::user_topics;
 use crate::kafka::protocol::Placement;
 use crate::lab::change::Change;
-use crate::sim::NodeId;
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::{Command, Promise};
 use crate::world::script::Script;
@@ -15,6 +15,12 @@ pub const ACKS_1: &str = "acks=1";
 const ACKS_ALL: &str = "acks=all";
 /// The replication factor that is recommended for production.
 const USUAL_REPLICATION_FACTOR: usize = 3;
+const USUAL_QUORUM_SIZE: usize = 3;
+/// No remedy proposes a shorter timeout, because a brief pause of a process would already count as a failure.
+const MIN_TIMEOUT: Micros = 2 * SECOND;
+const HEARTBEATS_PER_SESSION: Micros = 4;
+/// The default of `group.min.session.timeout.ms`.
+const MIN_MEMBER_SESSION_TIMEOUT: Micros = 6 * SECOND;
 /// The internal topics, each with the configuration of its replication factor.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
     ("__consumer_offsets", "offsets.topic.replication.factor"),
@@ -32,13 +38,34 @@ pub struct Remedy {
     pub scenario: String,
 }
 
-/// Returns one variant of the scenario for each safer setting that it does not use yet. `world` is the scenario's end. Each variant applies
-/// its setting to every command that accepts the setting.
+impl Remedy {
+    /// Applies the settings to a command that follows the scenario, such as one that restarts a client.
+    pub(super) fn apply_to(&self, command: &Command) -> Command {
+        apply_settings(command.clone(), &self.setting)
+    }
+}
+
+/// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `world` is the
+/// scenario's end. Each variant applies its setting to every command that accepts the setting.
 pub fn remedies(scenario: &str, world: &World, promise: &Promise) -> Vec<Remedy> {
     let Ok(script) = Script::parse(scenario) else { return Vec::new() };
+    let settings = if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise) };
+    let internal = INTERNAL_TOPICS.iter().filter_map(|(topic, name)| {
+        let count = replication_factor(world, topic).filter(|count| *count < USUAL_REPLICATION_FACTOR).map(|_| USUAL_REPLICATION_FACTOR)?;
+        Some(with_settings(&script, with_enough_brokers(world, name, count)))
+    });
+    let unchanged = rewrite(&script, |command| command);
+    let all = settings.into_iter().map(|setting| with_settings(&script, setting)).chain(with_more_replicas(&script, world)).chain(internal);
+    all.filter(|remedy| remedy.scenario != unchanged).collect()
+}
+
+/// The settings that protect records.
+fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<String> {
     let commands = || script.steps.iter().map(|step| &step.command);
     let is_set = |name: &str, value: &str| commands().any(|command| command.setting(name).is_some_and(|set| set == value));
     let producers = || world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer.client.config());
+    let consumers = || commands().filter(|command| *promise != Promise::NothingLost && matches!(command, Command::Consumer { .. }));
+    let consumer_lacks = |name: &str, value: &str| consumers().any(|command| command.setting(name).is_none_or(|set| set != value));
     let has_few_acks = producers().any(|config| config.acks >= 0);
     // Idempotence needs acks=all, retries, and at most five requests in flight (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`).
     let idempotence = [
@@ -50,26 +77,57 @@ pub fn remedies(scenario: &str, world: &World, promise: &Promise) -> Vec<Remedy>
     let can_ask_for_more =
         |topic: &&Rc<str>| replication_factor(world, topic).is_some_and(|count| count as i32 > world.min_insync_replicas(topic));
     let min_isr = user_topics(world).filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
-    let reads = *promise != Promise::NothingLost && world.consumers().next().is_some();
+    let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder);
     let has_transactions = producers().any(|config| config.transactional_id.is_some());
-    let settings = [
+    let open = |settings: Vec<(bool, String)>| Vec::from_iter(settings.into_iter().filter_map(|(is_open, one)| is_open.then_some(one)));
+    let mut settings = open(vec![
         (has_few_acks, ACKS_ALL.to_owned()),
-        (producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
         (min_isr.is_some(), format!("min.insync.replicas={}", min_isr.unwrap_or_default())),
         (is_set("unclean.leader.election.enable", "true"), "unclean.leader.election.enable=false".into()),
         (is_set("elr", "off"), "elr=on".into()),
+    ]);
+    // Each of these closes another way to lose a record, so often none is enough alone.
+    let together = (settings.len() > 1).then(|| settings.join(" "));
+    settings.extend(open(vec![
+        (is_about_writes && producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
         (!is_set("flush.messages", "1"), "flush.messages=1".into()),
-        (reads && !is_set("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
-        (reads && has_transactions && !is_set("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
-    ];
-    let open = settings.into_iter().filter(|(is_open, _)| *is_open).map(|(_, setting)| with_settings(&script, setting));
-    let internal = INTERNAL_TOPICS.iter().filter_map(|(topic, name)| {
-        let count = replication_factor(world, topic).filter(|count| *count < USUAL_REPLICATION_FACTOR).map(|_| USUAL_REPLICATION_FACTOR)?;
-        Some(with_settings(&script, with_enough_brokers(world, name, count)))
-    });
-    let unchanged = rewrite(&script, |command| command);
-    open.chain(with_more_replicas(&script, world)).chain(internal).filter(|remedy| remedy.scenario != unchanged).collect()
+        (consumer_lacks("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
+        (has_transactions && consumer_lacks("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
+    ]));
+    settings.extend(together);
+    settings
+}
+
+/// The settings that end an outage sooner. Those that do so at the risk of losing records, such as unclean elections, are left out.
+fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
+    // A timeout that leaves as much time again for the recovery.
+    let target = (promise.time_limit().unwrap_or_default() / 2).max(MIN_TIMEOUT);
+    let (ms, heartbeat_ms) = (target / MILLISECOND, target / MILLISECOND / HEARTBEATS_PER_SESSION);
+    let mut settings = Vec::new();
+    match world.zookeeper {
+        _ if world.session_timeout() <= target => {}
+        Some(_) => settings.push(format!("zookeeper.session.timeout.ms={ms}")),
+        None => settings.push(format!("broker.session.timeout.ms={ms} broker.heartbeat.interval.ms={heartbeat_ms}")),
+    }
+    if !matches!(promise, Promise::OnlineWithin(_)) {
+        if world.brokers.values().any(|broker| broker.settings.replica_lag_time_max > target) {
+            settings.push(format!("replica.lag.time.max.ms={ms}"));
+        }
+        if world.producers().any(|(_, producer)| producer.client.config().client.request_timeout > target) {
+            settings.push(format!("request.timeout.ms={ms}"));
+        }
+    }
+    let member_ms = ms.max(MIN_MEMBER_SESSION_TIMEOUT / MILLISECOND);
+    let mut members = world.consumers().map(|(_, consumer)| consumer.client.config()).filter(|config| !config.uses_consumer_protocol);
+    if matches!(promise, Promise::ReadWithin(_)) && members.any(|config| config.session_timeout > member_ms * MILLISECOND) {
+        settings.push(format!("session.timeout.ms={member_ms}"));
+    }
+    if (1..USUAL_QUORUM_SIZE).contains(&world.controllers.len()) {
+        settings.push(format!("controllers={USUAL_QUORUM_SIZE}"));
+    }
+    settings.extend((settings.len() > 1).then(|| settings.join(" ")));
+    settings
 }
 
 /// The smallest number of replicas of a topic's partitions, or `None` if the topic does not exist.
@@ -146,9 +204,18 @@ pub fn with_opposite_acks(scenario: &str, world: &World) -> Option<Remedy> {
 
 /// Applies settings, which are separated by spaces, to every command that accepts them.
 fn with_settings(script: &Script, settings: String) -> Remedy {
-    let apply = |command: Rc<Command>, setting: &str| Change::setting(setting).apply_to(&command).ok().flatten().unwrap_or(command);
-    let scenario = rewrite(script, |command| Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(command), apply)));
+    let scenario = rewrite(script, |command| apply_settings(command, &settings));
     Remedy { can_compare: !settings.contains(' '), setting: settings, scenario }
+}
+
+fn apply_settings(command: Command, settings: &str) -> Command {
+    let inner = |command: Rc<Command>| Rc::new(apply_settings(Rc::unwrap_or_clone(command), settings));
+    let apply = |command: Rc<Command>, setting: &str| Change::setting(setting).apply_to(&command).ok().flatten().unwrap_or(command);
+    match command {
+        Command::After { delay, command } => Command::After { delay, command: inner(command) },
+        Command::On { occurrence, times, command } => Command::On { occurrence, times, command: inner(command) },
+        command => Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(command), apply)),
+    }
 }
 
 /// Renders the script with `change` applied to every command.

@@ -29,7 +29,7 @@ pub struct SearchSpec {
     /// How long a fault can last. Each fault is tried with each duration. If there are none, they are derived from the timeouts of the
     /// cluster and its clients.
     pub lasts: Vec<FaultDuration>,
-    /// Commands to apply when the search begins. If there are none, producers send two records each.
+    /// Commands to apply when the search begins. If there are none, producers send a few records each.
     #[serde(with = "commands_as_lines")]
     pub meanwhile: Vec<Command>,
     /// The topic that producers write to if `meanwhile` is empty. `None` means the topics that each producer has written to.

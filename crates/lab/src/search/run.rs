@@ -7,12 +7,12 @@ use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
-use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise, When};
 use crate::world::promise::PromiseVerdict;
 use crate::world::trace::TraceEntry;
+use crate::world::{ConsumerNode, World};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -78,7 +78,7 @@ pub(super) struct SearchRun {
     min_duration: Micros,
     recovery_timeout: Micros,
     /// The `trouble` before the first fault.
-    initial_trouble: [usize; 5],
+    initial_trouble: [usize; 6],
     checked_at: Micros,
     /// The records that had no outcome at the last check, if the cluster was healthy then.
     awaited: Option<Vec<RecordId>>,
@@ -308,7 +308,7 @@ fn is_group_milestone(fact: &Fact) -> bool {
 }
 
 /// Counts the signs that a fault still has effects. A cluster has recovered if none of the counts is higher than before the fault.
-fn trouble(world: &World, follows_readers: bool) -> [usize; 5] {
+fn trouble(world: &World, follows_readers: bool) -> [usize; 6] {
     // After a quick restart, the controller still has the registration of the broker's previous process.
     let registered_epoch = |id: &i32| Some(world.metadata()?.brokers.get(id)?.epoch);
     let unregistered = world.brokers.iter().filter(|(id, broker)| registered_epoch(id) != Some(broker.epoch)).count();
@@ -316,7 +316,14 @@ fn trouble(world: &World, follows_readers: bool) -> [usize; 5] {
     // A restarted consumer has no position until it rejoins its group, and may then read records again.
     let consumers = world.consumers().filter(|_| follows_readers);
     let idle = consumers.filter(|(_, consumer)| consumer.client.positions().all(|(_, position)| position.valid_offset().is_none())).count();
-    [world.degradation(), unregistered, held, idle, world.pending_command_count()]
+    // A consumer that its coordinator has removed keeps its positions until it notices.
+    let is_member = |consumer: &ConsumerNode| {
+        let Some((group, member_id)) = consumer.group.as_ref().zip(consumer.client.member_id()) else { return true };
+        let known = world.coordinator(group).and_then(|id| world.brokers.get(&id)?.groups.describe(group));
+        known.is_some_and(|known| known.members.iter().any(|member| member.member_id == member_id))
+    };
+    let removed = world.consumers().filter(|(node, consumer)| follows_readers && world.is_up(**node) && !is_member(consumer)).count();
+    [world.degradation(), unregistered, held, idle, removed, world.pending_command_count()]
 }
 
 fn unanswered(world: &World) -> Vec<RecordId> {

@@ -97,6 +97,14 @@ impl Schedule {
         schedule
     }
 
+    /// Returns the schedule with `change` applied to its traffic and to the commands that end its faults.
+    pub(super) fn map_commands(&self, change: impl Fn(&Command) -> Command) -> Schedule {
+        self.changed(|schedule| {
+            let ends = schedule.injections.iter_mut().flat_map(|injection| &mut Rc::make_mut(&mut injection.fault).end);
+            schedule.meanwhile.iter_mut().chain(ends).for_each(|command| *command = change(command));
+        })
+    }
+
     /// Returns the schedules with one fault or one send removed, one fault shortened, or one injection time rounded up to a millisecond.
     pub(super) fn simpler(&self, scope: &Scope) -> Vec<Schedule> {
         let mut simpler = Vec::new();

@@ -9,9 +9,12 @@ use crate::world::{ProducerNode, World};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The delay between the two records that a producer sends by default. It is long enough to make two batches, and short enough for both
+/// The delay between the records that a producer sends by default. It is long enough to make a batch of each, and short enough for two
 /// batches to be in flight at once.
-const SECOND_RECORD_DELAY: Micros = 10 * MILLISECOND;
+const RECORD_INTERVAL: Micros = 10 * MILLISECOND;
+const RECORDS_PER_PARTITION: Micros = 2;
+/// With acks=1, each record is a race between its ack and its replication, so two records often show only one order.
+const RECORDS_PER_PARTITION_WITH_ACKS_1: Micros = 6;
 /// A producer writes to at most this many partitions, because each partition adds injection times to try.
 const MAX_PARTITIONS_PER_PRODUCER: usize = 6;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
@@ -53,7 +56,7 @@ pub(super) struct DefaultTraffic {
     pub(super) left_out: BTreeSet<TopicPartition>,
 }
 
-/// Returns the default traffic: each running producer sends two records to one partition of each class, in a transaction if it is
+/// Returns the default traffic: each running producer sends a few records to one partition of each class, in a transaction if it is
 /// transactional. Of several producers with the same configuration, only one writes to a class.
 pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>) -> DefaultTraffic {
     let mut traffic = DefaultTraffic::default();
@@ -76,10 +79,12 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         };
         let in_transaction = is_transactional && !partitions.is_empty();
         traffic.commands.extend(in_transaction.then(|| Command::Begin { producer: name() }));
+        let count = if producer.client.config().acks == 1 { RECORDS_PER_PARTITION_WITH_ACKS_1 } else { RECORDS_PER_PARTITION };
         for partition in &partitions {
-            traffic.commands.extend([send(partition, "record-1"), after(SECOND_RECORD_DELAY, send(partition, "record-2"))]);
+            traffic.commands.push(send(partition, "record-1"));
+            traffic.commands.extend((1..count).map(|at| after(at * RECORD_INTERVAL, send(partition, &format!("record-{}", at + 1)))));
         }
-        traffic.commands.extend(in_transaction.then(|| after(2 * SECOND_RECORD_DELAY, Command::Commit { client: name() })));
+        traffic.commands.extend(in_transaction.then(|| after(count * RECORD_INTERVAL, Command::Commit { client: name() })));
     }
     traffic
 }

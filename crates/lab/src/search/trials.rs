@@ -1,14 +1,13 @@
 //! Tests remedies, for the page and the command line alike. Each remedy is tried on the run that the search found, its cost is measured, and
 //! the search is then repeated with it.
 
-use super::availability::{self, AckWaits, Situation};
+use super::availability::{self, AckWaits, Measurement};
 use super::evidence::SearchOutcome;
 use super::remedy::{Remedy, remedies};
 use super::report::{SearchReport, SearchSpec, Shard};
 use super::schedule::Schedule;
 use super::scope::Scope;
 use super::{FaultSearch, SearchError};
-use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
@@ -47,7 +46,7 @@ impl RemedyResult {
 pub struct RemedyTrials {
     spec: SearchSpec,
     found: Schedule,
-    waits_without: Vec<(Situation, Micros)>,
+    waits_without: Vec<Measurement>,
     /// The remedies that have not been tried on the found run yet, with their indices.
     waiting: VecDeque<(usize, Remedy)>,
     trials: Vec<(RemedyResult, FaultSearch)>,
@@ -102,17 +101,19 @@ impl RemedyTrials {
 
     /// Returns `None` if the remedy makes the scenario invalid.
     fn begin_trial(&self, index: usize, remedy: Remedy) -> Option<(RemedyResult, FaultSearch)> {
-        let search = FaultSearch::new(SearchSpec { scenario: remedy.scenario, ..self.spec.clone() }, Shard::ALL).ok()?;
+        let found = self.found.map_commands(|command| remedy.apply_to(command));
+        let meanwhile = self.spec.meanwhile.iter().map(|command| remedy.apply_to(command)).collect();
+        let search = FaultSearch::new(SearchSpec { scenario: remedy.scenario, meanwhile, ..self.spec.clone() }, Shard::ALL).ok()?;
         let Scope { base, promise, .. } = &*search.scope;
         let result = RemedyResult {
             index,
             setting: remedy.setting,
             can_compare: remedy.can_compare,
-            replay: SearchOutcome::of(&self.found.run(base)?.verdict(promise)),
+            replay: SearchOutcome::of(&found.run(base)?.verdict(promise)),
             search: None,
             faults: 0,
             cases: 0,
-            waits: availability::compare(&self.waits_without, &availability::measure(base, &self.spec.meanwhile, &self.found)),
+            waits: availability::compare(&self.waits_without, &availability::measure(base, &search.report().question.meanwhile, &found)),
         };
         Some((result, search))
     }

@@ -23,7 +23,6 @@ use super::command::SubscriptionSpec;
 use super::fate::Losses;
 use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
-use crate::kafka::config::ConfigError;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind, ShareChange, TransactionEndReason};
 use crate::kafka::log::Log;
@@ -95,6 +94,12 @@ pub struct ClientAccounting {
     /// The groups of each consumer, most recently joined last. An external client can be in several groups if several programs share its
     /// client id.
     groups: SortedMap<NodeId, Vec<Rc<str>>>,
+    /// The start of each simulated consumer that has not been assigned a partition yet. Records wait for it from then on.
+    starting: SortedMap<NodeId, Micros>,
+    /// The groups without members. A commit for such a group resets its offsets.
+    empty_groups: BTreeSet<Rc<str>>,
+    /// The time at which each producer first asked for a commit that has not been confirmed.
+    committing: SortedMap<(NodeId, Rc<str>), Micros>,
     /// The names of the share groups. In a share group, several members read the same partition.
     shared: Vec<Rc<str>>,
     /// The group that a member has just left voluntarily.
@@ -109,7 +114,6 @@ pub struct ClientAccounting {
     /// The first fact of each fault, and the origin of the latest one.
     faults: Vec<FactAt>,
     last_fault_origin: Option<Origin>,
-    refused_configs: Vec<Rc<ConfigError>>,
     expired: Vec<i32>,
     has_silent_failure: bool,
     /// What was already lost when accounting began.
@@ -139,6 +143,9 @@ impl ClientAccounting {
         for (node, consumer) in world.consumers().filter(|(node, _)| world.is_up(**node)) {
             let group = consumer.group.as_ref().filter(|_| matches!(consumer.subscription, SubscriptionSpec::Topics(_)));
             account.join(*node, group);
+            if consumer.client.positions().all(|(_, position)| position.valid_offset().is_none()) {
+                account.starting.insert(*node, world.now);
+            }
             for (partition, position) in consumer.client.positions() {
                 account.init_reader(world, *node, partition, position.valid_offset());
             }
@@ -247,8 +254,7 @@ impl ClientAccounting {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.
             Fact::RequestFailed { error: Some(error), .. } if *error != ErrorCode::NetworkException => self.count_error(node, error.name()),
             Fact::Connected => _ = self.outside.insert(node),
-            // An external client gets the error of its own request.
-            Fact::AdminRefused { config: Some(config), .. } if self.outside.is_empty() => self.refused_configs.push(config.clone()),
+            Fact::ConsumerStarted => _ = self.starting.insert(node, at),
             Fact::TransactionDecided { by: TransactionEndReason::TimedOut, .. } => {
                 self.tallies.findings.add(Finding::TransactionFailed, 1, None)
             }
@@ -290,12 +296,22 @@ impl ClientAccounting {
             Fact::OffsetsSkipped { partition, from, to, .. } => self.move_position(at, node, partition, (*from, *to), false),
             Fact::PositionReset { partition, offset } => self.move_position(at, node, partition, (*offset, *offset), true),
             Fact::MemberLeft { group, expired, .. } => self.left = Some(group.clone()).filter(|_| !expired),
-            Fact::GroupEmpty { group } if self.left.take().is_some_and(|left| left == *group) => self.on_group_left(group),
-            Fact::OffsetsCommitted { group, offsets, .. } => {
+            Fact::GroupEmpty { group } => {
+                self.empty_groups.insert(group.clone());
+                if self.left.take().is_some_and(|left| left == *group) {
+                    self.on_group_left(group);
+                }
+            }
+            Fact::MemberJoined { group, .. } => _ = self.empty_groups.remove(group),
+            Fact::OffsetsCommitted { group, offsets, producer_id } => {
+                let is_reset = producer_id.is_none() && self.empty_groups.contains(group);
                 for (partition, offset) in offsets {
                     let client = ReportedClient::Group(group.clone());
                     if let Some(reader) = self.partitions.get_mut(partition).and_then(|partition| partition.readers.get_mut(&client)) {
                         reader.committed = reader.committed.max(*offset);
+                        if is_reset && *offset < reader.read_to {
+                            (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
+                        }
                     }
                 }
             }

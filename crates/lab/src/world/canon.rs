@@ -94,6 +94,9 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::BatchRetried { partition, records, error } => write!(f, "BatchRetried {partition} records={records} error={error}"),
         Fact::ProducerIdAssigned { producer_id, epoch } => write!(f, "ProducerIdAssigned producerId={producer_id} producerEpoch={epoch}"),
         Fact::TransactionBegun { id } => write!(f, "TransactionBegun id={id}"),
+        Fact::CommitRequested { id } => write!(f, "CommitRequested id={id}"),
+        Fact::CommitConfirmed { id } => write!(f, "CommitConfirmed id={id}"),
+        Fact::ConsumerStarted => f.write_str("ConsumerStarted"),
         Fact::TransactionFailed { id, error, fatal } => write!(f, "TransactionFailed id={id} error={error} fatal={fatal}"),
         Fact::TransactionExtended { id, partitions: p, began } => {
             write!(f, "TransactionExtended id={id} partitions={} began={began}", partitions(p))

@@ -142,6 +142,7 @@ impl fmt::Display for Refusal {
             Refusal::Taken { found } => write!(f, "The name {} is already in use.", Code(found)),
             Refusal::Unexpected { found, expected } => write_unmet(f, &Code(found), expected),
             Refusal::Config(error) => error.fmt(f),
+            Refusal::Admin(error) => write!(f, "Kafka answered {}.", Code(&error.to_string())),
             Refusal::World(LoadWorldError::Damaged) => {
                 f.write_str("The stored cluster is damaged: its text has changed since it was saved.")
             }

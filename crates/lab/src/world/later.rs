@@ -1,9 +1,10 @@
-//! Deferred commands, which are applied after a delay (`after`) or when a trigger occurs (`on`).
+//! Deferred commands, which are applied after a delay (`after`) or when a trigger occurs (`on`), and the commands that had no effect.
 
 use super::cluster::Cluster;
 use super::cluster::apply::Refusal;
 use super::command::{Command, NodeName, Trigger};
 use super::trace::TraceEntry;
+use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::fault::{partition_matches_name, request_mentions};
 use crate::kafka::protocol::Request;
@@ -53,7 +54,7 @@ pub(super) struct DueCommand {
     pub(super) request: Option<Ticket>,
 }
 
-/// An `after` or `on` line whose command has not taken effect.
+/// An `after` or `on` line whose command has not taken effect, or a command that Kafka refused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnappliedCommand {
     pub line: Rc<Command>,
@@ -71,6 +72,8 @@ pub(super) struct DeferredCommands {
     seen: Vec<Ticket>,
     /// The lines that have not taken effect, by command id. Cancelled lines stay here.
     unapplied: SortedMap<u64, UnappliedCommand>,
+    /// The commands that wait for the result of an admin request, oldest first. Each has its own id and that of its request.
+    admin_calls: Vec<(u64, u64, UnappliedCommand)>,
 }
 
 impl DeferredCommands {
@@ -137,6 +140,24 @@ impl DeferredCommands {
         }
     }
 
+    /// Starts to track whether Kafka accepts the admin request `call` of a command.
+    pub(super) fn track_admin_call(&mut self, id: u64, call: u64, command: &Command) {
+        self.admin_calls.push((id, call, UnappliedCommand { line: Rc::new(command.clone()), refusal: None }));
+    }
+
+    /// Notes the admin requests that have failed.
+    pub(super) fn check_admin_calls(&mut self, cluster: &Cluster) {
+        let DeferredCommands { admin_calls, unapplied, .. } = self;
+        admin_calls.retain(|(id, call, command)| {
+            let Some(result) = cluster.admin.result(*call) else { return true };
+            if let Some(error) = result.filter(|error| error.name() != ErrorCode::ElectionNotNeeded.name()) {
+                let refusal = command.refusal.clone().or(Some(Refusal::Admin(error)));
+                unapplied.insert(*id, UnappliedCommand { line: command.line.clone(), refusal });
+            }
+            false
+        });
+    }
+
     /// The lines that should have taken effect and did not. A run may end before a delayed command that is not a fault, such as a restart.
     pub(super) fn unapplied(&self) -> impl Iterator<Item = &UnappliedCommand> {
         self.unapplied.values().filter(|of| of.refusal.is_some() || of.line.is_fault() || matches!(*of.line, Command::On { .. }))
@@ -166,6 +187,11 @@ impl DeferredCommands {
 
     /// Matches a fact against the triggers.
     pub(super) fn on_fact(&mut self, cluster: &Cluster, entry: &TraceEntry) {
+        // The admin client gets only an error code. The controller knows which setting is wrong.
+        if let Fact::AdminRefused { config: Some(config), .. } = &entry.fact {
+            let sets_it = |(.., command): &&mut (u64, u64, UnappliedCommand)| command.line.setting(&config.name).is_some();
+            self.admin_calls.iter_mut().filter(sets_it).for_each(|(.., of)| of.refusal = Some(Refusal::Config((**config).clone())));
+        }
         if !self.waiting.is_empty() {
             self.fire_matching(cluster.now, None, |occurrence| matches_fact(cluster, occurrence, entry));
         }

@@ -121,6 +121,10 @@ impl World {
         let id = self.answers.next_id();
         let pending = self.dispatch(id, command)?;
         self.later.track(id, command);
+        // A test that gives a command while its clients run gets the error as the answer.
+        if let Some(PendingCommand::Admin { id: call }) = pending.as_ref().filter(|_| self.outside_clients().next().is_none()) {
+            self.later.track_admin_call(id, *call, command);
+        }
         let answer = if pending.is_none() { self.immediate_output(command) } else { Vec::new() };
         self.answers.accept(id, pending, answer, &mut self.cluster);
         self.settle();
@@ -156,7 +160,7 @@ impl World {
         }
     }
 
-    /// The `on` lines and the delayed faults that have not taken effect so far.
+    /// The `on` lines and the delayed faults that have not taken effect so far, and the commands that Kafka refused.
     pub fn unapplied_commands(&self) -> impl Iterator<Item = &UnappliedCommand> {
         self.later.unapplied()
     }
@@ -210,6 +214,7 @@ impl World {
                 break;
             }
         }
+        self.later.check_admin_calls(&self.cluster);
         if self.pending_command_count() > 0 {
             self.answers.check(&mut self.cluster, &self.later);
             self.with_observers(Cluster::report_facts);
@@ -225,9 +230,12 @@ impl World {
                 Ok(())
             } else {
                 // The output of a deferred command is discarded.
-                let result = self.dispatch(id, &command).map(drop);
+                let result = self.dispatch(id, &command);
+                if let Ok(Some(PendingCommand::Admin { id: call })) = result {
+                    self.later.track_admin_call(id, call, &command);
+                }
                 self.cluster.drop_undeliverable();
-                result
+                result.map(drop)
             };
             self.later.on_applied(id, &command, result);
             self.with_observers(Cluster::report_facts);

@@ -62,6 +62,7 @@ impl Promise {
         let (harms, doubts) = self.findings();
         let is_found = |finding: &Finding| match (self.wait_limit(), finding) {
             (Some((wait, limit)), _) if wait == *finding => findings.longest(wait) > limit,
+            (Some((_, limit)), Finding::CommitDelay) => findings.longest(*finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
             _ => findings.count(*finding) > 0,
         };
@@ -97,13 +98,15 @@ impl Promise {
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
-            Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread, F::NeverStarted]),
+            Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart]),
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
             Promise::EffectOnce => {
                 (&[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput], &[F::UncertainEffect, F::SharedClientId])
             }
             Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId]),
-            Promise::WriteWithin(_) => (&[F::WriteDelay, F::WriteFailed, F::TransactionFailed], &[F::HiddenWait, F::OpenTransaction]),
+            Promise::WriteWithin(_) => {
+                (&[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed], &[F::HiddenWait, F::OpenTransaction])
+            }
             Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId, F::NeverStarted]),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),

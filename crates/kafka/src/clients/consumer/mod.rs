@@ -133,6 +133,11 @@ impl Consumer {
         self.membership.as_ref()
     }
 
+    /// The id that the coordinator has given this consumer, or `None` if it is not a member of a group.
+    pub fn member_id(&self) -> Option<Rc<str>> {
+        self.membership.as_ref().map(|membership| membership.member_id_and_generation().0).filter(|id| !id.is_empty())
+    }
+
     /// The records that the application has received.
     pub fn received(&self) -> &ReceivedRecords {
         &self.received

@@ -53,11 +53,13 @@ impl Producer {
         while self.waiting.is_empty()
             && let Some((number, call)) = transactions.calls.pop_front()
         {
-            let begins = call == TransactionCall::Begin;
             let before = transactions.status;
             transactions.begin_call(number, call);
-            if begins && before != transactions.status {
-                out.fact(Fact::TransactionBegun { id: transactions.id.clone() });
+            match transactions.status {
+                status if status == before => {}
+                TransactionStatus::InTransaction => out.fact(Fact::TransactionBegun { id: transactions.id.clone() }),
+                TransactionStatus::Committing => out.fact(Fact::CommitRequested { id: transactions.id.clone() }),
+                _ => {}
             }
         }
     }
@@ -157,7 +159,12 @@ impl Producer {
         };
         let Some(transactions) = &mut self.transactions else { return true };
         match ended {
-            RequestOutcome::Success => transactions.finish(&handler, None),
+            RequestOutcome::Success => {
+                if handler.kind == (TxnRequestKind::End { commit: true }) {
+                    out.fact(Fact::CommitConfirmed { id: transactions.id.clone() });
+                }
+                transactions.finish(&handler, None)
+            }
             RequestOutcome::Retry => transactions.retry(handler),
             RequestOutcome::FindCoordinatorAndRetry => {
                 if let Some(ask) = coordinator_lookup(&handler.kind) {

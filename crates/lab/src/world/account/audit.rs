@@ -275,7 +275,7 @@ impl Audit {
             }
         }
         let progress = groups.entry(group.clone()).or_default();
-        progress.assign(node);
+        progress.assign(node, is_external);
         progress.has_shared_member |= is_shared;
     }
 }

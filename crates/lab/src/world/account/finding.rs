@@ -46,6 +46,8 @@ pub enum Finding {
     ReadDelay,
     /// The time without an acknowledgement.
     WriteDelay,
+    /// The time that the commit of a transaction took.
+    CommitDelay,
     /// The time in which clients could not reach a leader of a partition.
     Offline,
     // ---- doubts
@@ -63,6 +65,8 @@ pub enum Finding {
     SharedClientId,
     /// A group had not read records when the run ended.
     Unread,
+    /// An external group that had never committed began anew, and did not go back to the records that it had fetched.
+    FetchedBeforeRestart,
     /// A running consumer has no position in partitions that it subscribes to and that have records.
     NeverStarted,
     /// Acknowledged records belong to a transaction that is still open.

@@ -164,11 +164,12 @@ impl ClientAccounting {
         self.tallies.reads.record_event(at);
         let readers: Vec<ReportedClient> = self.readers_of(node, partition, first).collect();
         let is_member = readers.len() > 1;
+        let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let of = self.partitions.entry(partition.clone()).or_default();
         for client in readers {
             let is_group = matches!(client, ReportedClient::Group(_));
             let unread = of.history.stored_at(first.max(of.readers.get(&client).map_or(first, |reader| reader.read_to)));
-            let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(at));
+            let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
             let (read_to, before) = (reader.read_to, reader.last);
             if let Some(stored) = unread.filter(|_| is_group || !is_member) {
                 let from = stored.at.max(reader.since);
@@ -254,9 +255,10 @@ impl ClientAccounting {
         let readers: Vec<ReportedClient> = self.readers_of(node, partition, from).collect();
         // An external consumer without a group chooses when to read a partition, so its wait begins anew.
         let starts_anew = reset && self.is_unassigned_external(&ReportedClient::Consumer(node));
+        let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let of = self.partitions.entry(partition.clone()).or_default();
         for client in readers {
-            let reader = of.readers.entry(client).or_insert_with(|| ReaderProgress::new(at));
+            let reader = of.readers.entry(client).or_insert_with(|| ReaderProgress::new(started_at));
             if starts_anew && reader.was_caught_up {
                 (reader.since, reader.waits_since) = (at, None);
             }
@@ -268,15 +270,16 @@ impl ClientAccounting {
     pub(super) fn on_assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
         self.join(node, Some(group));
         let is_shared = self.shared.contains(group);
+        let started_at = if partitions.is_empty() { at } else { self.starting.remove(&node).unwrap_or(at) };
         for partition in partitions {
             if !is_shared {
                 self.audit.on_assigned(node, self.outside.contains(&node), group, partition);
             }
             let group = ReportedClient::Group(group.clone());
-            let reader =
-                self.partitions.entry(partition.clone()).or_default().readers.entry(group).or_insert_with(|| ReaderProgress::new(at));
+            let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
+            let reader = readers.entry(group).or_insert_with(|| ReaderProgress::new(started_at));
             if std::mem::take(&mut reader.is_done) {
-                reader.since = at;
+                reader.since = started_at;
             }
             let next = reader.next;
             if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {

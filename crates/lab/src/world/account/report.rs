@@ -3,7 +3,6 @@
 use super::finding::{Finding, Findings};
 use super::history::FactAt;
 use super::lane::ActivityTimeline;
-use crate::kafka::config::ConfigError;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId, SortedMap};
@@ -138,8 +137,6 @@ pub struct ClientImpactReport {
     /// The first fact of each fault that struck.
     pub(crate) faults: Vec<FactAt>,
     pub notes: Vec<Note>,
-    /// The settings of the scenario that Kafka refused. The cluster is then not the one that the scenario describes.
-    pub(crate) refused_configs: Vec<Rc<ConfigError>>,
     /// Sorted by error, then by client.
     pub errors: Vec<ClientErrorCount>,
     pub acks: ActivityTimeline,
@@ -149,7 +146,7 @@ pub struct ClientImpactReport {
 /// How much a run gave the promises to check. A promise without any is not tested.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Coverage {
-    /// The stored records, without lost and aborted ones.
+    /// The stored records, without lost ones and those of transactions that are not committed.
     pub stored: u64,
     /// The distinct records that were acknowledged, and those that were read. Records of transactions count once they are committed.
     pub acknowledged: u64,

@@ -95,7 +95,6 @@ impl ClientAccounting {
             largest_reread: self.largest_reread.clone(),
             faults: self.faults.clone(),
             notes: self.notes(world),
-            refused_configs: self.refused_configs.clone(),
             errors: self.error_counts(world),
             acks,
             reads,

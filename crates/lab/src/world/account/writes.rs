@@ -11,6 +11,7 @@ use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
+use std::ops::Range;
 use std::rc::Rc;
 
 /// A sent record that has been neither acknowledged nor failed.
@@ -114,7 +115,17 @@ impl ClientAccounting {
                     self.count_error(node, error.name());
                 }
             }
+            Fact::CommitRequested { id } => _ = self.committing.entry((node, id.clone())).or_insert(at),
+            Fact::CommitConfirmed { id } => {
+                if let Some(from) = self.committing.remove(&(node, id.clone())) {
+                    self.tallies.add_commit_wait(node, from..at, Some(when.fact));
+                }
+            }
+            Fact::TransactionBegun { id } | Fact::TransactionDecided { id, commit: false, .. } => {
+                self.committing.retain(|(_, other), _| other != id)
+            }
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
+                self.committing.retain(|(producer, _), _| *producer != node);
                 for (_, wait) in self.ack_waits(at).into_iter().filter(|(waiting, _)| *waiting == node) {
                     self.tallies.add_ack_wait(node, wait, Some(when.fact));
                 }
@@ -168,6 +179,7 @@ impl ClientAccounting {
         for (node, wait) in self.ack_waits(now).into_iter().chain(failing).chain(blocked) {
             tallies.add_ack_wait(node, wait.ongoing(), None);
         }
+        self.committing.iter().for_each(|((node, _), from)| tallies.add_commit_wait(*node, *from..now, None));
         for (record, open) in &self.unacked {
             tallies.count(&open.partition, Some(ReportedClient::Producer(NodeId(record.producer))), |tally| tally.unacked += 1);
         }
@@ -178,6 +190,11 @@ impl ClientAccounting {
 }
 
 impl Tallies {
+    fn add_commit_wait(&mut self, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {
+        let (partition, client) = (TopicPartition::new(&"".into(), -1), Some(ReportedClient::Producer(node)));
+        self.findings.add_wait(Finding::CommitDelay, WorstCase { partition, offset: -1, client, from: wait.start, to: wait.end, fact });
+    }
+
     fn add_ack_wait(&mut self, node: NodeId, wait: ClientWait, fact: Option<u64>) {
         wait.keep_if_longest(&mut self.producer(node).longest_ack_wait);
         if let Some(partition) = &wait.partition {

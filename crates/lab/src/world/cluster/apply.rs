@@ -11,7 +11,7 @@ use crate::kafka::config::{self, Config, ConfigError, ConfigRequirement, Configs
 use crate::kafka::controller::Controller;
 use crate::kafka::controller::configs::report_not_simulated;
 use crate::kafka::effect::Effects;
-use crate::kafka::errors::ErrorCode;
+use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{AdminRequest, AlterConfigOp, CreatableTopic};
 use crate::kafka::record::{RecordId, TopicPartition};
@@ -43,6 +43,8 @@ pub enum Refusal {
     Unexpected { found: String, expected: Requirement },
     /// Kafka refuses this configuration.
     Config(ConfigError),
+    /// The command's admin request ended with this error.
+    Admin(Exception),
     /// The argument of `world` cannot be loaded.
     World(LoadWorldError),
 }
@@ -610,6 +612,7 @@ impl Cluster {
         let consumer =
             ConsumerNode { name: name.clone(), configs: configs.clone(), group, process, subscription: subscription.clone(), client };
         self.open(node, ClientNode::Consumer(consumer));
+        self.add_fact(node, Fact::ConsumerStarted);
         Ok(None)
     }
 

@@ -45,6 +45,8 @@ pub(super) struct GroupProgress {
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
     /// The numbers of the facts that report a read below the end of the previous one.
     pub(super) rewinds: Vec<u64>,
+    /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
+    pub(super) fetched_before_restart: Option<i64>,
     pub(super) transactional_commits: Vec<TransactionalCommit>,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
@@ -66,7 +68,10 @@ impl GroupProgress {
         GroupProgress { was_assigned: true, ..GroupProgress::starting_at(offset) }
     }
 
-    pub(super) fn assign(&mut self, node: NodeId) {
+    pub(super) fn assign(&mut self, node: NodeId, is_external: bool) {
+        if is_external && self.committed.is_none() && (self.is_empty || self.members.last() != Some(&node)) {
+            self.fetched_before_restart = self.last_read.map(|(_, end)| end - 1);
+        }
         self.members.retain(|member| *member != node);
         self.members.push(node);
         (self.was_assigned, self.is_empty) = (true, false);
@@ -110,6 +115,7 @@ impl GroupProgress {
         }
         if is_rewind {
             self.rewinds.push(when.fact);
+            self.fetched_before_restart = None;
             self.uncommitted_reads.retain(|(end, _)| *end <= first.from);
         }
         self.last_read = Some((node, last.to));

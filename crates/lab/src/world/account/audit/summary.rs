@@ -199,7 +199,7 @@ impl<'a> Fates<'a> {
     fn summarize(&self, summary: &mut Summary) {
         let Fates { partition, audit, .. } = self;
         summary.add_losses(partition, &self.losses);
-        summary.coverage.stored += self.stored.len();
+        summary.coverage.stored += self.stored.without(&self.open).len();
         summary.coverage.read += self.read.len();
         summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
@@ -252,6 +252,10 @@ impl<'a> Fates<'a> {
         let is_up = |owner: &NodeId| world.is_up(*owner);
         if !(progress.members.last().is_some_and(is_up) && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION)) {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
+        }
+        if let Some(offset) = progress.fetched_before_restart {
+            let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
+            summary.tallies.findings.add(Finding::FetchedBeforeRestart, 1, Some(case));
         }
         summary.coverage.read_by_groups += progress.read.without(&self.aborted).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);

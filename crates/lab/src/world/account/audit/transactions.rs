@@ -50,7 +50,7 @@ impl Transactions {
             let outcome = match (following().next().map(|marker| marker.commit), in_log.map(|marker| marker.commit)) {
                 (None, _) => TransactionOutcome::Open,
                 (Some(false), _) => TransactionOutcome::Aborted,
-                (Some(true), Some(false)) => TransactionOutcome::Undone,
+                (Some(true), Some(false)) if !gone.has(last) => TransactionOutcome::Undone,
                 (Some(true), _) => TransactionOutcome::Committed,
             };
             (batch, outcome)

@@ -6,6 +6,7 @@ use crate::kafka::fact::Fact;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::share::{ShareRequest, ShareResponse};
 use crate::kafka::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, decode_assignment};
+use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::kafka::protocol::{Api, FetchedPartition, ProducedPartition, Request, Response};
 use crate::kafka::record::{BatchRecords, RecordBatch, TopicPartition};
 use crate::sim::{Micros, PortableHasher, SECOND, SortedMap};
@@ -176,6 +177,9 @@ impl OutsideNode {
                 }
                 return told;
             }
+            Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }) => {
+                return vec![Fact::CommitRequested { id: id.clone() }];
+            }
             Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER_PROTOCOL_TYPE => {
                 self.group = Some(join.group.clone())
             }
@@ -245,12 +249,16 @@ impl OutsideNode {
         told
     }
 
-    /// Processes a response to the client. Returns a `PartitionsAssigned` fact if the response carries an assignment.
+    /// Processes a response to the client. Returns a fact if the response carries an assignment or confirms a commit.
     pub(super) fn on_response(&mut self, now: Micros, request: &Request, response: &Response) -> Option<Fact> {
         match (request, response) {
             (Request::Produce { batches, .. }, Response::Produce(produced)) => self.on_produce_response(now, batches, produced),
             (Request::Produce { .. }, Response::Error(error)) => _ = self.on_request_failed(request, OutsideFailure::Refused(*error)),
             (Request::Fetch(_), Response::Fetch(fetched)) => self.on_fetch_response(now, fetched),
+            (
+                Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }),
+                Response::Transaction(TransactionResponse::Producer { error: ErrorCode::None, .. }),
+            ) => return Some(Fact::CommitConfirmed { id: id.clone() }),
             (Request::Group(request), Response::Group(response)) => return self.on_group_response(request, response),
             (Request::Share(ShareRequest::Heartbeat { member_id, .. }), Response::Share(response)) => {
                 if let ShareResponse::Heartbeat { epoch: epoch @ 0.., assignment, .. } = &**response
