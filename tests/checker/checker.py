@@ -88,6 +88,8 @@ def check(history):
         "read-all": read_all(history, sends, copies, stored, acked, unknown, len(read)),
         "no-aborted-read": finding(aborted | unknown, read_committed & (aborted | unknown)),
     }
+    if history.prefetches:
+        findings["nothing-read-lost"].undecided |= dict.fromkeys(acked - stored - read, "a lost record may have been fetched")
     findings["nothing-lost"].invented = findings["read-all"].invented = {value for value in acked - stored if sends[value].offset < 0}
     return findings
 

@@ -79,7 +79,7 @@ def compare(promise, found, outcome, text, prefetches=False):
         return True, "BROKEN, the checker can't decide: a group has not read a record, nor any later one"
     if outcome == "BROKEN" and not found.harmed and not found.undecided:
         return False, "false alarm"
-    if found.undecided and not found.harmed:
+    if found.undecided and not found.harmed and not (outcome == "kept" and promise == "nothing-read-lost" and prefetches):
         return True, f"{outcome}, the checker can't decide: {min(found.undecided.values())}"
     if (pattern := COUNTS.get((promise, outcome))) and not found.undecided:
         count, match = len(found.harmed) if outcome == "BROKEN" else found.checked, re.search(pattern, text)

@@ -9,7 +9,7 @@ use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::metadata::MetadataImage;
 use kafka_playground::kafka::protocol::Response;
 use kafka_playground::kafka::record::{Topic, TopicId, TopicPartition};
-use kafka_playground::sim::MILLISECOND;
+use kafka_playground::sim::{MILLISECOND, NodeId};
 use kafka_playground::world::World;
 use kafka_wire::ByteString;
 use std::collections::BTreeSet;
@@ -63,7 +63,8 @@ impl<'a> RequestContext<'a> {
 
     /// The receiving broker's current metadata image, which may lag behind the controller's.
     pub(super) fn image(&self) -> &'a MetadataImage {
-        &self.broker.image
+        // A broker without power has no image and never responds. The report must still know which topics its clients write to.
+        self.world.metadata().filter(|_| !self.world.is_up(NodeId(self.broker.id))).unwrap_or(&self.broker.image)
     }
 
     /// Another broker, if it has answered a `Request::Relay` with `response`.

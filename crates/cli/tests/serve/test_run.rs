@@ -2,7 +2,11 @@
 
 use crate::cluster::send_request;
 use crate::{batch, metadata, produce};
+use kafka_wire::{ApiKey, Request, RequestHeader};
 use std::fs;
+use std::net::TcpStream;
+use std::thread::sleep;
+use std::time::Duration;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -127,4 +131,21 @@ fn the_exit_code_survives_a_closed_pipe() {
         process.stdin.take().expect("stdin is piped").write_all(scenario.as_bytes()).expect("the program reads stdin");
         assert_eq!(process.wait().expect("the process exits").code(), Some(1), "{command}");
     }
+}
+
+#[test]
+fn a_write_to_a_broker_without_power_is_seen() {
+    // Why: such a broker knows no topic ids. Its requests were recorded without their records, which hid losses and reordering.
+    let scenario = "cluster brokers=1\ntopic orders replicas=1\npromise write-within 1s\non Produce power-loss 1\n";
+    let run = test("no-power", scenario, |address| {
+        let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
+        let mut socket = TcpStream::connect(address).expect("the broker is up");
+        let header = RequestHeader { api: ApiKey::Produce, version: *ApiKey::Produce.versions().end(), correlation_id: 1, client_id: None };
+        for value in ["a", "b"] {
+            socket.write_all(&Request::from(produce(topic_id, batch(value))).encode(&header)).expect("the connection stays open");
+            sleep(Duration::from_millis(300));
+        }
+    });
+    let facts = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(["run", "--facts"]).arg(&run.saved).output().expect("a replay");
+    assert_eq!(String::from_utf8_lossy(&facts.stdout).matches("BatchSent orders-0").count(), 2);
 }

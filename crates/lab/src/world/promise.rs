@@ -77,7 +77,7 @@ impl Promise {
             promise: self.clone(),
             outcome,
             finding,
-            records: finding.map_or(checked, |finding| findings.count(finding)),
+            records: finding.map_or(checked, |finding| if finding == Finding::Lost { report.lost_count() } else { findings.count(finding) }),
             worst: shown.or(self.wait_limit().map(|(wait, _)| wait)).and_then(|finding| findings.worst(finding)).cloned(),
             again: report.largest_reread.clone().filter(|_| finding == Some(Finding::ReadTwice)),
             missing_without_ack: if *self == Promise::NothingLost { findings.count(Finding::MissingWithoutAck) } else { 0 },
