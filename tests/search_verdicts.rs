@@ -224,6 +224,9 @@ fn a_site_fails_with_its_controllers() {
     for promise in [Promise::OnlineWithin(30 * SECOND), Promise::WriteWithin(30 * SECOND)] {
         assert_eq!(found_faults(&search(SearchSpec { promise, ..spec(sites, &[FaultKind::Kill], 1) })), ["kill rack a"]);
     }
+    let (promise, lasts) = (Promise::OnlineWithin(30 * SECOND), vec![FaultDuration::For(40 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(sites, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "controllers=3 controller-racks=a,b,new-1").helps(), Some(true));
 }
 
 #[test]
@@ -258,7 +261,6 @@ fn a_promise_about_time_gets_remedies_about_time() {
     let lasts = vec![FaultDuration::For(15 * SECOND)];
     let all = remedies(&search(SearchSpec { promise: Promise::OnlineWithin(6 * SECOND), lasts, ..spec(SAFE, &[FaultKind::Kill], 1) }));
     assert_eq!(remedy(&all, "broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=750").helps(), Some(true));
-    assert_eq!(remedy(&all, "controllers=3").helps(), Some(false));
     assert!(all.iter().all(|result| result.setting != "flush.messages=1"));
 }
 
@@ -270,4 +272,16 @@ fn a_run_goes_on_until_a_removed_member_has_noticed() {
     let (nodes, lasts) = (["brokers", "c"].map(|name| NodeSelector::from(name.to_owned())).into(), vec![FaultDuration::For(9 * SECOND)]);
     let report = search(SearchSpec { promise: Promise::ReadOnce, nodes, lasts, ..spec(scenario, &[FaultKind::Cut], 1) });
     assert_eq!(report.outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn partitions_differ_if_their_brokers_do() {
+    // Why: only the first of two partitions was examined, although a setting or a fault in force made the second one unsafe.
+    let lasts = || vec![FaultDuration::For(15 * SECOND)];
+    let flushes = "cluster brokers=2\ntopic t replicas=1/2\nconfig broker=1 log.flush.interval.messages=1\nproducer p\nwait 1s\n";
+    assert_eq!(found_faults(&search(SearchSpec { lasts: lasts(), ..spec(flushes, &[FaultKind::PowerLoss], 1) })), ["power-loss 2"]);
+    for fault in ["cut 3 4", "fail 4 t-1", "kill 4"] {
+        let scenario = format!("cluster brokers=4\ntopic t replicas=1,2/3,4\nwait 1s\n{fault}\nproducer p\nwait 1s\n");
+        assert_eq!(found_faults(&search(SearchSpec { lasts: lasts(), ..spec(&scenario, &[FaultKind::LoseDisk], 1) })), ["lose-disk 3"]);
+    }
 }

@@ -64,7 +64,10 @@ fn records_that_acks_0_loses_are_reported() {
     assert_says(&run(&scenario), &["1 record sent with acks=0 went missing."]);
     let lab = run(&scenario);
     let acks = Change::parse("acks=1", lab.commands()).expect("a change");
-    assert_eq!(Twin::simulate_to_playhead(&lab, acks).expect("a twin").compare(&lab).metrics.map(|metrics| metrics.missing_without_ack), [1, 0]);
+    assert_eq!(
+        Twin::simulate_to_playhead(&lab, acks).expect("a twin").compare(&lab).metrics.map(|metrics| metrics.missing_without_ack),
+        [1, 0]
+    );
 }
 
 #[test]
@@ -163,7 +166,13 @@ fn a_refused_setting_fails_the_run() {
     let lab = run("cluster brokers=3 · topic t replicas=1,2,3 min.insync.replica=2 · producer p · produce p t value=a");
     assert!(!lab.review().has_passed());
     assert_says(&lab, &["min.insync.replica=2 was refused. Found min.insync.replica=2"]);
-    for refused in ["topic u replication=4", "reassign orders-0 1,9", "config u retention.ms=1", "after 1s delete-records orders-0 9"] {
+    for refused in [
+        "topic u replication=4",
+        "reassign orders-0 1,9",
+        "config u retention.ms=1",
+        "after 1s delete-records orders-0 9",
+        "producer q acks=2",
+    ] {
         let lab = run(&format!("{A} · {refused} · produce p1 orders value=a · wait 2s"));
         assert_says(&lab, &["Not tested: 1 command had no effect.", " was refused. Kafka answered"]);
     }
@@ -406,4 +415,45 @@ fn a_report_mentions_what_is_stuck_and_what_kill_did() {
         "The reassignment of orders-0 had not",
     ];
     assert_says(&server.open_recording(), &notes);
+}
+
+#[test]
+fn a_consumer_that_outlives_its_topic_skips_records() {
+    // Why: it keeps its position, and applies it to the new topic.
+    let scenario = GROUP.replace("group=g", "group=g auto.offset.reset=earliest")
+        + " · produce p1 orders value=a · wait 1s · poll c1 off · delete orders · topic orders replicas=1,2,3 · wait 1s \
+           · produce p1 orders value=b count=2 · poll c1 on · wait 15s";
+    assert_eq!(assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped))), 1);
+}
+
+#[test]
+fn work_that_is_left_undone_is_no_all_clear() {
+    // Why: a write without an outcome, a commit without a marker and a record without a reader have not failed yet, and may never succeed.
+    let pending = format!("{A} · produce p1 orders value=a · kill 1 · kill 2 · kill 3 · send p1 orders value=b · wait 20s");
+    for end in ["wait 1s", "kill p1 · wait 1m"] {
+        assert_verdict(&format!("{pending} · {end}"), "write-within 30s", (NotTested, Some(Finding::PendingWrites)));
+    }
+    let hanging = "cluster brokers=3 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1 transaction.state.log.num.partitions=1 \
+        · topic t replicas=2,3 · producer p transactional.id=x · begin p · produce p t value=a · cut 1 2 · commit p · lose-disk 1 · heal · start 1 · wait 1m";
+    assert_verdict(hanging, "nothing-lost", (NotTested, Some(Finding::HangingTransaction)));
+    let closed = format!("{GROUP} · produce p1 orders value=a · wait 1s · close c1 · produce p1 orders value=b · wait 1m");
+    assert_verdict(&closed, "read-within 10s", (NotTested, Some(Finding::UnreadAfterClose)));
+    assert_verdict(
+        &format!("{closed} · consumer c2 topics=orders group=g · wait 6s"),
+        "read-within 10s",
+        (Broken, Some(Finding::ReadDelay)),
+    );
+    let again = "kill c1 · consumer c2 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest · wait 1m · begin tx";
+    let twice = format!("{PIPELINE} · commit tx · {again} · produce tx out value=A · offsets tx c2 · commit tx · wait 1s");
+    assert_verdict(&twice, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn a_group_need_not_read_a_topic_that_it_has_left() {
+    // Why: no application wants these records.
+    let scenario = format!(
+        "{A} · topic u · consumer c topics=orders,u group=g · wait 6s · produce p1 orders value=a · subscribe c topics=orders · wait 10s \
+         · produce p1 u value=b · wait 1m"
+    );
+    ["read-within 20s", "read-all"].into_iter().for_each(|promise| _ = assert_verdict(&scenario, promise, (Kept, None)));
 }

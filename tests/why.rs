@@ -144,7 +144,7 @@ kinds! { Fact, FACTS, fact_name:
     BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
     BrokerFenced DirectoriesOffline BrokerUnfenced ShutdownStarted SessionEnded BrokerNodeExists ControllerElected ControllerResigned
     BrokerUnregistered LeaderElected IsrChanged TopicCreated TopicDeleted PartitionsAdded ConfigChanged ConfigNotSimulated AdminRefused Started
-    Killed Stopped Connected Disconnected PowerLost DiskLost DataLost DirectoryFailed DiskSlowed Paused Resumed LinkCut LinkSlowed LinkHealed ConnectionLost FaultInjected
+    Killed StopRequested ProcessKilled SessionsExpired Stopped Connected Disconnected PowerLost DiskLost DataLost DirectoryFailed DiskSlowed Paused Resumed LinkCut LinkSlowed LinkHealed ConnectionLost FaultInjected
 }
 
 kinds! { WaitReason, WAITS, waiting_name:
@@ -153,6 +153,13 @@ kinds! { WaitReason, WAITS, waiting_name:
 
 /// Scenarios that together produce every kind of fact and every waiting state.
 const SCENES: &[&str] = &[
+    // Faults of an application.
+    "cluster brokers=1 seed=1
+     outside 1 connect app 1
+     expire app
+     stop app
+     kill app
+     outside 0 killed app",
     // Consumers that never get a partition.
     "cluster brokers=3 seed=1 auto.create.topics.enable=false
      topic t replicas=1,2,3

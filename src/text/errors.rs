@@ -126,7 +126,10 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
             );
             return say(lang, en, ko, &[Arg::Text(count)]);
         }
-        ExpectedSyntax::Node => ("a node or client, such as `broker-1`", "`broker-1` 같은 노드나 클라이언트 이름"),
+        ExpectedSyntax::Node => (
+            "a node, client or role, such as `broker-1` or `leader:orders-0`",
+            "`broker-1`이나 `leader:orders-0` 같은 노드, 클라이언트 또는 역할",
+        ),
         ExpectedSyntax::Client => ("a client name, such as `p1`", "`p1` 같은 클라이언트 이름"),
         ExpectedSyntax::Number(low, high) => {
             return say(lang, "a whole number from %0 to %1", "%0부터 %1까지의 정수", &[Arg::Text(low), Arg::Text(high)]);
@@ -167,7 +170,7 @@ fn refused(lang: Lang, refusal: &Refusal) -> Rich {
         Refusal::Taken { found } => say(lang, "The name %0 is already in use.", "%0|은 이미 쓰고 있는 이름입니다.", &[Arg::Code(found)]),
         Refusal::Unexpected { found, expected } => unmet_requirement(lang, found, expected),
         Refusal::Config(error) => invalid_config(lang, error),
-        Refusal::Admin(error) => say(lang, "Kafka answered %0.", "Kafka의 응답은 %0입니다.", &[Arg::Code(error)]),
+        Refusal::Answered(error) => say(lang, "Kafka answered %0.", "Kafka의 응답은 %0입니다.", &[Arg::Code(error)]),
         Refusal::World(LoadWorldError::Damaged) => say(
             lang,
             "The stored cluster is damaged: its text has changed since it was saved.",
@@ -200,6 +203,11 @@ fn unmet_requirement(lang: Lang, found: &str, expected: &Requirement) -> Rich {
             ("%0 has no disk: it is neither a broker nor a controller.", "%0|은 브로커도 컨트롤러도 아니어서 디스크가 없습니다.")
         }
         Requirement::TwoNodes => ("A link needs two nodes, not %0 twice.", "링크에는 서로 다른 두 노드가 필요한데 둘 다 %0입니다."),
+        Requirement::Application => (
+            "%0 runs neither in a child process of the test nor in the `--app`.",
+            "%0|은 테스트의 자식 프로세스나 `--app`에서 실행 중이 아닙니다.",
+        ),
+        Requirement::Held => ("No node is %0 at the moment.", "지금은 %0에 해당하는 노드가 없습니다."),
         Requirement::Replica(node) => {
             return say(lang, "%1 has no replica of %0.", "%1에는 %0의 복제본이 없습니다.", &[found, Arg::Name(node)]);
         }

@@ -5,7 +5,7 @@ use super::members::describe_reread;
 use super::say::say;
 use super::{Arg, Lang, Rich, format_duration_us};
 use crate::sim::NodeId;
-use crate::world::account::{Finding, ReportedClient, WorstCase};
+use crate::world::account::{ClientImpactReport, Finding, ReportedClient, WorstCase};
 use crate::world::command::Promise;
 use crate::world::promise::{Outcome, PromiseVerdict};
 use std::rc::Rc;
@@ -49,30 +49,39 @@ pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(Nod
             _ => Rich::plain(&verdict.answer.join("\n")),
         };
     }
-    let place = |case: &WorstCase| match case.offset {
-        _ if case.partition.partition < 0 => lang.pick("its topic", "토픽").to_owned(),
-        ..0 => case.partition.to_string(),
-        offset => format_position(&case.partition, offset),
-    };
-    let place = verdict.worst.as_ref().map(place).unwrap_or_default();
-    let lasts = format_duration_us(lang, verdict.worst.as_ref().map_or(0, WorstCase::duration));
-    let client = match verdict.worst.as_ref().and_then(|case| case.client.as_ref()) {
-        Some(ReportedClient::Group(group)) => group.clone(),
-        Some(ReportedClient::Consumer(node) | ReportedClient::Producer(node)) => name(*node),
-        None => "".into(),
-    };
-    let (en, ko) = match (verdict.finding, verdict.outcome) {
+    let template = match (verdict.finding, verdict.outcome) {
         (Some(finding), _) => finding_template(finding, verdict.worst.is_some(), verdict.worst_case_fact().is_some()),
         (None, Outcome::Kept) => kept_template(&verdict.promise, verdict.worst.is_some()),
         (None, _) => nothing_to_check_template(&verdict.promise),
     };
-    let mut sentences = vec![say(lang, en, ko, &[Arg::Text(&verdict.records), Arg::Code(&place), Arg::Text(&lasts), Arg::Name(&client)])];
+    let mut sentences = vec![fill_template(lang, template, verdict.records, verdict.worst.as_ref(), &name)];
     sentences.extend(verdict.again.as_ref().map(|most| describe_reread(lang, most, name)));
     if verdict.missing_without_ack > 0 {
         let (en, ko) = finding_template(Finding::MissingWithoutAck, false, false);
         sentences.push(say(lang, en, ko, &[Arg::Text(&verdict.missing_without_ack)]));
     }
     Rich::join_sentences(sentences)
+}
+
+/// Describes one kind of finding of a report, or returns `None` if the report has none of that kind.
+pub fn describe_finding(lang: Lang, report: &ClientImpactReport, finding: Finding, name: impl Fn(NodeId) -> Rc<str>) -> Option<Rich> {
+    let (count, worst) = (report.findings.count(finding), report.findings.worst(finding));
+    (count > 0).then(|| fill_template(lang, finding_template(finding, worst.is_some(), false), count, worst, &name))
+}
+
+fn fill_template(lang: Lang, (en, ko): Template, count: u64, worst: Option<&WorstCase>, name: &impl Fn(NodeId) -> Rc<str>) -> Rich {
+    let place = |case: &WorstCase| match case.offset {
+        _ if case.partition.partition < 0 => lang.pick("its topic", "토픽").to_owned(),
+        ..0 => case.partition.to_string(),
+        offset => format_position(&case.partition, offset),
+    };
+    let (place, lasts) = (worst.map(place).unwrap_or_default(), format_duration_us(lang, worst.map_or(0, WorstCase::duration)));
+    let client = match worst.and_then(|case| case.client.as_ref()) {
+        Some(ReportedClient::Group(group)) => group.clone(),
+        Some(ReportedClient::Consumer(node) | ReportedClient::Producer(node)) => name(*node),
+        None => "".into(),
+    };
+    say(lang, en, ko, &[Arg::Text(&count), Arg::Code(&place), Arg::Text(&lasts), Arg::Name(&client)])
 }
 
 /// A sentence in English and Korean. `%0` is a count, `%1` a record or partition, `%2` a duration and `%3` a client.
@@ -88,6 +97,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         ),
         Finding::LostAfterRead => ("%0 record|s read and then lost, such as %1.", "읽은 뒤 유실된 레코드가 %0개입니다(예: %1)."),
         Finding::MissingWithoutAck => ("%0 record|s sent with `acks=0` went missing.", "`acks=0`으로 보낸 레코드 %0개가 사라졌습니다."),
+        Finding::NeverStored => ("%0 record|s sent and never stored, first to %1.", "보냈지만 끝내 저장되지 않은 레코드가 %0개입니다(%1)."),
         Finding::StoredTwice => ("%0 duplicate|s stored; the first is %1.", "중복 레코드 %0개가 저장됐습니다. 첫 레코드는 %1입니다."),
         Finding::Gap => (
             "%0 record|s failed and went missing, while later ones were acknowledged. The first gap is before %1.",
@@ -114,6 +124,18 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::OpenTransaction => {
             ("The transaction of %1 was still open when the run ended.", "실행이 끝날 때 %1의 트랜잭션이 아직 열려 있었습니다.")
         }
+        Finding::HangingTransaction => (
+            "The transaction of %1 was committed, but its marker is missing. No `read_committed` consumer can read from there on.",
+            "%1의 트랜잭션은 커밋됐지만 마커가 없습니다. `read_committed` 컨슈머는 그 지점부터 읽을 수 없습니다.",
+        ),
+        Finding::PendingWrites => (
+            "%0 record|s had no outcome when the run or the producer ended; the first went from %3 to %1.",
+            "실행이나 프로듀서가 끝날 때 레코드 %0개의 결과가 없었습니다. 첫 레코드는 %3|이 %1에 보낸 것입니다.",
+        ),
+        Finding::UnreadAfterClose => (
+            "Group %3 had closed before %1 was written, and did not come back.",
+            "그룹 %3|은 %1|이 쓰이기 전에 종료됐고 돌아오지 않았습니다.",
+        ),
         Finding::NeverStarted => {
             ("%3 never began to read %1, which has records.", "%1에 레코드가 있는데도 %3|은 읽기를 시작하지 못했습니다.")
         }

@@ -17,6 +17,7 @@ pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Opti
         NodeName::Node(id) => world.name(NodeId(*id)),
         NodeName::Client(name) => name.clone(),
         NodeName::Zk => "ZooKeeper".into(),
+        NodeName::Role(role) => role.to_string().into(),
     };
     let (who, said) = match command {
         Command::Send { producer, send } | Command::Produce { producer, send } => {

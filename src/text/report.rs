@@ -123,7 +123,8 @@ pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich>
     sentences
 }
 
-fn describe_note(lang: Lang, note: &Note) -> Rich {
+/// Describes something that breaks no promise.
+pub fn describe_note(lang: Lang, note: &Note) -> Rich {
     match note {
         Note::OnlyDisconnected(client) => say(
             lang,

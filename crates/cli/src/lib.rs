@@ -5,6 +5,7 @@ mod compare;
 #[cfg(any(test, feature = "dev-tools"))]
 mod dev_tools;
 mod diff;
+mod explore;
 mod incident;
 mod lost;
 mod question;
@@ -39,7 +40,8 @@ Example: printf 'cluster brokers=3\\ntopic orders partitions=2 replication=3\\nd
 #[derive(Subcommand)]
 enum Command {
     Run(run::RunArgs),
-    Serve(serve::ServeArgs),
+    Serve(Box<serve::ServeArgs>),
+    Explore(Box<explore::ExploreArgs>),
     /// Analyze a real cluster's metadata log and report its incidents, most severe first
     Incident(incident::IncidentArgs),
     Report(report::ReportArgs),
@@ -85,6 +87,7 @@ pub fn main() -> ExitCode {
     let code = match Cli::parse().command {
         Command::Run(run) => run.run(&mut out),
         Command::Serve(serve) => serve.run(&mut out),
+        Command::Explore(explore) => explore.run(&mut out),
         Command::Incident(options) => options.print(&mut out),
         Command::Report(options) => options.print(&mut out),
         Command::Compare(compare) => compare.print(&mut out),

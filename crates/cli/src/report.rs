@@ -136,6 +136,11 @@ pub(crate) fn write_junit(
         let wrong = describe_unapplied(Lang::En, line, error.as_ref()).text();
         add(line.clone(), failure("not tested", &wrong, &wrong));
     }
+    write_suite(file, suite)
+}
+
+/// Writes a JUnit XML file with one test suite.
+pub(crate) fn write_suite(file: &Path, suite: TestSuite) -> io::Result<()> {
     let mut report = quick_junit::Report::new("playground");
     report.add_test_suite(suite);
     // The schema that Jenkins validates against does not allow `skipped` on the root element.

@@ -4,8 +4,9 @@ mod threads;
 
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
+use kafka_playground::lab::runner;
 use kafka_playground::search::counting::LossCount;
-use kafka_playground::search::evidence::SearchOutcome;
+use kafka_playground::search::evidence::{Evidence, NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::odds::{FORKS_PER_INSTANT, OddsPlan, OddsSampler, TrialOutcome};
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
@@ -14,7 +15,7 @@ use kafka_playground::search::{self, FaultSearch, SearchError};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run};
 use kafka_playground::text::search::{
-    describe_durations, describe_milder_form, describe_no_violation, describe_remedy_cost, describe_remedy_result,
+    describe_durations, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost, describe_remedy_result,
     describe_search_evidence, fault_duration_label, time_left_label, untried_brokers_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
@@ -132,6 +133,9 @@ impl SearchArgs {
             }
             Some(SearchCommand::Odds { file, runs }) => {
                 let scenario = run::read_scenario(&file)?;
+                if let Some(reason) = odds_obstacle(&scenario) {
+                    return writeln!(out, "Not tested: {reason}.").map(|()| EXIT_CHECK_FAILED);
+                }
                 return odds(&scenario, runs)
                     .map_or_else(|wrong| print_error(format_error(&file, wrong)), |(odds, outcomes)| print_odds(&odds, &outcomes, out));
             }
@@ -196,6 +200,19 @@ fn format_error(file: &str, wrong: SearchError) -> String {
         SearchError::Meanwhile(line, why) => format!("--meanwhile {line:?}: {why}"),
         SearchError::Nodes(why) => format!("--nodes: {why}"),
         SearchError::Promise(line, why) => format!("{line}: {why}"),
+    }
+}
+
+/// Why a count of losses in this scenario would mislead, if it would.
+fn odds_obstacle(scenario: &str) -> Option<String> {
+    let result = runner::run(scenario);
+    let world = &result.world;
+    if let Some(line) = Evidence::of_scenario(&result).refused {
+        Some(describe_not_tested(Lang::En, &NotTestedReason::Refused(line)))
+    } else if world.producers().any(|(_, producer)| producer.rate.is_some() && producer.client.config().acks == 0) {
+        Some(describe_not_tested(Lang::En, &NotTestedReason::NoAcksRequested { missing: 0 }))
+    } else {
+        (!world.lost_records().is_empty()).then(|| "the scenario has already lost a record; see `kafka-playground lost`".to_owned())
     }
 }
 

@@ -76,8 +76,8 @@ pub enum ShareChange {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Fact {
     // ---- producers
-    /// A record was assigned a partition and is waiting to be sent.
-    RecordSent { record: RecordId, partition: TopicPartition, key: Option<Rc<str>>, choice: PartitionChoice },
+    /// A record was assigned a partition and is waiting to be sent. `sent_at` is earlier if the producer had to wait for metadata.
+    RecordSent { record: RecordId, partition: TopicPartition, key: Option<Rc<str>>, choice: PartitionChoice, sent_at: Micros },
     /// The leader acknowledged a record; `offset` is `None` with acks=0. The record was written in `leader_epoch`.
     RecordAcknowledged { record: RecordId, partition: TopicPartition, offset: Option<i64>, leader_epoch: i32, sent_at: Micros },
     /// An external client sent a batch. Unless `acks` is 0, it waits for the acknowledgement. `producer_id` is -1 without idempotence.
@@ -299,6 +299,12 @@ pub enum Fact {
     Connected,
     /// An external client closed its last connection. Its process may still be running.
     Disconnected,
+    /// An external client is to be asked to exit (SIGTERM). Its connections stay open.
+    StopRequested,
+    /// The process of an external client was killed, and not only its connections.
+    ProcessKilled,
+    /// A client's group sessions were made to expire early.
+    SessionsExpired,
     /// A host lost power: its process died, and the contents of its page cache are gone.
     PowerLost,
     /// A host's disk was replaced with an empty one.
@@ -479,7 +485,7 @@ impl Fact {
             | Fact::TransactionCompleted { id, .. }
             | Fact::CommitRequested { id }
             | Fact::CommitConfirmed { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
-            Fact::ConsumerStarted => (None, FactKind::Detail),
+            Fact::ConsumerStarted | Fact::ProcessKilled => (None, FactKind::Detail),
             Fact::BrokerFenced { broker, .. }
             | Fact::BrokerUnfenced { broker }
             | Fact::SessionEnded { broker, .. }
@@ -500,7 +506,7 @@ impl Fact {
             Fact::Killed | Fact::PowerLost | Fact::DiskLost | Fact::DiskSlowed { .. } | Fact::Paused | Fact::FaultInjected { .. } => {
                 (None, FactKind::Fault)
             }
-            Fact::MetadataLost { .. } | Fact::MetadataDiverged => (None, FactKind::Fault),
+            Fact::MetadataLost { .. } | Fact::MetadataDiverged | Fact::StopRequested | Fact::SessionsExpired => (None, FactKind::Fault),
             Fact::QuorumElectionStarted { .. } | Fact::ControllerActivated { .. } | Fact::ControllerRenounced { .. } => {
                 (None, FactKind::Decision)
             }

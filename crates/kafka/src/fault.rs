@@ -160,10 +160,26 @@ pub fn injectable_errors(api: Api) -> Vec<ErrorCode> {
     errors
 }
 
-/// Whether `name` is the name of the partition (`topic-0`) or of its topic.
+/// Whether `text` equals `pattern`, in which `*` stands for any text.
+pub fn matches_pattern(text: &str, pattern: &str) -> bool {
+    let mut pieces = pattern.split('*');
+    let first = pieces.next().unwrap_or("");
+    let Some(mut rest) = text.strip_prefix(first) else { return false };
+    let Some(last) = pieces.next_back() else { return rest.is_empty() };
+    for piece in pieces {
+        // Taking the earliest match leaves the most text for the remaining pieces.
+        match rest.find(piece) {
+            Some(at) => rest = &rest[at + piece.len()..],
+            None => return false,
+        }
+    }
+    rest.ends_with(last)
+}
+
+/// Whether `name` is the name of the partition (`topic-0`) or of its topic. It may be a pattern.
 pub fn partition_matches_name(partition: &TopicPartition, name: &str) -> bool {
-    let number = name.strip_prefix(&*partition.topic);
-    number.is_some_and(|rest| rest.is_empty() || rest.strip_prefix('-').is_some_and(|number| number.parse() == Ok(partition.partition)))
+    let is_own = |(topic, number): (&str, &str)| number.parse() == Ok(partition.partition) && matches_pattern(&partition.topic, topic);
+    matches_pattern(&partition.topic, name) || name.rsplit_once('-').is_some_and(is_own)
 }
 
 /// Whether a request mentions the topic, partition, group or transactional id called `name`. An incremental fetch does not mention its
@@ -171,16 +187,16 @@ pub fn partition_matches_name(partition: &TopicPartition, name: &str) -> bool {
 pub fn request_mentions(request: &Request, name: &str) -> bool {
     let is_called = |partition: &TopicPartition| partition_matches_name(partition, name);
     match request {
-        Request::Metadata { topics, .. } => topics.iter().any(|topic| **topic == *name),
+        Request::Metadata { topics, .. } => topics.iter().any(|topic| matches_pattern(topic, name)),
         Request::Produce { batches, .. } => batches.iter().any(|(partition, _)| is_called(partition)),
         Request::Fetch(fetch) => fetch.partitions.iter().any(|asked| is_called(&asked.partition)),
         Request::ListOffsets { partitions, .. } => partitions.iter().any(|(partition, ..)| is_called(partition)),
         Request::OffsetForLeaderEpoch { partitions } => partitions.iter().any(|(partition, ..)| is_called(partition)),
         Request::AlterPartition { changes, .. } => changes.iter().any(|change| is_called(&change.partition)),
-        Request::Group(GroupRequest::FindCoordinator { group }) => **group == *name,
-        Request::Group(request) => request.group().is_some_and(|group| **group == *name),
-        Request::Transaction(request) => **request.id() == *name,
-        Request::Share(request) => **request.group() == *name,
+        Request::Group(GroupRequest::FindCoordinator { group }) => matches_pattern(group, name),
+        Request::Group(request) => request.group().is_some_and(|group| matches_pattern(group, name)),
+        Request::Transaction(request) => matches_pattern(request.id(), name),
+        Request::Share(request) => matches_pattern(request.group(), name),
         Request::Admin(request) => admin_request_mentions(request, name),
         _ => false,
     }
@@ -188,11 +204,13 @@ pub fn request_mentions(request: &Request, name: &str) -> bool {
 
 fn admin_request_mentions(request: &AdminRequest, name: &str) -> bool {
     match request {
-        AdminRequest::CreateTopics(topics) => topics.iter().any(|created| *created.topic == *name),
-        AdminRequest::DeleteTopics(topics) => topics.iter().any(|topic| **topic == *name),
-        AdminRequest::CreatePartitions { topic, .. } => **topic == *name,
-        AdminRequest::AlterConfigs { resource: ConfigResource::Topic(of) | ConfigResource::Group(of), .. } => **of == *name,
-        AdminRequest::AlterConsumerGroupOffsets { group, .. } | AdminRequest::AlterShareGroupOffsets { group, .. } => **group == *name,
+        AdminRequest::CreateTopics(topics) => topics.iter().any(|created| matches_pattern(&created.topic, name)),
+        AdminRequest::DeleteTopics(topics) => topics.iter().any(|topic| matches_pattern(topic, name)),
+        AdminRequest::CreatePartitions { topic, .. } => matches_pattern(topic, name),
+        AdminRequest::AlterConfigs { resource: ConfigResource::Topic(of) | ConfigResource::Group(of), .. } => matches_pattern(of, name),
+        AdminRequest::AlterConsumerGroupOffsets { group, .. } | AdminRequest::AlterShareGroupOffsets { group, .. } => {
+            matches_pattern(group, name)
+        }
         AdminRequest::DeleteRecords { partition, .. }
         | AdminRequest::ElectLeaders { partition, .. }
         | AdminRequest::AlterPartitionReassignments { partition, .. } => partition_matches_name(partition, name),

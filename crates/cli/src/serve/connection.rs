@@ -29,7 +29,7 @@ const MAX_PREALLOCATED_BYTES: usize = 1 << 20;
 static NEXT_CONNECTION_ID: AtomicU64 = AtomicU64::new(1);
 
 /// The information that the simulation thread needs about a new connection.
-pub(super) struct ConnectionInfo {
+pub(crate) struct ConnectionInfo {
     pub(super) number: u64,
     pub(super) broker: i32,
     /// The client's name, taken from its first request.
@@ -38,6 +38,8 @@ pub(super) struct ConnectionInfo {
     pub(super) library: Option<[String; 2]>,
     /// The address at which the client reached the broker.
     pub(super) host: IpAddr,
+    /// The client's port and the broker's port, which identify the client's socket.
+    pub(super) ports: (u16, u16),
     /// The channel for responses to the client. Dropping it closes the connection.
     pub(super) response_sender: UnboundedSender<OutgoingResponse>,
 }
@@ -72,7 +74,7 @@ pub(super) async fn serve(socket: TcpStream, broker: i32, inputs: Sender<ServerI
     let ending = CloseGuard { number: NEXT_CONNECTION_ID.fetch_add(1, Ordering::Relaxed), inputs };
     let (from, to) = socket.into_split();
     let (answers, answered) = unbounded_channel();
-    let requests = RequestReader { from: BufReader::with_capacity(READ_BUFFER_BYTES, from), own, broker, ending };
+    let requests = RequestReader { from: BufReader::with_capacity(READ_BUFFER_BYTES, from), peer: client, own, broker, ending };
     let ended = tokio::select! {
         ended = requests.forward_requests(answers) => ended,
         ended = write(to, answered) => ended,
@@ -97,6 +99,7 @@ async fn write(mut to: OwnedWriteHalf, mut answered: UnboundedReceiver<OutgoingR
 
 struct RequestReader {
     from: BufReader<OwnedReadHalf>,
+    peer: SocketAddr,
     own: SocketAddr,
     broker: i32,
     ending: CloseGuard,
@@ -130,6 +133,7 @@ impl RequestReader {
                     client,
                     library,
                     host: self.own.ip(),
+                    ports: (self.peer.port(), self.own.port()),
                     response_sender: answers,
                 };
                 self.send_input(ServerInput::Open(opened));

@@ -5,29 +5,36 @@ use super::connection::{ConnectionInfo, OutgoingResponse, RequestPermit};
 use super::context::RequestContext;
 use super::memory;
 use super::plan::{self, RequestPlan};
-use super::ports::BrokerPorts;
+use super::ports::{BrokerPorts, connectable_address};
+use super::process::{ProcessOptions, Signal};
 use super::recording::{Bookmark, Recording, RecordingChunk, SnapshotPosition};
 use super::release::Release;
-use super::test::TestCommandRun;
+use super::test::{FinishedTest, TestCommandRun};
+use super::web;
 use kafka_playground::kafka::fact::{Fact, RemovalReason};
 use kafka_playground::kafka::protocol::{self, Response};
 use kafka_playground::kafka::record::is_internal;
+use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::{ParsedInput, Player};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{Lang, help};
 use kafka_playground::world::apply::{CommandId, Refusal};
 use kafka_playground::world::command::{Command, Library, Outside, When};
 use kafka_playground::world::error::LineError;
+use kafka_playground::world::grammar::client_name;
 use kafka_playground::world::store::pack;
 use kafka_playground::world::{OutsideReply, World};
 use kafka_wire::{ApiKey, Request, RequestHeader};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::rc::Rc;
-use std::sync::mpsc::{Receiver, Sender};
+use std::sync::mpsc::{self, Receiver, Sender};
 use std::time::{Duration, Instant, SystemTime};
 use std::{iter, mem, thread};
+use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 
 /// The maximum time that the main loop spends on simulation steps before it handles inputs again.
@@ -41,7 +48,7 @@ const MIN_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 const MAX_CLOCK_PAUSE_DURATION: Micros = SECOND;
 
 /// A message to the simulation thread.
-pub(super) enum ServerInput {
+pub(crate) enum ServerInput {
     /// A client has connected. Its first request follows.
     Open(ConnectionInfo),
     Request {
@@ -76,7 +83,7 @@ pub(super) enum ServerInput {
 }
 
 /// The reply to a poll from a subscriber of `GET /run`.
-pub(super) struct RunUpdate {
+pub(crate) struct RunUpdate {
     pub(super) unread: RecordingChunk,
     /// The point in the simulation that this update reaches.
     pub(super) reached: When,
@@ -86,6 +93,24 @@ pub(super) struct RunUpdate {
     pub(super) brokers: String,
     /// The simulation time at which the retained recording starts. Earlier history has been discarded.
     pub(super) begins_at: Micros,
+}
+
+/// Where a server listens, and what it records.
+pub(crate) struct ServerOptions {
+    pub(crate) listen: IpAddr,
+    /// The first broker's port, or 0 for any free ports.
+    pub(crate) port: u16,
+    /// The port of the page and of `/command`, if they are served.
+    pub(crate) page: Option<u16>,
+    pub(crate) save: Option<PathBuf>,
+    /// How much history is kept. `None` keeps all of it.
+    pub(crate) keep: Option<Micros>,
+}
+
+impl ServerOptions {
+    /// Free ports of this machine, and no page.
+    pub(crate) const PRIVATE: ServerOptions =
+        ServerOptions { listen: IpAddr::V4(Ipv4Addr::LOCALHOST), port: 0, page: None, save: None, keep: None };
 }
 
 /// Where a command came from. The command's answer is sent back there.
@@ -119,8 +144,8 @@ struct ServerStats {
 }
 
 /// The simulated cluster running in real time, with its client connections and its recording.
-pub(super) struct LiveCluster {
-    pub(super) world: World,
+pub(crate) struct LiveCluster {
+    world: World,
     /// The wall-clock time minus the simulation time. The offset can be large, because the simulation may have started in a different year.
     clock_offset: Micros,
     pub(super) ports: BrokerPorts,
@@ -133,19 +158,34 @@ pub(super) struct LiveCluster {
     commands: Vec<(CommandId, CommandOrigin)>,
     /// Answer lines waiting to be printed to standard output.
     pending_output: Vec<String>,
-    pub(super) recording: Recording,
-    pub(super) test: Option<TestCommandRun>,
-    inputs: Sender<ServerInput>,
+    recording: Recording,
+    test: Option<TestCommandRun>,
+    /// The number of the first fact that has not been checked for a fault of a client's process.
+    next_unsignalled_fact: u64,
+    pub(crate) inputs: Sender<ServerInput>,
+    received: Receiver<ServerInput>,
+    /// The URL of the page, or an empty string.
+    pub(super) page: String,
     last_warning_at: Option<Instant>,
     /// The warnings about ignored settings that have been printed.
     ignored_settings: BTreeSet<String>,
     stats: ServerStats,
+    runtime: Runtime,
 }
 
 impl LiveCluster {
-    /// Creates a live cluster from `world`, the state in which the setup scenario ended.
-    pub(super) fn new(world: World, ports: BrokerPorts, recording: Recording, inputs: Sender<ServerInput>) -> LiveCluster {
-        LiveCluster {
+    /// Opens the ports of a cluster that continues the run in `lab`.
+    pub(crate) fn start(lab: &Lab, options: &ServerOptions) -> io::Result<LiveCluster> {
+        // Raise the limit on open files: a shell's default allows about a thousand connections or fewer.
+        #[cfg(unix)]
+        let _ = rlimit::increase_nofile_limit(u64::MAX);
+        let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
+        let ((inputs, received), world) = (mpsc::channel(), lab.world().clone());
+        let mut ports = BrokerPorts::new(options.listen, options.port, runtime.handle().clone(), inputs.clone());
+        ports.sync_with(&world)?;
+        let page = options.page.map(|port| web::serve(runtime.handle(), options.listen, port, inputs.clone())).transpose()?;
+        Ok(LiveCluster {
+            next_unsignalled_fact: world.fact_count,
             clock_offset: wall_clock() - world.now,
             release: world.created.as_ref().map_or_else(|| Release::new(Default::default(), None), |of| Release::new(of.profile, of.elr)),
             world,
@@ -155,13 +195,31 @@ impl LiveCluster {
             wait: None,
             commands: Vec::new(),
             pending_output: Vec::new(),
-            recording,
+            recording: Recording::new(lab, options.save.as_deref(), options.keep.unwrap_or(Micros::MAX / 2))?,
             test: None,
             inputs,
+            received,
+            page: page.map(|address| format!("http://{}", connectable_address(address))).unwrap_or_default(),
             last_warning_at: None,
             ignored_settings: BTreeSet::new(),
             stats: ServerStats::default(),
-        }
+            runtime,
+        })
+    }
+
+    /// Starts a test command. The cluster then runs until that command has exited. `lab` is the run that the cluster continues.
+    pub(crate) fn start_test(&mut self, lab: &Lab, options: &ProcessOptions) -> io::Result<&mut TestCommandRun> {
+        let variables = vec![("BOOTSTRAP_SERVERS", self.ports.all_addresses()), ("PLAYGROUND_URL", self.page.clone())];
+        let (_inside, inputs) = (self.runtime.enter(), self.inputs.clone());
+        // Sending fails if the cluster has already shut down.
+        let on_exit = move |status| _ = inputs.send(ServerInput::TestExited(status));
+        Ok(self.test.insert(TestCommandRun::start(options, variables, lab, on_exit)?))
+    }
+
+    /// Ends the recording. Returns the result of the test, if there is one.
+    pub(crate) fn finish(&mut self) -> io::Result<Option<FinishedTest>> {
+        self.recording.end(self.world.when(), &self.test.as_ref().map(TestCommandRun::title).unwrap_or_default())?;
+        Ok(self.test.take().map(|test| test.finish(self.world.clone(), self.recording.since(None).text)))
     }
 
     /// Prints usage hints for interactive use.
@@ -176,7 +234,7 @@ impl LiveCluster {
     }
 
     /// Serves clients until the user stops the server or the test run is finished.
-    pub(super) fn run(&mut self, inputs: &Receiver<ServerInput>, out: &mut impl Write) -> io::Result<()> {
+    pub(crate) fn run(&mut self, out: &mut impl Write) -> io::Result<()> {
         for (delete, warning) in memory::omitted_records(&self.world) {
             eprintln!("{warning}");
             // If the records cannot be deleted, a fetch that reaches them fails.
@@ -187,9 +245,10 @@ impl LiveCluster {
             if self.finish_test_if_done() {
                 return Ok(());
             }
-            let Ok(first) = inputs.recv_timeout(idle) else { continue };
+            let Ok(first) = self.received.recv_timeout(idle) else { continue };
             self.advance(out)?;
-            for input in iter::once(first).chain(inputs.try_iter().take(MAX_INPUTS_PER_ITERATION)) {
+            let inputs: Vec<ServerInput> = iter::once(first).chain(self.received.try_iter().take(MAX_INPUTS_PER_ITERATION)).collect();
+            for input in inputs {
                 match input {
                     ServerInput::Open(opened) => self.open(opened),
                     ServerInput::Request { connection, header, request, place, since } => {
@@ -208,12 +267,11 @@ impl LiveCluster {
                     }
                     ServerInput::SnapshotEncoded { start, world } => self.recording.add_snapshot(start, &world),
                     ServerInput::TestExited(status) => {
+                        self.test.iter_mut().for_each(|test| test.on_exit(status, &self.world));
                         // A fault that strikes after the test has ended tests nothing.
                         if self.world.unapplied_commands().next().is_some() {
                             _ = self.apply(&Command::Off(None));
                         }
-                        let now = self.world.now;
-                        self.test.iter_mut().for_each(|test| test.on_exit(status, now));
                     }
                     ServerInput::Shutdown => return Ok(()),
                 }
@@ -242,6 +300,7 @@ impl LiveCluster {
         }
         if let Some(test) = &mut self.test {
             test.on_facts(&self.world, &facts);
+            test.stop_if_overdue();
         }
         for entry in facts {
             let warning = match &entry.fact {
@@ -288,6 +347,7 @@ impl LiveCluster {
 
     fn open(&mut self, opened: ConnectionInfo) {
         self.stats.connections += 1;
+        self.test.iter().for_each(|test| test.processes.on_connection(opened.ports));
         let (connection, client, broker) = (opened.number, opened.client.as_str().into(), opened.broker);
         let library =
             opened.library.as_ref().map(|[name, version]| Library { name: name.as_str().into(), version: version.as_str().into() });
@@ -323,6 +383,9 @@ impl LiveCluster {
         }
         // Responses arrive in request order, so the call numbers are not needed to match them.
         for (call, request) in (0..).zip(requests) {
+            if let Some((test, client)) = self.test.as_mut().zip(self.world.client_of_connection(connection)) {
+                test.activity.on_request(self.world.name(client), &request);
+            }
             self.apply_client_input(Outside::Request { connection, call, request });
         }
         if closes {
@@ -344,6 +407,7 @@ impl LiveCluster {
 
     /// Sends the simulation's new responses to their clients, and drops the connections that the simulation has closed.
     fn forward_responses(&mut self) {
+        let killed = self.signal_processes();
         let mut mismatched = Vec::new();
         for reply in self.world.take_replies() {
             let (connection, response) = match reply {
@@ -381,6 +445,22 @@ impl LiveCluster {
         for connection in mismatched {
             self.apply_client_input(Outside::Close { connection });
         }
+        killed.into_iter().for_each(|client| self.apply_client_input(Outside::Killed { client }));
+    }
+
+    /// Passes the new faults of clients on to their processes, while their sockets are still open. Returns the clients that were killed.
+    fn signal_processes(&mut self) -> Vec<Rc<str>> {
+        let (world, mut killed) = (&self.world, Vec::new());
+        let new = world.fact_count - mem::replace(&mut self.next_unsignalled_fact, world.fact_count);
+        let Some(test) = &mut self.test else { return killed };
+        for entry in &world.facts[world.facts.len().saturating_sub(new as usize)..] {
+            let Some((signal, client)) = Signal::of(&entry.fact).zip(world.outside_client(entry.node)) else { continue };
+            let own = self.connections.values().filter(|open| client_name(&open.opened.client) == *client.name);
+            if test.signal(&client.name, &Vec::from_iter(own.map(|open| open.opened.ports)), signal) && signal == Signal::Kill {
+                killed.push(client.name.clone());
+            }
+        }
+        killed
     }
 
     // ---- commands

@@ -1,16 +1,18 @@
 //! `kafka-playground serve`: a simulated cluster that stock Kafka clients connect to, in real time.
 
+pub(crate) mod activity;
 mod api;
 mod connection;
 mod context;
-mod live;
+pub(crate) mod live;
 mod memory;
 mod plan;
 mod ports;
+mod process;
 mod recording;
 mod release;
 pub(crate) mod server;
-mod test;
+pub(crate) mod test;
 mod web;
 
 use crate::{EXIT_ERROR, EXIT_SUCCESS, run};
@@ -19,16 +21,13 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::sim::{MILLISECOND, Micros};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::error::ScenarioError;
-use live::{LiveCluster, ServerInput, wall_clock};
-use ports::{BrokerPorts, connectable_address};
-use recording::Recording;
+use live::{LiveCluster, ServerInput, ServerOptions, wall_clock};
+pub(crate) use process::{ProcessOptions, parse_app};
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::mpsc;
 use std::thread;
-use test::TestCommandRun;
 use web::page;
 
 /// The default network latency between brokers. A lower latency would not increase the cluster's speed.
@@ -70,6 +69,9 @@ pub(crate) struct ServeArgs {
     /// Also write the report as JUnit XML
     #[arg(long, value_name = "FILE", requires = "command")]
     junit: Option<PathBuf>,
+    /// Your application, as one quoted command. It runs beside the test command, and is restarted after `kill`, `stop` or a crash
+    #[arg(long, value_name = "COMMAND", requires = "command", value_parser = parse_app)]
+    app: Option<::std::vec::Vec<String>>,
     /// A test command to run against the cluster. A report is printed after the command exits
     #[arg(last = true)]
     command: Vec<String>,
@@ -84,27 +86,23 @@ impl ServeArgs {
                 return Ok(EXIT_ERROR);
             }
         };
-        // Raise the limit on open files: a shell's default allows about a thousand connections or fewer.
-        #[cfg(unix)]
-        let _ = rlimit::increase_nofile_limit(u64::MAX);
-        let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-        let (inputs, waiting) = mpsc::channel();
         let is_test = !self.command.is_empty();
-        let port = self.port.unwrap_or(if is_test { 0 } else { 9092 });
-        let mut ports = BrokerPorts::new(self.listen, port, runtime.handle().clone(), inputs.clone());
-        ports.sync_with(player.lab.world())?;
-        let bootstrap = ports.bootstrap_address();
-        let page = web::serve(runtime.handle(), self.listen, self.page, inputs.clone())?;
-        // Promises are checked over the whole run, so a test run keeps all history.
-        let keep = if is_test { Micros::MAX / 2 } else { self.keep };
-        let recording = Recording::new(&player.lab, self.save.as_deref(), keep)?;
-        let page = format!("http://{}", connectable_address(page));
-        let mut live = LiveCluster::new(player.lab.world().clone(), ports, recording, inputs.clone());
+        let options = ServerOptions {
+            listen: self.listen,
+            port: self.port.unwrap_or(if is_test { 0 } else { 9092 }),
+            page: Some(self.page),
+            save: self.save.clone(),
+            // Promises are checked over the whole run, so a test run keeps all history.
+            keep: (!is_test).then_some(self.keep),
+        };
+        let mut live = LiveCluster::start(&player.lab, &options)?;
+        let inputs = live.inputs.clone();
+        let end = inputs.clone();
+        ctrlc::set_handler(move || _ = end.send(ServerInput::Shutdown)).map_err(io::Error::other)?;
         if is_test {
-            live.test =
-                Some(TestCommandRun::start(&runtime, &self.command, &player.lab, &live.ports.all_addresses(), &page, inputs.clone())?);
+            live.start_test(&player.lab, &ProcessOptions { test: self.command.clone(), app: self.app.clone(), folder: None })?;
         } else {
-            writeln!(out, "bootstrap.servers={bootstrap}\npage={page}")?;
+            writeln!(out, "bootstrap.servers={}\npage={}", live.ports.bootstrap_address(), live.page)?;
             if !page::IS_EMBEDDED {
                 writeln!(out, "{}", page::NOT_EMBEDDED_MESSAGE)?;
             }
@@ -116,18 +114,12 @@ impl ServeArgs {
                 self.listen
             );
         }
-        let end = inputs.clone();
-        ctrlc::set_handler(move || _ = end.send(ServerInput::Shutdown)).map_err(io::Error::other)?;
         if !is_test {
             thread::spawn(move || io::stdin().lines().map_while(Result::ok).try_for_each(|line| inputs.send(ServerInput::Line(line))));
         }
-        live.run(&waiting, out)?;
-        runtime.shutdown_background();
-        let LiveCluster { world, recording, test, .. } = &mut live;
-        recording.end(world.when(), &test.as_ref().map(TestCommandRun::title).unwrap_or_default())?;
-        if let Some(test) = test {
-            let name = self.file.as_deref().unwrap_or("playground");
-            return test.print_report(world, &recording.since(None).text, name, self.junit.as_deref(), out);
+        live.run(out)?;
+        if let Some(test) = live.finish()? {
+            return test.print_report(self.file.as_deref().unwrap_or("playground"), self.junit.as_deref(), out);
         }
         live.print_summary(out)?;
         Ok(EXIT_SUCCESS)
@@ -144,7 +136,7 @@ impl ServeArgs {
 
 /// Runs the scenario that creates the cluster, timed so that it ends at the current wall-clock time. A scenario without a `cluster` line
 /// gets three brokers.
-fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> {
+pub(crate) fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> {
     let first = if is_complete_scenario(scenario) { "" } else { "cluster brokers=3\n" };
     let open = |start: Micros| {
         let lines: Vec<String> = first.lines().chain(scenario.lines()).map(|line| with_serve_defaults(line, start)).collect();
@@ -158,7 +150,7 @@ fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> {
 }
 
 /// Parses a positive duration in the syntax of the scenario language.
-fn span(text: &str) -> Result<Micros, String> {
+pub(crate) fn span(text: &str) -> Result<Micros, String> {
     match Command::parse(&format!("wait {text}")) {
         Ok(Command::Wait { duration }) if duration > 0 => Ok(duration),
         _ => Err("expected a duration with its unit, such as 10m".to_owned()),

@@ -36,7 +36,7 @@ pub(super) struct Recording {
 
 /// The position in the recording at which a snapshot was taken.
 #[derive(Clone, Copy)]
-pub(super) struct SnapshotPosition {
+pub(crate) struct SnapshotPosition {
     at: Micros,
     /// The number of bytes recorded before the snapshot, including discarded ones.
     read: usize,
@@ -44,7 +44,7 @@ pub(super) struct SnapshotPosition {
 
 /// A subscriber's read position in a recording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Bookmark {
+pub(crate) struct Bookmark {
     begun: Micros,
     read: usize,
 }

@@ -1,11 +1,8 @@
 //! Runs the simulated cluster's server inside another Rust program, such as a test.
 
-use super::live::{LiveCluster, ServerInput};
+use super::live::{LiveCluster, ServerInput, ServerOptions};
 use super::open_for_clients;
-use super::ports::BrokerPorts;
-use super::recording::Recording;
 use kafka_playground::sim::{Micros, SECOND};
-use std::net::Ipv4Addr;
 use std::sync::mpsc::{self, Sender};
 use std::thread::{self, JoinHandle};
 use std::{fmt, io};
@@ -54,21 +51,17 @@ impl Server {
     /// # Errors
     /// [`io::ErrorKind::InvalidInput`] if the scenario fails, or the error from opening a port.
     pub fn start(scenario: &str) -> io::Result<Server> {
-        let (inputs, received) = mpsc::channel();
         let (started, addresses) = mpsc::channel();
-        let (scenario, own_inputs) = (scenario.to_owned(), inputs.clone());
+        let scenario = scenario.to_owned();
         // A world is not `Send`, so the thread that runs it must also create it.
         let thread = thread::spawn(move || {
             let player = open_for_clients(&scenario).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error.to_string()))?;
-            let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-            let mut ports = BrokerPorts::new(Ipv4Addr::LOCALHOST.into(), 0, runtime.handle().clone(), own_inputs.clone());
-            ports.sync_with(player.lab.world())?;
-            let recording = Recording::new(&player.lab, None, RECORDING_DURATION)?;
-            _ = started.send(ports.all_addresses());
-            LiveCluster::new(player.lab.world().clone(), ports, recording, own_inputs).run(&received, &mut io::sink())
+            let mut live = LiveCluster::start(&player.lab, &ServerOptions { keep: Some(RECORDING_DURATION), ..ServerOptions::PRIVATE })?;
+            _ = started.send((live.ports.all_addresses(), live.inputs.clone()));
+            live.run(&mut io::sink())
         });
         match addresses.recv() {
-            Ok(bootstrap_servers) => Ok(Server { bootstrap_servers, inputs, thread: Some(thread) }),
+            Ok((bootstrap_servers, inputs)) => Ok(Server { bootstrap_servers, inputs, thread: Some(thread) }),
             Err(_) => Err(thread.join().ok().and_then(Result::err).unwrap_or_else(|| io::Error::other("the server's thread panicked"))),
         }
     }

@@ -1,27 +1,27 @@
 //! A test run: starts the user's test command against the cluster, and checks the promises after it exits.
 
-use super::live::ServerInput;
+use super::activity::Activity;
+use super::process::{ProcessOptions, Processes, Signal};
 use crate::{EXIT_CHECK_FAILED, EXIT_SUCCESS, report};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::review::{RunReview, promises};
 use kafka_playground::sim::{MILLISECOND, Micros};
-use kafka_playground::text::{Lang, format_duration_us};
 use kafka_playground::world::World;
 use kafka_playground::world::account::ClientAccounting;
+use kafka_playground::world::apply::{Refusal, Requirement};
 use kafka_playground::world::command::Promise;
 use kafka_playground::world::error::LineError;
 use kafka_playground::world::trace::TraceEntry;
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitStatus;
-use std::sync::mpsc::Sender;
-use tokio::process;
-use tokio::runtime::Runtime;
+use std::rc::Rc;
 
 /// The time allowed for the cluster to notice the closed connections after the test command exits.
 const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
 
-pub(super) struct TestCommandRun {
+pub(crate) struct TestCommandRun {
     /// The command line, for display.
     command: String,
     status: Option<ExitStatus>,
@@ -31,34 +31,77 @@ pub(super) struct TestCommandRun {
     refused: Vec<(String, Option<LineError>)>,
     /// The time at which the test command exited, or `None` while it is running.
     ended_at: Option<Micros>,
+    pub(super) processes: Processes,
+    /// The clients whose process a `kill` or `stop` could not reach.
+    unreached: BTreeSet<Rc<str>>,
+    pub(crate) activity: Activity,
+    /// Says whether the command must be stopped now.
+    pub(crate) is_overdue: Box<dyn Fn() -> bool>,
+    was_stopped: bool,
+}
+
+/// A test run that has ended.
+pub(crate) struct FinishedTest {
+    command: String,
+    /// How the command failed, if it did.
+    pub(crate) failure: Option<String>,
+    /// Whether the command was stopped because it was overdue.
+    pub(crate) was_stopped: bool,
+    pub(crate) unreached: BTreeSet<Rc<str>>,
+    pub(crate) review: RunReview,
+    pub(crate) activity: Activity,
+    pub(crate) world: World,
+    /// The whole run, as scenario text.
+    pub(crate) recording: String,
 }
 
 impl TestCommandRun {
-    /// Starts the command, with the cluster's addresses in `BOOTSTRAP_SERVERS` and `PLAYGROUND_URL`.
+    /// Starts the processes with these environment variables. Must be called inside a runtime.
     pub(super) fn start(
-        runtime: &Runtime,
-        command: &[String],
+        options: &ProcessOptions,
+        variables: Vec<(&'static str, String)>,
         lab: &Lab,
-        bootstrap: &str,
-        page: &str,
-        inputs: Sender<ServerInput>,
+        on_exit: impl FnOnce(Option<ExitStatus>) + Send + 'static,
     ) -> io::Result<TestCommandRun> {
-        let [program, arguments @ ..] = command else { return Err(io::Error::other("no test command was given")) };
-        let _inside = runtime.enter();
-        let mut started = process::Command::new(program);
-        started.args(arguments).env("BOOTSTRAP_SERVERS", bootstrap).env("PLAYGROUND_URL", page).kill_on_drop(true);
-        let mut child = started.spawn().map_err(|error| io::Error::new(error.kind(), format!("{program}: {error}")))?;
-        runtime.spawn(async move {
-            let status = child.wait().await;
-            // Sending fails if the cluster has already shut down.
-            _ = inputs.send(ServerInput::TestExited(status.ok()));
-        });
-        let (promises, account) = (promises(lab.commands()), lab.account_since(&World::new()));
-        Ok(TestCommandRun { command: command.join(" "), status: None, promises, account, refused: Vec::new(), ended_at: None })
+        Ok(TestCommandRun {
+            command: options.test.join(" "),
+            status: None,
+            promises: promises(lab.commands()),
+            account: lab.account_since(&World::new()),
+            refused: Vec::new(),
+            ended_at: None,
+            processes: Processes::start(options, variables, on_exit)?,
+            unreached: BTreeSet::new(),
+            activity: Activity::default(),
+            is_overdue: Box::new(|| false),
+            was_stopped: false,
+        })
     }
 
     pub(super) fn on_facts(&mut self, world: &World, facts: &[TraceEntry]) {
         self.account.on_facts(world, facts);
+        facts.iter().for_each(|entry| self.activity.on_fact(world, entry));
+    }
+
+    pub(super) fn stop_if_overdue(&mut self) {
+        if !self.was_stopped && self.ended_at.is_none() && (self.is_overdue)() {
+            self.was_stopped = true;
+            self.processes.kill_all();
+        }
+    }
+
+    /// Sends a signal to the application that owns these sockets of a client. Returns whether there is such a process.
+    pub(super) fn signal(&mut self, client: &Rc<str>, sockets: &[(u16, u16)], signal: Signal) -> bool {
+        let is_sent = self.processes.signal(client, sockets, signal);
+        if !is_sent && matches!(signal, Signal::Kill | Signal::Terminate) {
+            self.unreached.insert(client.clone());
+        }
+        // Without a process, `kill` still closes the connections and `pause` still holds them, but `stop` does nothing.
+        if !is_sent && signal == Signal::Terminate {
+            let refusal = Refusal::Unexpected { found: client.to_string(), expected: Requirement::Application };
+            self.on_refused(&format!("stop {client}"), &LineError::Refused(refusal));
+        }
+        is_sent
     }
 
     /// Adds a promise that is declared while the test is running.
@@ -77,12 +120,10 @@ impl TestCommandRun {
     }
 
     /// Records that the command has exited.
-    pub(super) fn on_exit(&mut self, status: Option<ExitStatus>, now: Micros) {
-        (self.status, self.ended_at) = (status, Some(now));
-        let patience = self.settle_timeout();
-        if !self.is_settled(now) && patience > DISCONNECT_DELAY {
-            eprintln!("The command has exited. Waiting up to {} to check the remaining promises.", format_duration_us(Lang::En, patience));
-        }
+    pub(super) fn on_exit(&mut self, status: Option<ExitStatus>, world: &World) {
+        (self.status, self.ended_at) = (status, Some(world.now));
+        self.activity.on_exit(world, self.account.has_offline(world.now));
+        self.processes.kill_all();
     }
 
     fn settle_timeout(&self) -> Micros {
@@ -114,19 +155,27 @@ impl TestCommandRun {
         }
     }
 
-    /// Prints the report on the test run, and returns the exit code. `run` is the recording of the whole run, as scenario text.
-    pub(super) fn print_report(&self, world: &World, run: &str, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
-        let mut review = RunReview::new(&self.promises, &self.account, world);
-        review.unapplied.extend(self.refused.iter().cloned());
-        let wrong = match self.status {
+    pub(super) fn finish(self, world: World, recording: String) -> FinishedTest {
+        let TestCommandRun { command, status, promises, account, refused, unreached, activity, was_stopped, .. } = self;
+        let mut review = RunReview::new(&promises, &account, &world);
+        review.unapplied.extend(refused);
+        let failure = match status.filter(|_| !was_stopped) {
             Some(status) if status.success() => None,
             Some(status) => Some(format!("The command failed: {status}")),
             None => Some("The command did not finish".to_owned()),
         };
-        let has_failed = wrong.is_some() || !review.has_passed();
-        report::print(&review, world, has_failed.then(|| report::replay(run)).flatten().as_mut(), run, wrong.as_deref(), out)?;
+        FinishedTest { command, failure, was_stopped, unreached, review, activity, world, recording }
+    }
+}
+
+impl FinishedTest {
+    /// Prints the report, and returns the exit code.
+    pub(super) fn print_report(&self, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
+        let FinishedTest { command, failure, review, world, recording, .. } = self;
+        let has_failed = failure.is_some() || !review.has_passed();
+        report::print(review, world, has_failed.then(|| report::replay(recording)).flatten().as_mut(), recording, failure.as_deref(), out)?;
         if let Some(file) = junit {
-            report::write_junit(file, name, &review, world, Some((&self.command, wrong.as_deref())))?;
+            report::write_junit(file, name, review, world, Some((command, failure.as_deref())))?;
         }
         Ok(if has_failed { EXIT_CHECK_FAILED } else { EXIT_SUCCESS })
     }

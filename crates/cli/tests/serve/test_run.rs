@@ -4,12 +4,12 @@ use crate::cluster::send_request;
 use crate::{batch, metadata, produce};
 use kafka_wire::{ApiKey, Request, RequestHeader};
 use std::fs;
-use std::net::TcpStream;
-use std::thread::sleep;
-use std::time::Duration;
 use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::thread::sleep;
+use std::time::Duration;
 
 /// The exit code and the outputs of a test run.
 struct TestRunOutput {

@@ -73,6 +73,13 @@ impl Broker {
         self.apply_group_effects(now, effects, out);
     }
 
+    /// Lets the group sessions of the members with these client ids expire now, as they would after their session timeout.
+    pub fn expire_group_sessions(&mut self, now: Micros, is_meant: &impl Fn(&str) -> bool, out: &mut Effects) {
+        let mut effects = CoordinatorEffects::default();
+        self.groups.expire_sessions(now, is_meant, &mut effects);
+        self.apply_group_effects(now, effects, out);
+    }
+
     pub(super) fn on_group_timer(&mut self, now: Micros, timer: GroupTimer, out: &mut Effects) {
         let mut effects = CoordinatorEffects::default();
         self.groups.on_timer(now, timer, &mut effects);

@@ -103,7 +103,7 @@ pub struct Replica {
     /// The earliest time at which the follower may fetch again after an error.
     pub(crate) fetch_not_before: Micros,
     /// Whether fetching is stopped for this partition until the metadata changes.
-    pub(crate) fetch_failed: bool,
+    pub fetch_failed: bool,
     /// Whether the follower must send OffsetForLeaderEpoch before it fetches. The response gives the end offset of the follower's latest
     /// epoch in the leader's log (KIP-101, KIP-279).
     pub(crate) needs_epoch_end_offset: bool,

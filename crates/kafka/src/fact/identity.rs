@@ -11,7 +11,7 @@ impl Fact {
         let mut fact = self.clone();
         // Every field is listed, so that a new one does not compile until it is classified here.
         match &mut fact {
-            Fact::RecordSent { record, partition: _, key: _, choice: _ } => record.number = 0,
+            Fact::RecordSent { record, partition: _, key: _, choice: _, sent_at } => (record.number, *sent_at) = (0, 0),
             Fact::RecordAcknowledged { record, partition: _, offset, leader_epoch, sent_at } => {
                 (record.number, *leader_epoch) = (0, 0);
                 *offset = offset.map(|_| 0);
@@ -125,6 +125,9 @@ impl Fact {
             | Fact::Killed
             | Fact::Stopped
             | Fact::Connected
+            | Fact::StopRequested
+            | Fact::ProcessKilled
+            | Fact::SessionsExpired
             | Fact::Disconnected
             | Fact::PowerLost
             | Fact::DiskLost

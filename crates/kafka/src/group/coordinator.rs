@@ -436,6 +436,12 @@ impl GroupCoordinator {
         group.on_timer(timer, &mut cx);
     }
 
+    /// Lets the sessions of the members with these client ids expire now, in all groups.
+    pub(crate) fn expire_sessions(&mut self, now: Micros, is_meant: &impl Fn(&str) -> bool, out: &mut CoordinatorEffects) {
+        let (groups, mut cx) = self.groups_and_context(now, out);
+        groups.iter_mut().for_each(|(_, group)| group.expire_sessions(is_meant, &mut cx));
+    }
+
     /// Removes the offsets that were committed for a deleted topic (OffsetMetadataManager.onPartitionsDeleted).
     pub(crate) fn on_topic_deleted(&mut self, now: Micros, topic: &str, out: &mut CoordinatorEffects) {
         let (groups, mut cx) = self.groups_and_context(now, out);

@@ -5,7 +5,7 @@ use super::classic_group::ClassicGroup;
 use super::consumer_group::ConsumerGroup;
 use super::consumer_heartbeat::{JOIN_GROUP_MEMBER_EPOCH, heartbeat_error};
 use super::effects::{AppendPurpose, GroupContext};
-use super::state::{GroupDescription, GroupState, RebalanceProgress};
+use super::state::{GroupDescription, GroupState, MemberSession, RebalanceProgress};
 use crate::errors::ErrorCode;
 use crate::metadata::MetadataImage;
 use crate::protocol::group::{ConsumerGroupHeartbeat, GroupResponse, LeavingMember};
@@ -75,6 +75,22 @@ impl Group {
         Some(session.deadline)
     }
 
+    /// Lets the sessions of the members with these client ids expire now.
+    pub(super) fn expire_sessions(&mut self, is_meant: &impl Fn(&str) -> bool, cx: &mut GroupContext) {
+        let sessions: Vec<(&Rc<str>, u32, &mut MemberSession)> = match &mut self.kind {
+            GroupKind::Classic(group) => group.members.iter_mut().map(|(_, of)| (&of.client_id, of.handle, &mut of.session)).collect(),
+            GroupKind::Consumer(group) => {
+                group.members.iter_mut().map(|(_, of)| (&of.metadata.client_id, of.handle, &mut of.session)).collect()
+            }
+        };
+        let mut timers = Vec::new();
+        for (_, member, session) in sessions.into_iter().filter(|(client, ..)| is_meant(client)) {
+            *session = MemberSession { deadline: cx.now, armed: Some(cx.now) };
+            timers.push(GroupTimer::Session { group: self.handle, member });
+        }
+        timers.into_iter().for_each(|timer| self.on_timer(timer, cx));
+    }
+
     pub fn offsets(&self) -> &SortedMap<TopicPartition, CommittedOffset> {
         &self.offsets
     }
@@ -118,7 +134,7 @@ impl Group {
     }
 
     /// Whether any member subscribes to this topic (Group.isSubscribedToTopic).
-    pub(super) fn is_subscribed_to(&self, topic: &Rc<str>) -> bool {
+    pub fn is_subscribed_to(&self, topic: &Rc<str>) -> bool {
         match &self.kind {
             GroupKind::Consumer(group) => group.is_subscribed_to(topic),
             GroupKind::Classic(group) => group.subscribed_topics().map_or(group.is_consumer_group(), |topics| topics.contains(topic)),

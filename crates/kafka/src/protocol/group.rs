@@ -177,7 +177,7 @@ impl GroupRequest {
     }
 
     /// The group whose coordinator receives the request; `None` for FindCoordinator.
-    pub(crate) fn group(&self) -> Option<&Rc<str>> {
+    pub fn group(&self) -> Option<&Rc<str>> {
         match self {
             GroupRequest::FindCoordinator { .. } => None,
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => Some(&heartbeat.group),

@@ -118,7 +118,7 @@ impl ShareRequest {
         }
     }
 
-    pub(crate) fn group(&self) -> &Rc<str> {
+    pub fn group(&self) -> &Rc<str> {
         match self {
             ShareRequest::Fetch(fetch) => &fetch.group,
             ShareRequest::Heartbeat { group, .. }

@@ -50,7 +50,7 @@ impl TransactionRequest {
     }
 
     /// The transactional id.
-    pub(crate) fn id(&self) -> &Rc<str> {
+    pub fn id(&self) -> &Rc<str> {
         match self {
             TransactionRequest::FindCoordinator { id }
             | TransactionRequest::InitProducerId { id, .. }

@@ -11,10 +11,9 @@ use crate::kafka::fact::{Fact, FactKind, ShareChange};
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::timer::Timer;
-use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{Micros, NodeId, Origin};
 use crate::world::World;
-use crate::world::command::{Command, NodeName, Outside};
+use crate::world::command::{Command, Outside};
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::trace::{TraceCause, TraceEntry};
 pub use question::WhyTarget;
@@ -67,31 +66,16 @@ impl CauseStep {
 
     /// The node on which the step happened, or which the command targets.
     pub fn node(&self, world: &World) -> Option<NodeId> {
-        let named = |name: &NodeName| match name {
-            NodeName::Node(id) => Some(NodeId(*id)),
-            NodeName::Client(name) => world.client(name),
-            NodeName::Zk => Some(ZOOKEEPER),
-        };
         match &self.what {
             CauseKind::Timer(node, _) => Some(*node),
             CauseKind::Fact(entry) => Some(entry.node),
             CauseKind::Outside(client, _) => world.client(client),
             CauseKind::Command(command) => match &**command {
-                Command::Kill { node }
-                | Command::Stop { node }
-                | Command::Start { node, .. }
-                | Command::Pause { node }
-                | Command::Resume { node }
-                | Command::PowerLoss { node, .. }
-                | Command::LoseDisk { node }
-                | Command::LoseDir { node, .. }
-                | Command::Disk { node, .. }
-                | Command::Cut { from: node, .. }
-                | Command::Slow { from: node, .. } => named(node),
-                Command::Isolate { nodes } => named(nodes.first()?),
                 Command::Freeze { client } | Command::Thaw { client } | Command::Close { client } => world.client(client),
-                Command::Fault { call: Some(call), .. } => named(&call.client),
-                command => world.client(sender(command)?),
+                command => match command.nodes().first() {
+                    Some(name) => world.node(name).ok(),
+                    None => world.client(sender(command)?),
+                },
             },
         }
     }
@@ -258,7 +242,10 @@ fn acks(lab: &Lab, name: &str, step: u64) -> Rc<str> {
 
 /// The name of the external client that opened the connection of `input`.
 fn client(lab: &Lab, input: &Outside) -> Rc<str> {
-    let (Outside::Connect { connection, .. } | Outside::Request { connection, .. } | Outside::Close { connection }) = input;
+    let connection = match input {
+        Outside::Connect { connection, .. } | Outside::Request { connection, .. } | Outside::Close { connection } => connection,
+        Outside::Killed { client } => return client.clone(),
+    };
     let opened = lab.commands().iter().find_map(|recorded| match &*recorded.command {
         Command::Outside(Outside::Connect { connection: opened, client, .. }) if opened == connection => Some(client.clone()),
         _ => None,
@@ -324,6 +311,9 @@ impl<'a> CauseSearch<'a> {
                 | Fact::Connected
                 | Fact::Disconnected
                 | Fact::Killed
+                | Fact::StopRequested
+                | Fact::ProcessKilled
+                | Fact::SessionsExpired
                 | Fact::PowerLost
                 | Fact::DiskLost
                 | Fact::DiskSlowed { .. }

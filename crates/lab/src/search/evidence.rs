@@ -98,7 +98,7 @@ pub struct Evidence {
 
 impl Evidence {
     /// Starts with the first line of the scenario that failed to create a topic or a client, or to change a configuration.
-    pub(super) fn of_scenario(ScenarioResult { script, answers, world, .. }: &ScenarioResult) -> Evidence {
+    pub fn of_scenario(ScenarioResult { script, answers, world, .. }: &ScenarioResult) -> Evidence {
         let has_failed = |command: &Command| match command {
             // A producer may have created the topic afterwards, with other settings.
             Command::Topic { .. } => true,
@@ -122,8 +122,11 @@ impl Evidence {
         self.sent_without_ack = of_clients().map(|tally| tally.sent_without_ack).sum();
         self.has_traffic =
             self.acknowledged + of_clients().map(|tally| tally.sent_without_ack + tally.given_up + tally.unacked).sum::<u64>() > 0;
-        let has_failed = |tally: &ClientStats| tally.acknowledged + tally.sent_without_ack == 0 && tally.given_up + tally.unacked > 0;
+        let has_failed = |tally: &ClientStats| {
+            tally.acknowledged + tally.sent_without_ack == 0 && (tally.given_up > 0 || tally.longest_ack_wait.is_some())
+        };
         self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
+        self.has_traffic |= !self.failed_producers.is_empty();
         let world = &run.world;
         let has_followers =
             |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);

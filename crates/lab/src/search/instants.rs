@@ -4,6 +4,7 @@
 //! The state changes of all nodes count, not only those of the failing node. A leader that dies just after it has responded takes the
 //! response with it, and one that dies after the producer has received the response does not.
 
+use super::hash::hash;
 use super::outline;
 use super::run::SearchRun;
 use super::scope::Scope;
@@ -52,7 +53,7 @@ pub(super) struct InstantRecorder {
 impl InstantRecorder {
     pub(super) fn new(scope: &Scope, run: &SearchRun, every_step: bool) -> InstantRecorder {
         let nodes = scope.nodes.iter().map(|node| (*node, outline::node_hash(scope, &run.world, *node))).collect();
-        InstantRecorder { begin: run.world.when(), nodes, milestones: outline::hash(&run.milestones), changes: Vec::new(), every_step }
+        InstantRecorder { begin: run.world.when(), nodes, milestones: hash(&run.milestones), changes: Vec::new(), every_step }
     }
 
     /// Records whether the last step, which emitted `facts`, has changed the state.
@@ -63,7 +64,7 @@ impl InstantRecorder {
         for node in facts.chunk_by(|a, b| a.node == b.node).map(|facts| facts[0].node) {
             if let Some(known) = self.nodes.get_mut(&node) {
                 update(known, outline::node_hash(scope, world, node));
-                update(&mut self.milestones, outline::hash(&run.milestones));
+                update(&mut self.milestones, hash(&run.milestones));
             }
         }
         if has_changed {

@@ -13,6 +13,7 @@ pub mod counting;
 mod durations;
 pub mod evidence;
 pub mod fault;
+mod hash;
 mod instants;
 pub mod job;
 pub mod odds;
@@ -34,6 +35,7 @@ use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
 use evidence::{Evidence, NotTestedReason, SearchOutcome};
 use fault::FaultDuration;
+use hash::hash;
 use instants::{FaultAt, InstantRecorder, sort_key};
 use report::{CaseTally, FirstFaultCase, SearchLevel, SearchReport, SearchSpec, Shard};
 use run::{Halt, Injection, SearchRun};
@@ -268,7 +270,7 @@ impl FaultSearch {
             return true;
         };
         let mut is_run_anyway = self.report.question.equal_states;
-        let identity = |injection: &Injection| outline::hash((injection.fault.kind, &injection.fault.nodes));
+        let identity = |injection: &Injection| hash((injection.fault.kind, &injection.fault.nodes));
         let move_key = match next {
             Move::Begin(index, FaultAt { when, fault, ends_idle_period }) => {
                 branch.run.run_until(when);
@@ -278,18 +280,18 @@ impl FaultSearch {
                 // An outline omits jitter and timers such as `linger.ms`, which can decide a race. So never skip a first fault with which
                 // messages can race. There are few such cases.
                 is_run_anyway |= is_first && scope.faults[fault].reaction_time > 0;
-                outline::hash(("begin", fault, ends_idle_period, outline::races(&scope, &branch.run.world, &scope.faults[fault])))
+                hash(("begin", fault, ends_idle_period, outline::races(&scope, &branch.run.world, &scope.faults[fault])))
             }
-            Move::End(index) => outline::hash(("end", identity(&branch.run.injections[index]))),
+            Move::End(index) => hash(("end", identity(&branch.run.injections[index]))),
             Move::Prolong(index, _) => {
                 let ages: BTreeSet<_> = branch.run.active_faults().map(|active| (identity(active), active.lasts)).collect();
-                outline::hash(("prolong", identity(&branch.run.injections[index]), ages))
+                hash(("prolong", identity(&branch.run.injections[index]), ages))
             }
         };
         // Two runs can reach the same state although only one of them has broken the promise on the way.
         let is_broken = !matches!(next, Move::Begin(..)) && is_broken(&scope, &branch.run);
         let count = branch.run.injections.len();
-        let key = outline::hash((count, move_key, is_broken, outline::outline(&scope, &branch.run)));
+        let key = hash((count, move_key, is_broken, outline::outline(&scope, &branch.run)));
         let fork = Fork { key, is_case: matches!(next, Move::Begin(..)) && count + 1 == level };
         if let Some(known) = self.results.get(&key).filter(|_| !is_run_anyway).map(|known| known.as_skipped()) {
             if count < level {
@@ -347,7 +349,7 @@ impl FaultSearch {
         };
         // The run at the halt is the start of the moves that end or prolong a fault, and an earlier snapshot that of the new faults.
         self.branches.push(Branch { run, fork, moves, tally });
-        let inner = Fork { key: outline::hash(("faults", fork.key)), is_case: false };
+        let inner = Fork { key: hash(("faults", fork.key)), is_case: false };
         self.branches.push(Branch { run: from, fork: inner, moves: begin_moves(cases.into_iter().enumerate().collect()), tally });
     }
 

@@ -2,6 +2,7 @@
 //! random state and counters, so the search continues only one of them.
 
 use super::fault::CandidateFault;
+use super::hash::hash;
 use super::run::SearchRun;
 use super::scope::Scope;
 use crate::kafka::broker::replica::ReplicaRole;
@@ -17,12 +18,6 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// A fault that is due within this time ends before other nodes have reacted to anything new.
 const IMMINENT: Micros = 100 * MILLISECOND;
-
-pub(super) fn hash(value: impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
-}
 
 /// Hashes the parts of a node's state that affect the outcome of a fault.
 pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {

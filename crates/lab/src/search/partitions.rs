@@ -2,7 +2,9 @@
 //! partition of each class and leaves the other brokers alone.
 
 use super::fault::{CandidateFault, FaultKind};
+use super::hash::hash;
 use crate::kafka::group::partition_for;
+use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::NodeId;
@@ -33,6 +35,8 @@ pub(super) struct PartitionClass {
     min_in_sync: i32,
     /// For each replica: whether it leads, whether it is in the ISR, and whether it lacks records that another replica has.
     replicas: Vec<[bool; 3]>,
+    /// For each replica, a hash of its broker's own settings and of the faults that are already in force there.
+    conditions: Vec<u64>,
     configs: [Option<Rc<str>>; DURABILITY_CONFIGS.len()],
     faults: BTreeSet<Exposure>,
     /// The groups and the consumers without a group that read the partition, each with whether the reading consumer can fail.
@@ -92,10 +96,28 @@ impl<'a> Classifier<'a> {
             in_sync: state.isr.len(),
             min_in_sync: self.world.min_insync_replicas(&partition.topic),
             replicas: state.replicas.iter().map(|id| [*id == state.leader, state.isr.contains(id), log_end(id) < longest]).collect(),
+            conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
             configs: DURABILITY_CONFIGS.map(|name| image.topic_config(&partition.topic, name).cloned()),
             faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
         })
+    }
+
+    fn condition(&self, partition: &TopicPartition, id: i32, replicas: &[i32]) -> u64 {
+        let (world, node) = (self.world, NodeId(id));
+        let mut properties = world.properties(id);
+        properties.retain(|(name, _)| &**name != "broker.rack");
+        let dynamic = world.metadata().and_then(|image| image.configs.get(&ConfigResource::Broker(Some(id))));
+        // Another replica is named by its position. Links to the other brokers do not matter.
+        let peer = |other: NodeId| match replicas.iter().position(|id| *id == other.0) {
+            Some(position) => Some(Ok(position)),
+            None => (!world.brokers.contains_key(&other.0) || controller_role(world, other).is_some()).then_some(Err(other)),
+        };
+        let own = world.network.changed_links().filter(|((from, to), _)| *from == node || *to == node);
+        let mut links: Vec<u64> = own.filter_map(|((from, to), link)| Some(hash((peer(*from)?, peer(*to)?, link)))).collect();
+        links.sort_unstable();
+        let broker = world.brokers.get(&id).map(|of| (of.state, of.disk.latency, of.replicas.get(partition).map(|of| of.fetch_failed)));
+        hash((world.is_up(node), world.is_paused(node), broker, properties, dynamic, links))
     }
 
     /// Returns `None` for a link to a broker without a replica, which the partition does not use.

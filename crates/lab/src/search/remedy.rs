@@ -1,6 +1,8 @@
 //! Answers "What would have saved it?" by listing the settings that operators commonly change to prevent data loss. Not all of them help.
 
+use super::partitions::controller_role;
 use super::partitions::user_topics;
+use super::schedule::Schedule;
 use crate::kafka::protocol::Placement;
 use crate::lab::change::Change;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
@@ -47,15 +49,23 @@ impl Remedy {
 
 /// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `world` is the
 /// scenario's end. Each variant applies its setting to every command that accepts the setting.
-pub fn remedies(scenario: &str, world: &World, promise: &Promise) -> Vec<Remedy> {
+pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: &Schedule) -> Vec<Remedy> {
     let Ok(script) = Script::parse(scenario) else { return Vec::new() };
     let settings = if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise) };
+    let mut failed = found.injections.iter().flat_map(|injection| &injection.fault.nodes);
+    let hits_controller = world.zookeeper.is_none() && failed.any(|node| controller_role(world, *node).is_some());
+    let quorum = hits_controller.then(|| with_safer_quorum(&script, world, found.fails_a_rack())).flatten();
     let internal = INTERNAL_TOPICS.iter().filter_map(|(topic, name)| {
         let count = replication_factor(world, topic).filter(|count| *count < USUAL_REPLICATION_FACTOR).map(|_| USUAL_REPLICATION_FACTOR)?;
         Some(with_settings(&script, with_enough_brokers(world, name, count)))
     });
     let unchanged = rewrite(&script, |command| command);
-    let all = settings.into_iter().map(|setting| with_settings(&script, setting)).chain(with_more_replicas(&script, world)).chain(internal);
+    let all = settings
+        .into_iter()
+        .map(|setting| with_settings(&script, setting))
+        .chain(with_more_replicas(&script, world))
+        .chain(internal)
+        .chain(quorum);
     all.filter(|remedy| remedy.scenario != unchanged).collect()
 }
 
@@ -77,6 +87,7 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<Stri
     let can_ask_for_more =
         |topic: &&Rc<str>| replication_factor(world, topic).is_some_and(|count| count as i32 > world.min_insync_replicas(topic));
     let min_isr = user_topics(world).filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
+    let flushes = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages")).is_some_and(|set| &**set == "1");
     let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder);
     let has_transactions = producers().any(|config| config.transactional_id.is_some());
     let open = |settings: Vec<(bool, String)>| Vec::from_iter(settings.into_iter().filter_map(|(is_open, one)| is_open.then_some(one)));
@@ -91,7 +102,7 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<Stri
     settings.extend(open(vec![
         (is_about_writes && producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
-        (!is_set("flush.messages", "1"), "flush.messages=1".into()),
+        (user_topics(world).any(|topic| !flushes(topic)), "flush.messages=1".into()),
         (consumer_lacks("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
         (has_transactions && consumer_lacks("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
     ]));
@@ -123,11 +134,28 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
     if matches!(promise, Promise::ReadWithin(_)) && members.any(|config| config.session_timeout > member_ms * MILLISECOND) {
         settings.push(format!("session.timeout.ms={member_ms}"));
     }
-    if (1..USUAL_QUORUM_SIZE).contains(&world.controllers.len()) {
-        settings.push(format!("controllers={USUAL_QUORUM_SIZE}"));
+    let mut new_members = world.consumers().filter(|(_, consumer)| consumer.client.config().uses_consumer_protocol);
+    if matches!(promise, Promise::ReadWithin(_)) && new_members.next().is_some() {
+        let timeouts = [("session.timeout", ms), ("heartbeat.interval", heartbeat_ms)];
+        settings.push(timeouts.map(|(name, ms)| format!("group.consumer.{name}.ms={ms} group.consumer.min.{name}.ms={ms}")).join(" "));
     }
     settings.extend((settings.len() > 1).then(|| settings.join(" ")));
     settings
+}
+
+/// Gives the cluster three controllers. If a rack has failed, they get a rack each.
+fn with_safer_quorum(script: &Script, world: &World, has_rack_failed: bool) -> Option<Remedy> {
+    if !has_rack_failed {
+        return (world.controllers.len() < USUAL_QUORUM_SIZE).then(|| with_settings(script, format!("controllers={USUAL_QUORUM_SIZE}")));
+    }
+    let racks: Vec<Rc<str>> = world.racks().into_iter().chain(["new-1".into(), "new-2".into()]).take(USUAL_QUORUM_SIZE).collect();
+    let scenario = rewrite(script, |mut command| {
+        if let Command::Cluster(cluster) = &mut command {
+            (cluster.controllers, cluster.combined, cluster.controller_racks) = (USUAL_QUORUM_SIZE as i32, Vec::new(), racks.clone());
+        }
+        command
+    });
+    Some(Remedy { setting: format!("controllers={USUAL_QUORUM_SIZE} controller-racks={}", racks.join(",")), can_compare: false, scenario })
 }
 
 /// The smallest number of replicas of a topic's partitions, or `None` if the topic does not exist.
@@ -167,6 +195,7 @@ fn with_more_replicas(script: &Script, world: &World) -> Option<Remedy> {
             Command::Topic { topic, placement: Placement::Automatic { replication_factor: factor, .. }, .. } => {
                 *factor = replication_factor(world, topic).unwrap_or(0).max(count) as i16;
             }
+            Command::Reassign { replicas: Some(replicas), .. } => extend(replicas),
             Command::Topic { placement: Placement::Manual(lists), .. } => lists.iter_mut().for_each(extend),
             Command::Topic { placement: Placement::Existing(partitions), .. } => {
                 for partition in partitions {

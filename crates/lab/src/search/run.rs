@@ -78,7 +78,7 @@ pub(super) struct SearchRun {
     min_duration: Micros,
     recovery_timeout: Micros,
     /// The `trouble` before the first fault.
-    initial_trouble: [usize; 6],
+    initial_trouble: [usize; 7],
     checked_at: Micros,
     /// The records that had no outcome at the last check, if the cluster was healthy then.
     awaited: Option<Vec<RecordId>>,
@@ -308,7 +308,7 @@ fn is_group_milestone(fact: &Fact) -> bool {
 }
 
 /// Counts the signs that a fault still has effects. A cluster has recovered if none of the counts is higher than before the fault.
-fn trouble(world: &World, follows_readers: bool) -> [usize; 6] {
+fn trouble(world: &World, follows_readers: bool) -> [usize; 7] {
     // After a quick restart, the controller still has the registration of the broker's previous process.
     let registered_epoch = |id: &i32| Some(world.metadata()?.brokers.get(id)?.epoch);
     let unregistered = world.brokers.iter().filter(|(id, broker)| registered_epoch(id) != Some(broker.epoch)).count();
@@ -323,7 +323,8 @@ fn trouble(world: &World, follows_readers: bool) -> [usize; 6] {
         known.is_some_and(|known| known.members.iter().any(|member| member.member_id == member_id))
     };
     let removed = world.consumers().filter(|(node, consumer)| follows_readers && world.is_up(**node) && !is_member(consumer)).count();
-    [world.degradation(), unregistered, held, idle, removed, world.pending_command_count()]
+    let blocked = world.producers().filter(|(node, of)| world.is_up(**node) && of.client.blocked_since().is_some()).count();
+    [world.degradation(), unregistered, held, idle, removed, blocked, world.pending_command_count()]
 }
 
 fn unanswered(world: &World) -> Vec<RecordId> {

@@ -97,11 +97,15 @@ impl Schedule {
         schedule
     }
 
-    /// Returns the schedule with `change` applied to its traffic and to the commands that end its faults.
-    pub(super) fn map_commands(&self, change: impl Fn(&Command) -> Command) -> Schedule {
+    /// Returns the same schedule for a changed scenario, in which a rack may have other nodes, and a client restarts with other settings.
+    /// `change` is applied to the traffic.
+    pub(super) fn for_scope(&self, scope: &Scope, change: impl Fn(&Command) -> Command) -> Schedule {
         self.changed(|schedule| {
-            let ends = schedule.injections.iter_mut().flat_map(|injection| &mut Rc::make_mut(&mut injection.fault).end);
-            schedule.meanwhile.iter_mut().chain(ends).for_each(|command| *command = change(command));
+            schedule.meanwhile.iter_mut().for_each(|command| *command = change(command));
+            for injection in &mut schedule.injections {
+                let same = scope.faults.iter().find(|fault| fault.to_string() == injection.fault.to_string());
+                injection.fault = same.unwrap_or(&injection.fault).clone();
+            }
         })
     }
 

@@ -65,7 +65,7 @@ impl RemedyTrials {
         let (mut waiting, mut waits_without) = (VecDeque::new(), Vec::new());
         if let Some(found) = &found {
             let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
-            let all = remedies(&spec.scenario, &scope.base.world, &spec.promise).into_iter().enumerate();
+            let all = remedies(&spec.scenario, &scope.base.world, &spec.promise, found).into_iter().enumerate();
             waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
             waits_without = availability::measure(&scope.base, &spec.meanwhile, found);
         }
@@ -101,9 +101,9 @@ impl RemedyTrials {
 
     /// Returns `None` if the remedy makes the scenario invalid.
     fn begin_trial(&self, index: usize, remedy: Remedy) -> Option<(RemedyResult, FaultSearch)> {
-        let found = self.found.map_commands(|command| remedy.apply_to(command));
         let meanwhile = self.spec.meanwhile.iter().map(|command| remedy.apply_to(command)).collect();
-        let search = FaultSearch::new(SearchSpec { scenario: remedy.scenario, meanwhile, ..self.spec.clone() }, Shard::ALL).ok()?;
+        let search = FaultSearch::new(SearchSpec { scenario: remedy.scenario.clone(), meanwhile, ..self.spec.clone() }, Shard::ALL).ok()?;
+        let found = self.found.for_scope(&search.scope, |command| remedy.apply_to(command));
         let Scope { base, promise, .. } = &*search.scope;
         let result = RemedyResult {
             index,

@@ -334,6 +334,7 @@ impl ClientAccounting {
                     self.killed_outside.insert(node);
                 }
             }
+            Fact::ProcessKilled => _ = self.killed_outside.remove(&node),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
             Fact::TopicDeleted { topic } => self.partitions.retain(|partition, _| partition.topic != *topic),

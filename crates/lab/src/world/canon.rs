@@ -63,7 +63,7 @@ fn partitions(partitions: &[TopicPartition]) -> String {
 fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
     // Writing into a String cannot fail.
     let _ = match fact {
-        Fact::RecordSent { record: r, partition, key, choice } => {
+        Fact::RecordSent { record: r, partition, key, choice, .. } => {
             let _ = write!(f, "RecordSent {partition} record={}", format_record_id(cluster, r));
             if let Some(key) = key {
                 let _ = write!(f, " key={key}");
@@ -244,6 +244,9 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::Started => f.write_str("Started"),
         Fact::Killed => f.write_str("Killed"),
         Fact::Stopped => f.write_str("Stopped"),
+        Fact::StopRequested => f.write_str("StopRequested"),
+        Fact::ProcessKilled => f.write_str("ProcessKilled"),
+        Fact::SessionsExpired => f.write_str("SessionsExpired"),
         Fact::Connected => f.write_str("Connected"),
         Fact::Disconnected => f.write_str("Disconnected"),
         Fact::PowerLost => f.write_str("PowerLost"),

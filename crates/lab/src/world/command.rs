@@ -39,9 +39,39 @@ pub struct When {
 pub enum NodeName {
     /// The id of a broker or a controller. Controller ids start at 3001.
     Node(i32),
+    /// A client. A name with `*` stands for all clients that match it.
     Client(Rc<str>),
     /// ZooKeeper, in profiles that have it.
     Zk,
+    Role(Role),
+}
+
+/// Names servers by what they do at the moment. The names of topics and groups may be patterns.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Role {
+    Leader(TopicPartition),
+    /// The first running follower, preferably one in the ISR.
+    Follower(TopicPartition),
+    /// All running followers.
+    Followers(TopicPartition),
+    GroupCoordinator(Rc<str>),
+    /// The coordinator of this transactional id.
+    TransactionCoordinator(Rc<str>),
+    ActiveController,
+}
+
+impl fmt::Display for Role {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = match self {
+            Role::Leader(partition) => format!("leader:{partition}"),
+            Role::Follower(partition) => format!("follower:{partition}"),
+            Role::Followers(partition) => format!("followers:{partition}"),
+            Role::GroupCoordinator(group) => format!("coordinator:{group}"),
+            Role::TransactionCoordinator(id) => format!("transaction-coordinator:{id}"),
+            Role::ActiveController => "controller:active".to_owned(),
+        };
+        Positional(&text).fmt(f)
+    }
 }
 
 /// Which version of Kafka a cluster behaves like.
@@ -277,6 +307,8 @@ pub enum Outside {
     Request { connection: u64, call: i32, request: Rc<Request> },
     /// Closes a connection. The client is down once its last connection has closed.
     Close { connection: u64 },
+    /// The server has killed the process of this client, after a `kill` command.
+    Killed { client: Rc<str> },
 }
 
 /// The trigger of an `on` command: a request that reaches its server, or a fact.
@@ -318,16 +350,21 @@ pub(super) const PARTITION_LISTS: [(&str, PartitionListAccessor); 6] = [
 impl Command {
     /// Whether the command injects a fault, now or later.
     pub fn is_fault(&self) -> bool {
-        use Command::{Cut, Disk, Fail, Fault, Freeze, Isolate, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
+        use Command::{Cut, Disk, Expire, Fail, Fault, Freeze, Isolate, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
         match self {
             Command::After { command, .. } | Command::On { command, .. } => command.is_fault(),
             Kill { .. } | Stop { .. } | PowerLoss { .. } | LoseDisk { .. } | LoseDir { .. } | Pause { .. } | Freeze { .. } => true,
-            Cut { .. } | Isolate { .. } | Slow { .. } | Disk { .. } | Fault { .. } | Fail { .. } => true,
+            Cut { .. } | Isolate { .. } | Slow { .. } | Disk { .. } | Fault { .. } | Fail { .. } | Expire { .. } => true,
             _ => false,
         }
     }
 
     /// The nodes whose process, disk or links the command changes.
+    pub fn nodes(&self) -> Vec<NodeName> {
+        self.clone().nodes_mut().into_iter().map(|name| name.clone()).collect()
+    }
+
+    /// Like [`Command::nodes`], for changing them.
     pub fn nodes_mut(&mut self) -> Vec<&mut NodeName> {
         match self {
             Command::Kill { node }
@@ -338,7 +375,10 @@ impl Command {
             | Command::PowerLoss { node, .. }
             | Command::LoseDisk { node }
             | Command::LoseDir { node, .. }
+            | Command::Fail { node, .. }
+            | Command::Expire { node }
             | Command::Disk { node, .. } => vec![node],
+            Command::Fault { call: Some(RequestSelector { client, server, .. }), .. } => vec![client, server],
             Command::Cut { from, to, .. } | Command::Slow { from, to, .. } | Command::Heal { between: Some((from, to)) } => vec![from, to],
             Command::Isolate { nodes } | Command::HealNodes { nodes } => nodes.iter_mut().collect(),
             _ => Vec::new(),
@@ -473,7 +513,9 @@ pub enum Command {
     Slow { from: NodeName, to: NodeName, latency: Micros, jitter: Micros, loss: Option<Fraction> },
     /// Makes a follower stop fetching a partition (`AbstractFetcherThread.markPartitionFailed`) until its leader changes or the broker
     /// restarts.
-    Fail { broker: i32, partition: TopicPartition },
+    Fail { node: NodeName, partition: TopicPartition },
+    /// Lets a client's sessions in its consumer groups expire now, as if it had missed its heartbeats.
+    Expire { node: NodeName },
     /// Slows a disk down.
     Disk { node: NodeName, latency: Micros },
     /// Triggers a leader election (the `ElectLeaders` API).
@@ -642,7 +684,8 @@ impl fmt::Display for Command {
                 write_option(f, "jitter", &Some(DisplayDuration(*jitter)).filter(|jitter| jitter.0 != 0))?;
                 write_option(f, "loss", loss)
             }
-            Command::Fail { broker, partition } => write!(f, "fail {broker} {}", partition_arg(partition)),
+            Command::Fail { node, partition } => write!(f, "fail {node} {}", partition_arg(partition)),
+            Command::Expire { node } => write!(f, "expire {node}"),
             Command::Disk { node, latency } => write!(f, "disk {node} latency={}", DisplayDuration(*latency)),
             Command::Elect { election, partition } => write!(f, "elect {} {}", keyword_for(ELECTIONS, election), partition_arg(partition)),
             Command::Reassign { partition, replicas: None } => write!(f, "reassign cancel {}", partition_arg(partition)),
@@ -681,6 +724,7 @@ impl fmt::Display for Command {
                 let bytes = postcard::to_allocvec(&**request).map_err(|_| fmt::Error)?;
                 write!(f, "outside {connection} request {call} {} {}", request.api().name(), REQUEST_BASE64.encode(bytes))
             }
+            Command::Outside(Outside::Killed { client }) => write!(f, "outside 0 killed {client}"),
             Command::Outside(Outside::Close { connection }) => write!(f, "outside {connection} close"),
         }
     }

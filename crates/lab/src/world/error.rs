@@ -99,7 +99,7 @@ impl fmt::Display for ExpectedSyntax {
             ExpectedSyntax::Kept => r#"a partition and how many records it keeps, such as "orders-0:3""#,
             ExpectedSyntax::Broker => "a broker id from 0 to 3000",
             ExpectedSyntax::Brokers => r#"broker ids, such as "1,2,3""#,
-            ExpectedSyntax::Node => r#"a node or client, such as "broker-1""#,
+            ExpectedSyntax::Node => r#"a node, client or role, such as "broker-1" or "leader:orders-0""#,
             ExpectedSyntax::Client => r#"a client name, such as "p1""#,
             ExpectedSyntax::Duration => r#"a duration with its unit, such as "250ms""#,
             ExpectedSyntax::Rate => r#"a rate, such as "5/s""#,
@@ -142,7 +142,7 @@ impl fmt::Display for Refusal {
             Refusal::Taken { found } => write!(f, "The name {} is already in use.", Code(found)),
             Refusal::Unexpected { found, expected } => write_unmet(f, &Code(found), expected),
             Refusal::Config(error) => error.fmt(f),
-            Refusal::Admin(error) => write!(f, "Kafka answered {}.", Code(&error.to_string())),
+            Refusal::Answered(error) => write!(f, "Kafka answered {}.", Code(error)),
             Refusal::World(LoadWorldError::Damaged) => {
                 f.write_str("The stored cluster is damaged: its text has changed since it was saved.")
             }
@@ -165,6 +165,8 @@ fn write_unmet(f: &mut fmt::Formatter<'_>, found: &Code, requirement: &Requireme
         Requirement::BrokerId => write!(f, "{found} is not a broker id: ids go from 0 to 3000."),
         Requirement::Disk => write!(f, "{found} has no disk: it is neither a broker nor a controller."),
         Requirement::TwoNodes => write!(f, "A link needs two nodes, not {found} twice."),
+        Requirement::Application => write!(f, "{found} runs neither in a child process of the test nor in the --app."),
+        Requirement::Held => write!(f, "No node is {found} at the moment."),
         Requirement::Replica(node) => write!(f, "{node} has no replica of {found}."),
         Requirement::Follower(node) => write!(f, "{node} is not a follower of {found}."),
         Requirement::Request(server) => write!(f, "No request from {found} is on its way to {server}."),

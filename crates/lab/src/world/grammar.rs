@@ -4,6 +4,7 @@
 //! contains whitespace, `#` or a newline must be written as a JSON string.
 
 mod cluster;
+mod node;
 mod on;
 mod outside;
 mod promise;
@@ -21,9 +22,11 @@ use crate::kafka::config::nearest::nearest_word;
 use crate::kafka::config::{self, Scope};
 use crate::sim::{EPOCH, SECOND};
 use cluster::CLUSTER_OPTIONS;
+use node::{is_client, node_id};
 pub use on::trigger_names;
 pub(super) use on::{ALWAYS_KEYWORD, CALL_PARTS, starts_action};
-pub(super) use outside::{REQUEST_BASE64, client_name};
+pub(super) use outside::REQUEST_BASE64;
+pub use outside::client_name;
 
 /// Every command with example arguments. `help` prints this list, and the parser rejects any command that is not in it.
 pub const COMMANDS: &[(&str, &[&str])] = &[
@@ -72,7 +75,8 @@ pub const COMMANDS: &[(&str, &[&str])] = &[
     ("close", &["c1"]),
     ("freeze", &["c1"]),
     ("thaw", &["c1"]),
-    ("kill", &["broker-1", "controller-3001", "c1"]),
+    ("expire", &["c1"]),
+    ("kill", &["broker-1", "controller-3001", "c1", "leader:orders-0"]),
     ("stop", &["broker-1"]),
     ("start", &["broker-1", "broker-1 log.flush.interval.messages=1"]),
     ("pause", &["broker-1"]),
@@ -284,15 +288,6 @@ impl Word {
         if is_client(&self.text) { Ok(self.value()) } else { Err(self.error(ExpectedSyntax::Client)) }
     }
 
-    fn node(&self) -> Parsed<NodeName> {
-        match node_id(&self.text) {
-            Some(id) if id >= 0 => Ok(NodeName::Node(id)),
-            _ if is_zookeeper(&self.text) => Ok(NodeName::Zk),
-            _ if is_client(&self.text) => Ok(NodeName::Client(self.value())),
-            _ => Err(self.error(ExpectedSyntax::Node)),
-        }
-    }
-
     fn partition(&self) -> Parsed<TopicPartition> {
         partition(&self.text).ok_or_else(|| self.error(ExpectedSyntax::Partition))
     }
@@ -343,30 +338,6 @@ impl Word {
 /// Parses a whole number, without a leading `+`.
 fn integer(text: &str) -> Option<i64> {
     if text.starts_with('+') { None } else { text.parse().ok() }
-}
-
-/// Parses the id of a broker or controller: `1`, or as the page names it, `broker-1` or `controller-3001`.
-fn node_id(text: &str) -> Option<i32> {
-    let (number, ids) = if let Some(number) = text.strip_prefix("broker-") {
-        (number, 0..=MAX_BROKER_ID)
-    } else if let Some(number) = text.strip_prefix("controller-") {
-        (number, MAX_BROKER_ID + 1..=i32::MAX)
-    } else {
-        (text, i32::MIN..=i32::MAX)
-    };
-    integer(number).and_then(|id| i32::try_from(id).ok()).filter(|id| ids.contains(id))
-}
-
-fn is_zookeeper(text: &str) -> bool {
-    text == "zk" || text == "ZooKeeper"
-}
-
-fn is_client(text: &str) -> bool {
-    let mut letters = text.chars();
-    letters.next().is_some_and(|first| first.is_alphabetic() || first == '_')
-        && letters.all(|c| c.is_alphanumeric() || "._-".contains(c))
-        && node_id(text).is_none()
-        && !is_zookeeper(text)
 }
 
 fn partition(text: &str) -> Option<TopicPartition> {
@@ -779,7 +750,8 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
             let jitter = options.read("jitter", Word::duration)?.unwrap_or(0);
             Command::Slow { from, to, latency, jitter, loss: options.read("loss", Word::fraction)? }
         }
-        "fail" => Command::Fail { broker: line.next(ExpectedSyntax::Broker)?.broker()?, partition: line.partition()? },
+        "fail" => Command::Fail { node: line.node()?, partition: line.partition()? },
+        "expire" => Command::Expire { node: line.node()? },
         "disk" => {
             let node = line.node()?;
             let mut options = line.options(&["latency"], None)?;

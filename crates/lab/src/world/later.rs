@@ -1,12 +1,13 @@
 //! Deferred commands, which are applied after a delay (`after`) or when a trigger occurs (`on`), and the commands that had no effect.
 
+use super::answers::PendingCommand;
 use super::cluster::Cluster;
 use super::cluster::apply::Refusal;
 use super::command::{Command, NodeName, Trigger};
 use super::trace::TraceEntry;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactSubject};
-use crate::kafka::fault::{partition_matches_name, request_mentions};
+use crate::kafka::fault::{matches_pattern, partition_matches_name, request_mentions};
 use crate::kafka::protocol::Request;
 use crate::sim::network::{NetworkDelivery, Ticket};
 use crate::sim::{Micros, NodeId, SortedMap};
@@ -95,7 +96,7 @@ impl DeferredCommands {
         cluster: &Cluster,
     ) -> Result<(), Refusal> {
         for name in [&occurrence.from, &occurrence.to].into_iter().flatten() {
-            if !matches!(name, NodeName::Client(_)) {
+            if !matches!(name, NodeName::Client(_) | NodeName::Role(_)) {
                 cluster.node(name)?;
             }
         }
@@ -135,14 +136,25 @@ impl DeferredCommands {
     pub(super) fn on_applied(&mut self, id: u64, command: &Command, result: Result<(), Refusal>) {
         match result {
             Ok(()) if inner_command(command).is_none() => _ = self.unapplied.remove(&id),
+            // The trigger has fired. What remains is judged like an `after` line of its own.
+            Ok(()) if !command.is_fault() => self.unapplied.get_mut(&id).into_iter().for_each(|of| of.line = Rc::new(command.clone())),
             Ok(()) => {}
             Err(refusal) => self.unapplied.get_mut(&id).into_iter().for_each(|unapplied| unapplied.refusal = Some(refusal.clone())),
         }
     }
 
-    /// Starts to track whether Kafka accepts the admin request `call` of a command.
-    pub(super) fn track_admin_call(&mut self, id: u64, call: u64, command: &Command) {
-        self.admin_calls.push((id, call, UnappliedCommand { line: Rc::new(command.clone()), refusal: None }));
+    /// Starts to track whether Kafka accepts a command that creates or changes something. `pending` is what the command waits for.
+    pub(super) fn track_answer(&mut self, id: u64, command: &Command, pending: &PendingCommand) {
+        let unapplied = |refusal| UnappliedCommand { line: Rc::new(command.clone()), refusal };
+        let creates =
+            matches!(command, Command::Topic { .. } | Command::Producer { .. } | Command::Consumer { .. } | Command::Share { .. });
+        match pending {
+            PendingCommand::Admin { id: call } => self.admin_calls.push((id, *call, unapplied(None))),
+            PendingCommand::Answered { answer, .. } if creates => {
+                self.unapplied.insert(id, unapplied(Some(Refusal::Answered(answer.concat()))));
+            }
+            _ => {}
+        }
     }
 
     /// Notes the admin requests that have failed.
@@ -151,7 +163,7 @@ impl DeferredCommands {
         admin_calls.retain(|(id, call, command)| {
             let Some(result) = cluster.admin.result(*call) else { return true };
             if let Some(error) = result.filter(|error| error.name() != ErrorCode::ElectionNotNeeded.name()) {
-                let refusal = command.refusal.clone().or(Some(Refusal::Admin(error)));
+                let refusal = command.refusal.clone().or(Some(Refusal::Answered(error.to_string())));
                 unapplied.insert(*id, UnappliedCommand { line: command.line.clone(), refusal });
             }
             false
@@ -252,7 +264,7 @@ impl DeferredCommands {
 
 /// Whether a request has the trigger's API, sender and receiver.
 fn matches_request(occurrence: &Trigger, cluster: &Cluster, (from, to): (NodeId, NodeId), request: &Request) -> bool {
-    let is_node = |name: &NodeName, node: NodeId| cluster.node_name(node) == *name;
+    let is_node = |name: &NodeName, node: NodeId| cluster.nodes(name).contains(&node);
     // Follower fetches and forwarded admin requests use the same APIs as client requests. Such a request matches only if the trigger names
     // its sender in `from`.
     let repeats = || matches!(request, Request::Fetch(_) | Request::FetchMetadata(_) | Request::ListOffsets { .. } | Request::Admin(_));
@@ -274,10 +286,10 @@ fn matches_fact(cluster: &Cluster, occurrence: &Trigger, entry: &TraceEntry) -> 
     };
     let is_about = |about: &Rc<str>| match entry.subject() {
         FactSubject::Records(partition, _) | FactSubject::Partition(partition) => partition_matches_name(partition, about),
-        FactSubject::Topic(name) | FactSubject::Group(name) | FactSubject::Transaction(name) => name == about,
-        FactSubject::Node(node) => cluster.name(node) == *about || cluster.node_name(node).to_string() == **about,
+        FactSubject::Topic(name) | FactSubject::Group(name) | FactSubject::Transaction(name) => matches_pattern(name, about),
+        FactSubject::Node(node) => matches_pattern(&cluster.name(node), about) || cluster.node_name(node).to_string() == **about,
     };
     is_kind
         && occurrence.about.as_ref().map_or_else(|| !entry.fact.is_internal(), is_about)
-        && occurrence.from.as_ref().is_none_or(|name| cluster.node_name(entry.node) == *name)
+        && occurrence.from.as_ref().is_none_or(|name| cluster.nodes(name).contains(&entry.node))
 }

@@ -15,6 +15,7 @@ pub mod paste;
 pub mod print;
 pub mod promise;
 mod record_set;
+mod roles;
 pub mod script;
 pub mod shell_scripts;
 pub mod store;
@@ -34,6 +35,7 @@ use command::Command;
 use fate::{LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
 pub use later::UnappliedCommand;
 use later::{DeferredCommands, DueCommand};
+use roles::StruckRoles;
 use std::ops::Deref;
 use store::LoadWorldError;
 use trace::TraceEntry;
@@ -49,6 +51,7 @@ pub struct World {
     answers: CommandTracker,
     /// The deferred commands of `after` and `on`.
     later: DeferredCommands,
+    roles: StruckRoles,
     /// Facts not drained yet, oldest first.
     pub facts: Vec<TraceEntry>,
     /// Loads the stored world of a `world` command. Using a function pointer lets the linker drop the state deserializers if a program only
@@ -87,8 +90,8 @@ impl World {
     }
 
     fn with_loader(load: fn(&str) -> Result<World, LoadWorldError>) -> World {
-        let (cluster, ledger, answers, later, facts) = Default::default();
-        World { cluster, ledger, answers, later, facts, load }
+        let (cluster, ledger, answers, later, roles, facts) = Default::default();
+        World { cluster, ledger, answers, later, roles, facts, load }
     }
 
     /// Applies a command. The command may take simulated time to complete, so poll [`World::take_answer`] for its output.
@@ -122,8 +125,8 @@ impl World {
         let pending = self.dispatch(id, command)?;
         self.later.track(id, command);
         // A test that gives a command while its clients run gets the error as the answer.
-        if let Some(PendingCommand::Admin { id: call }) = pending.as_ref().filter(|_| self.outside_clients().next().is_none()) {
-            self.later.track_admin_call(id, *call, command);
+        if let Some(pending) = pending.as_ref().filter(|_| self.outside_clients().next().is_none()) {
+            self.later.track_answer(id, command, pending);
         }
         let answer = if pending.is_none() { self.immediate_output(command) } else { Vec::new() };
         self.answers.accept(id, pending, answer, &mut self.cluster);
@@ -143,7 +146,13 @@ impl World {
                 self.later.register_on(id, occurrence, Some(1), command, &self.cluster)?;
                 return Ok(Some(PendingCommand::Later { ids: vec![id] }));
             }
-            _ => return self.answers.apply(command, &mut self.cluster),
+            Command::Outside(_) => return self.answers.apply(command, &mut self.cluster),
+            _ => {
+                // A command for several nodes succeeds if it is possible for any of them.
+                let commands = self.roles.resolve(command, &self.cluster)?;
+                let results = commands.iter().map(|command| self.answers.apply(command, &mut self.cluster));
+                return results.reduce(|earlier, later| later.or(earlier)).unwrap_or(Ok(None));
+            }
         }
         Ok(None)
     }
@@ -186,7 +195,7 @@ impl World {
     }
 
     /// The times at which the pending `after` commands are due.
-    pub(crate) fn deferred_times(&self) -> impl Iterator<Item = Micros> {
+    pub fn deferred_times(&self) -> impl Iterator<Item = Micros> {
         self.later.due_times()
     }
 
@@ -227,17 +236,15 @@ impl World {
             let result = if let (Command::Fault { fault, call: None }, Some(request)) = (&*command, request) {
                 self.cluster.attribute_to(id);
                 self.cluster.inject(request, *fault);
-                Ok(())
+                Ok(None)
             } else {
                 // The output of a deferred command is discarded.
                 let result = self.dispatch(id, &command);
-                if let Ok(Some(PendingCommand::Admin { id: call })) = result {
-                    self.later.track_admin_call(id, call, &command);
-                }
                 self.cluster.drop_undeliverable();
-                result.map(drop)
+                result
             };
-            self.later.on_applied(id, &command, result);
+            self.later.on_applied(id, &command, result.as_ref().map(drop).map_err(Refusal::clone));
+            result.into_iter().flatten().for_each(|pending| self.later.track_answer(id, &command, &pending));
             self.with_observers(Cluster::report_facts);
         }
     }

@@ -93,6 +93,7 @@ impl fmt::Display for NodeName {
             NodeName::Node(id) => write!(f, "{id}"),
             NodeName::Client(name) => f.write_str(name),
             NodeName::Zk => f.write_str("zk"),
+            NodeName::Role(role) => role.fmt(f),
         }
     }
 }

@@ -77,7 +77,8 @@ impl Promise {
             promise: self.clone(),
             outcome,
             finding,
-            records: finding.map_or(checked, |finding| if finding == Finding::Lost { report.lost_count() } else { findings.count(finding) }),
+            records: finding
+                .map_or(checked, |finding| if finding == Finding::Lost { report.lost_count() } else { findings.count(finding) }),
             worst: shown.or(self.wait_limit().map(|(wait, _)| wait)).and_then(|finding| findings.worst(finding)).cloned(),
             again: report.largest_reread.clone().filter(|_| finding == Some(Finding::ReadTwice)),
             missing_without_ack: if *self == Promise::NothingLost { findings.count(Finding::MissingWithoutAck) } else { 0 },
@@ -94,7 +95,7 @@ impl Promise {
     fn findings(&self) -> (&'static [Finding], &'static [Finding]) {
         use Finding as F;
         match self {
-            Promise::NothingLost => (&[F::Lost, F::Discarded], &[F::Unreplicated]),
+            Promise::NothingLost => (&[F::Lost, F::Discarded], &[F::Unreplicated, F::HangingTransaction]),
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
@@ -104,10 +105,11 @@ impl Promise {
                 (&[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput], &[F::UncertainEffect, F::SharedClientId])
             }
             Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId]),
-            Promise::WriteWithin(_) => {
-                (&[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed], &[F::HiddenWait, F::OpenTransaction])
-            }
-            Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId, F::NeverStarted]),
+            Promise::WriteWithin(_) => (
+                &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
+                &[F::HiddenWait, F::OpenTransaction, F::PendingWrites],
+            ),
+            Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId, F::NeverStarted, F::UnreadAfterClose]),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),
         }

@@ -4,6 +4,7 @@
 //! since the start), after all events due by then, even if earlier commands are still pending. `@9.427123+2 kill 1` applies it after only
 //! two steps of that instant. A timestamp on a line of its own applies to the next command, or marks the end of the run.
 
+use crate::kafka::fault::matches_pattern;
 use std::fmt::Write;
 
 use super::command::{Command, When};
@@ -156,20 +157,5 @@ fn strip_line_ending(line: &str) -> &str {
 
 /// Whether an answer is as expected, line by line; `*` matches any text.
 pub fn answer_matches(expected: &[String], actual: &[String]) -> bool {
-    expected.len() == actual.len() && expected.iter().zip(actual).all(|(expected, actual)| line_matches(expected, actual))
-}
-
-fn line_matches(expected: &str, actual: &str) -> bool {
-    let mut pieces = expected.split('*');
-    let first = pieces.next().unwrap_or("");
-    let Some(mut rest) = actual.strip_prefix(first) else { return false };
-    let Some(last) = pieces.next_back() else { return rest.is_empty() };
-    for piece in pieces {
-        // Taking the earliest match leaves the most text for the remaining pieces.
-        match rest.find(piece) {
-            Some(at) => rest = &rest[at + piece.len()..],
-            None => return false,
-        }
-    }
-    rest.ends_with(last)
+    expected.len() == actual.len() && expected.iter().zip(actual).all(|(expected, actual)| matches_pattern(actual, expected))
 }

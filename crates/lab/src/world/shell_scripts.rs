@@ -79,7 +79,8 @@ impl ShellScripts {
                 *id = self.cluster.combined_broker(*id).unwrap_or(*id);
             }
         }
-        let note = self.write(&command)?;
+        // Only a run knows which nodes a role stands for.
+        let note = if command.nodes().iter().any(NodeName::is_indirect) { self.scenario(&command) } else { self.write(&command)? };
         Some(ShellBlock { at, note, text: std::mem::take(&mut self.text) })
     }
 

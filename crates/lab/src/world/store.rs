@@ -9,6 +9,7 @@ use super::answers::CommandTracker;
 use super::cluster::Cluster;
 use super::fate::RecordLedger;
 use super::later::DeferredCommands;
+use super::roles::StruckRoles;
 use crate::kafka::log::shared::SharedChunks;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -29,6 +30,7 @@ struct StoredWorld {
     ledger: RecordLedger,
     answers: CommandTracker,
     later: DeferredCommands,
+    roles: StruckRoles,
     chunks: SharedChunks,
 }
 
@@ -44,9 +46,9 @@ pub enum LoadWorldError {
 impl World {
     /// Serializes all state needed to continue the run, for [`pack`]. Most records of stock clients are omitted.
     pub fn store(&self) -> Vec<u8> {
-        let World { mut cluster, ledger, answers, later, .. } = self.clone();
+        let World { mut cluster, ledger, answers, later, roles, .. } = self.clone();
         let chunks = SharedChunks::take_from(cluster.logs_mut());
-        postcard::to_allocvec(&StoredWorld { cluster, ledger, answers, later, chunks }).expect("all of the state can be stored")
+        postcard::to_allocvec(&StoredWorld { cluster, ledger, answers, later, roles, chunks }).expect("all of the state can be stored")
     }
 
     /// Loads a world from the text that [`pack`] produced.
@@ -60,10 +62,10 @@ impl World {
             return Err(LoadWorldError::Version);
         }
         let bytes = decompress_to_vec_with_limit(deflated, MAX_UNPACKED_BYTES).map_err(|_| LoadWorldError::Damaged)?;
-        let StoredWorld { mut cluster, ledger, answers, later, chunks } =
+        let StoredWorld { mut cluster, ledger, answers, later, roles, chunks } =
             postcard::from_bytes(&bytes).map_err(|_| LoadWorldError::Damaged)?;
         chunks.restore_into(cluster.logs_mut()).ok_or(LoadWorldError::Damaged)?;
-        Ok(World { cluster, ledger, answers, later, ..World::new() })
+        Ok(World { cluster, ledger, answers, later, roles, ..World::new() })
     }
 }
 

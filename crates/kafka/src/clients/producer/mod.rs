@@ -322,7 +322,13 @@ impl Producer {
         let appended = BatchedRecord { id: waiting.id, record, sent_at: waiting.sent_at };
         let appended_bytes = self.accumulator.append(now, &partition, appended);
         self.update_partitioner(&partition, choice, appended_bytes, out);
-        out.fact(Fact::RecordSent { record: waiting.id, partition: partition.clone(), key: waiting.key.clone(), choice });
+        out.fact(Fact::RecordSent {
+            record: waiting.id,
+            partition: partition.clone(),
+            key: waiting.key.clone(),
+            choice,
+            sent_at: waiting.sent_at,
+        });
         // Outside a transaction `send` throws, but the record stays in the buffer and is written in the next transaction.
         match self.transactions.as_mut().map(|transactions| transactions.add_partition(&partition)) {
             Some(Err(exception)) => AppendResult::Refused(exception),

@@ -57,6 +57,8 @@ pub(super) struct Audit {
     lost_topics: BTreeSet<Topic>,
     /// The number of the latest fact that gives a client a reason to send a record again.
     last_trouble: u64,
+    /// The time of the latest decision to commit a transaction.
+    last_commit_at: Micros,
 }
 
 impl Audit {
@@ -106,7 +108,8 @@ impl Audit {
     }
 
     fn partitions_of(&mut self, group: &Rc<str>) -> impl Iterator<Item = &mut GroupProgress> {
-        self.topics.iter_mut().flat_map(|(_, topic)| topic.partitions.iter_mut()).filter_map(move |(_, of)| of.groups.get_mut(group))
+        let topics = self.topics.iter_mut().map(|(_, topic)| topic).chain(self.deleted.iter_mut().map(|(.., topic)| topic));
+        topics.flat_map(|topic| topic.partitions.iter_mut()).filter_map(move |(_, of)| of.groups.get_mut(group))
     }
 
     /// Handles the last member leaving a group voluntarily. What its client id reads later is not read for the group.
@@ -182,6 +185,7 @@ impl Audit {
                 self.on_written(when, fact);
                 self.last_trouble = if *commit { self.last_trouble } else { when.fact };
             }
+            Fact::TransactionDecided { commit: true, .. } => self.last_commit_at = when.at,
             Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
             Fact::BecameLeader { partition, start_offset, .. } => {
                 let PartitionAudit { groups, appended, .. } = self.partition(partition);
@@ -224,6 +228,15 @@ impl Audit {
             // A topic can take the name of one that the controllers have lost. The ledger keeps the losses of that one.
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
             Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => _ = self.topics.remove(topic),
+            // A consumer that outlives its topic keeps its positions, and applies them to a new topic with the same name.
+            Fact::TopicCreated { topic, partitions, .. } => {
+                let (.., before) = self.deleted.iter().rfind(|(name, ..)| name == topic)?;
+                for (index, of) in before.partitions.iter().filter(|(index, _)| *index < partitions) {
+                    let running = of.groups.iter().filter(|(_, progress)| !progress.is_empty && !progress.members.is_empty());
+                    let groups = running.map(|(group, progress)| (group.clone(), progress.for_new_topic())).collect();
+                    self.topics.entry(topic.clone()).or_default().partitions.entry(*index).or_default().groups = groups;
+                }
+            }
             Fact::TopicDeleted { topic } => self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit))),
             Fact::ConnectionLost { .. } | Fact::Disconnected | Fact::Stopped | Fact::RebalanceStarted { .. } => {
                 self.last_trouble = when.fact

@@ -41,6 +41,8 @@ pub enum Finding {
     NoEffect,
     /// A group that commits its offsets in transactions skipped records.
     SkippedInput,
+    /// An external client sent records that were neither acknowledged nor stored. This is harm only if it took them for stored.
+    NeverStored,
     // ---- the longest waits, which are harm if they exceed a promised time
     /// The delay between storing a record and reading it.
     ReadDelay,
@@ -71,6 +73,12 @@ pub enum Finding {
     NeverStarted,
     /// Acknowledged records belong to a transaction that is still open.
     OpenTransaction,
+    /// Records of a committed transaction have no marker, so `read_committed` consumers can't read them.
+    HangingTransaction,
+    /// Records had no outcome when the run ended, or when their producer was killed.
+    PendingWrites,
+    /// Records arrived after a group's last member had closed, and the group has not come back.
+    UnreadAfterClose,
     /// A pipeline may have processed input records twice or not at all, and its output does not show it.
     UncertainEffect,
     /// Partitions have no leader at the end.

@@ -28,8 +28,8 @@ pub(super) struct KeyedRecord {
 pub(super) struct ReaderProgress {
     /// The time at which this reader started reading the partition.
     pub(super) since: Micros,
-    /// Whether the group left after reading everything, so that new records do not count as unread.
-    is_done: bool,
+    /// Whether the group left after reading everything, so that new records count as unread only if it comes back.
+    pub(super) is_done: bool,
     /// The next offset to read, or `None` until the position is known.
     pub(super) next: Option<i64>,
     /// One past the highest offset ever read.
@@ -38,7 +38,7 @@ pub(super) struct ReaderProgress {
     /// reads none.
     pub(super) waits_since: Option<Micros>,
     /// Whether the reader had read everything when its wait began.
-    was_caught_up: bool,
+    pub(super) was_caught_up: bool,
     /// The group's committed offset.
     pub(super) committed: i64,
     /// The consumer that read most recently, and the time of that read.
@@ -278,9 +278,7 @@ impl ClientAccounting {
             let group = ReportedClient::Group(group.clone());
             let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
             let reader = readers.entry(group).or_insert_with(|| ReaderProgress::new(started_at));
-            if std::mem::take(&mut reader.is_done) {
-                reader.since = started_at;
-            }
+            reader.is_done = false;
             let next = reader.next;
             if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
                 self.release(at, former, |other| other == partition);

@@ -6,7 +6,8 @@ use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWa
 use super::{ClientAccounting, Tallies};
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::record::TopicPartition;
+use crate::kafka::group::state::GroupState;
+use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::SubscriptionSpec;
@@ -105,10 +106,17 @@ impl ClientAccounting {
         for (partition, of) in &self.partitions {
             for (client, reader) in &of.readers {
                 let has_finished = || match client {
-                    ReportedClient::Consumer(node) => world.outside_client(*node).is_some_and(|node| node.has_finished(partition)),
-                    _ => false,
+                    ReportedClient::Consumer(node) => {
+                        self.is_unassigned_external(client) && world.outside_client(*node).is_some_and(|node| node.has_finished(partition))
+                    }
+                    ReportedClient::Group(group) => reader.was_caught_up && has_unsubscribed(world, group, &partition.topic),
+                    ReportedClient::Producer(_) => false,
                 };
-                let Some(since) = reader.waits_since.filter(|_| !(self.is_unassigned_external(client) && has_finished())) else { continue };
+                if let Some(next) = reader.next.filter(|next| reader.is_done && *next < of.end) {
+                    let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, next, None, now) };
+                    tallies.findings.add(Finding::UnreadAfterClose, 1, Some(case));
+                }
+                let Some(since) = reader.waits_since.filter(|_| !has_finished()) else { continue };
                 let (offset, is_independent) = (reader.next.unwrap_or(reader.committed), is_independent(&self.groups, client));
                 tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());
                 if let Some(stored) = of.history.stored_at(offset).filter(|_| is_independent) {
@@ -164,6 +172,12 @@ impl ClientAccounting {
         notes.extend((!moving.is_empty()).then_some(Note::Reassigning(moving)));
         notes
     }
+}
+
+/// Whether a group runs, and none of its members subscribes to the topic any more.
+pub(super) fn has_unsubscribed(world: &World, group: &str, topic: &Topic) -> bool {
+    let known = world.coordinator(group).and_then(|id| world.brokers.get(&id)?.groups.group(group));
+    known.is_some_and(|known| known.state() == GroupState::Stable && !known.is_subscribed_to(topic))
 }
 
 impl Summary<'_> {

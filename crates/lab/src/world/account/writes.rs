@@ -8,7 +8,7 @@ use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
 use std::ops::Range;
@@ -41,9 +41,12 @@ impl ClientAccounting {
         let (at, node) = (when.at, *node);
         let producer = || Some(ReportedClient::Producer(node));
         match fact {
-            Fact::RecordSent { record, partition, key, .. } if !is_internal(&partition.topic) => {
+            Fact::RecordSent { record, partition, key, sent_at, .. } if !is_internal(&partition.topic) => {
                 self.tallies.producer(node);
-                self.unacked.insert(*record, UnackedRecord { partition: partition.clone(), key: key.clone(), since: at, is_stored: false });
+                self.unacked.insert(
+                    *record,
+                    UnackedRecord { partition: partition.clone(), key: key.clone(), since: self.since.max(*sent_at), is_stored: false },
+                );
             }
             Fact::RecordAcknowledged { record, partition, offset, sent_at, .. } => {
                 self.unacked.remove(record);
@@ -127,6 +130,7 @@ impl ClientAccounting {
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
                 self.committing.retain(|(producer, _), _| *producer != node);
                 for (_, wait) in self.ack_waits(at).into_iter().filter(|(waiting, _)| *waiting == node) {
+                    self.tallies.add_pending(node, &wait);
                     self.tallies.add_ack_wait(node, wait, Some(when.fact));
                 }
                 self.unacked.retain(|record, _| record.producer != node.0);
@@ -176,7 +180,9 @@ impl ClientAccounting {
         let running = world.producers().filter(|(node, _)| world.is_up(**node));
         let blocked =
             running.filter_map(|(node, of)| Some((*node, ClientWait::new(None, of.client.blocked_since()?.max(self.since), now))));
-        for (node, wait) in self.ack_waits(now).into_iter().chain(failing).chain(blocked) {
+        let pending: Vec<_> = self.ack_waits(now).into_iter().chain(blocked).collect();
+        pending.iter().for_each(|(node, wait)| tallies.add_pending(*node, wait));
+        for (node, wait) in pending.into_iter().chain(failing) {
             tallies.add_ack_wait(node, wait.ongoing(), None);
         }
         self.committing.iter().for_each(|((node, _), from)| tallies.add_commit_wait(*node, *from..now, None));
@@ -190,8 +196,15 @@ impl ClientAccounting {
 }
 
 impl Tallies {
+    /// Notes a write without an outcome, unless it is so recent that nothing has delayed it.
+    fn add_pending(&mut self, node: NodeId, wait: &ClientWait) {
+        let (partition, client) = (wait.partition.clone().unwrap_or_else(no_partition), Some(ReportedClient::Producer(node)));
+        let case = WorstCase { partition, offset: -1, client, from: wait.from, to: wait.to, fact: None };
+        self.findings.add(Finding::PendingWrites, u64::from(wait.duration() > SECOND), Some(case));
+    }
+
     fn add_commit_wait(&mut self, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {
-        let (partition, client) = (TopicPartition::new(&"".into(), -1), Some(ReportedClient::Producer(node)));
+        let (partition, client) = (no_partition(), Some(ReportedClient::Producer(node)));
         self.findings.add_wait(Finding::CommitDelay, WorstCase { partition, offset: -1, client, from: wait.start, to: wait.end, fact });
     }
 
@@ -201,11 +214,15 @@ impl Tallies {
             wait.keep_if_longest(&mut self.partition(partition).longest_ack_wait);
         }
         if wait.duration() > self.findings.longest(Finding::WriteDelay) {
-            // A producer that has no metadata has not chosen a partition.
-            let partition = wait.partition.clone().unwrap_or_else(|| TopicPartition::new(&"".into(), -1));
+            let partition = wait.partition.clone().unwrap_or_else(no_partition);
             let client = Some(ReportedClient::Producer(node));
             self.findings.add_wait(Finding::WriteDelay, WorstCase { partition, offset: -1, client, from: wait.from, to: wait.to, fact });
         }
         self.acks.record_stall(wait);
     }
+}
+
+/// Stands for the partition of a wait that has none. A producer without metadata has not chosen one yet.
+fn no_partition() -> TopicPartition {
+    TopicPartition::new(&"".into(), -1)
 }

@@ -11,7 +11,7 @@ use crate::kafka::config::{self, Config, ConfigError, ConfigRequirement, Configs
 use crate::kafka::controller::Controller;
 use crate::kafka::controller::configs::report_not_simulated;
 use crate::kafka::effect::Effects;
-use crate::kafka::errors::{ErrorCode, Exception};
+use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{AdminRequest, AlterConfigOp, CreatableTopic};
 use crate::kafka::record::{RecordId, TopicPartition};
@@ -43,8 +43,8 @@ pub enum Refusal {
     Unexpected { found: String, expected: Requirement },
     /// Kafka refuses this configuration.
     Config(ConfigError),
-    /// The command's admin request ended with this error.
-    Admin(Exception),
+    /// The command was accepted, but Kafka or its client answered with this error.
+    Answered(String),
     /// The argument of `world` cannot be loaded.
     World(LoadWorldError),
 }
@@ -66,6 +66,10 @@ pub enum Requirement {
     Disk,
     /// The two ends of a link must be different nodes.
     TwoNodes,
+    /// An external client must run in a process that the server may signal.
+    Application,
+    /// Some node must have the role.
+    Held,
     /// The named node must have a replica of the partition.
     Replica(Rc<str>),
     /// The named broker must be a follower of the partition.
@@ -267,7 +271,7 @@ impl Cluster {
                 self.kill(node);
                 Ok(None)
             }
-            Command::Stop { node } => self.stop_process(self.process(node)?).map(Some),
+            Command::Stop { node } => self.stop_process(self.process(node)?),
             Command::Start { node, configs } => self.restart_process(self.process(node)?, configs).map(Some),
             Command::Pause { node } => self.set_paused(self.process(node)?, true),
             Command::Resume { node } => self.set_paused(self.process(node)?, false),
@@ -305,16 +309,16 @@ impl Cluster {
             Command::LoseDisk { node } => self.lose_disk(node),
             Command::LoseDir { node, dir } => self.lose_directory(node, dir),
             Command::Disk { node, latency } => self.slow_disk(node, *latency),
-            Command::Fail { broker, partition } => {
-                self.require_up(self.node(&NodeName::Node(*broker))?)?;
-                let follows = self.brokers.get_mut(broker).is_some_and(|b| b.fail_partition(partition));
-                if follows {
-                    self.add_fact(NodeId(*broker), Fact::ReplicaFailed { partition: partition.clone() });
+            Command::Fail { node, partition } => {
+                let node = self.node(node)?;
+                self.require_up(node)?;
+                if self.brokers.get_mut(&node.0).is_some_and(|b| b.fail_partition(partition)) {
+                    self.add_fact(node, Fact::ReplicaFailed { partition: partition.clone() });
                     return Ok(None);
                 }
-                let expected = Requirement::Follower(self.name(NodeId(*broker)));
-                Err(Refusal::Unexpected { found: partition.to_string(), expected })
+                Err(Refusal::Unexpected { found: partition.to_string(), expected: Requirement::Follower(self.name(node)) })
             }
+            Command::Expire { node } => self.expire_sessions(self.node(node)?).map(|()| None),
         }
     }
 
@@ -366,11 +370,17 @@ impl Cluster {
         if self.consumer(node).is_some() { Ok(node) } else { Err(self.requirement_refusal(node, Requirement::Consumer)) }
     }
 
-    pub(in crate::world) fn node(&self, name: &NodeName) -> Result<NodeId, Refusal> {
+    /// The node that has this name. For a role or a pattern, the first of its nodes.
+    pub(crate) fn node(&self, name: &NodeName) -> Result<NodeId, Refusal> {
         match name {
             NodeName::Node(id) if self.brokers.contains_key(id) || self.controllers.contains_key(id) => Ok(NodeId(*id)),
             NodeName::Node(id) => Err(Refusal::Unknown { found: self.name(NodeId(*id)).to_string(), nearest: None }),
-            NodeName::Client(name) => self.client(name).ok_or_else(|| self.unknown_name_refusal(name)),
+            NodeName::Client(client) => self.nodes(name).first().copied().ok_or_else(|| self.unknown_name_refusal(client)),
+            NodeName::Role(role) => self
+                .nodes(name)
+                .first()
+                .copied()
+                .ok_or_else(|| Refusal::Unexpected { found: role.to_string(), expected: Requirement::Held }),
             NodeName::Zk if self.zookeeper.is_some() => Ok(ZOOKEEPER),
             NodeName::Zk => Err(self.unknown_name_refusal("zk")),
         }

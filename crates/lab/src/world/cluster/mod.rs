@@ -12,6 +12,7 @@ mod metadata_loss;
 mod node;
 mod outside;
 mod process;
+mod roles;
 mod settings;
 mod state;
 mod step;

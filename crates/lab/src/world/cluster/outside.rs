@@ -31,12 +31,15 @@ pub enum OutsideReply {
 impl Cluster {
     /// Handles an input from an external client. It is never rejected: a stale input has no effect.
     pub(super) fn on_outside(&mut self, input: &Outside) {
-        let (Outside::Connect { connection, .. } | Outside::Request { connection, .. } | Outside::Close { connection }) = *input;
+        let connection = match input {
+            Outside::Connect { connection, .. } | Outside::Request { connection, .. } | Outside::Close { connection } => *connection,
+            Outside::Killed { client } => return self.client(client).into_iter().for_each(|node| self.add_fact(node, Fact::ProcessKilled)),
+        };
         let known = self.connections.get(&connection).copied();
         let now = self.now;
         match (input, known) {
             (Outside::Connect { client, broker, library, .. }, None) => self.accept(connection, client, NodeId(*broker), library.as_ref()),
-            (Outside::Connect { .. }, Some(_)) | (_, None) => {}
+            (Outside::Connect { .. } | Outside::Killed { .. }, Some(_)) | (_, None) => {}
             // Input from a paused client is deferred until the client resumes.
             (_, Some((client, _))) if self.paused.contains(&client) => {
                 self.defer(client, DeferredInput::Outside(self.origin, input.clone()))
@@ -68,6 +71,11 @@ impl Cluster {
     /// The client of each open external connection. A client with several connections appears several times.
     pub fn connected_clients(&self) -> impl Iterator<Item = NodeId> {
         self.connections.values().map(|(client, _)| *client)
+    }
+
+    /// The client that has an open external connection.
+    pub fn client_of_connection(&self, connection: u64) -> Option<NodeId> {
+        self.connections.get(&connection).map(|(client, _)| *client)
     }
 
     /// Whether any external client is or has been connected.

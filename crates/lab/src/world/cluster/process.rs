@@ -11,6 +11,7 @@ use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::answers::PendingCommand;
 use crate::world::command::{Configs, NodeName};
+use crate::world::grammar::client_name;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -146,11 +147,33 @@ impl Cluster {
     }
 
     /// Executes the `stop` command. It completes when the last node of the process has stopped.
-    pub(super) fn stop_process(&mut self, node: NodeId) -> Result<PendingCommand, Refusal> {
+    pub(super) fn stop_process(&mut self, node: NodeId) -> Result<Option<PendingCommand>, Refusal> {
         self.require_up(node)?;
         self.require_unpaused(node)?;
+        // A real program decides itself when it exits.
+        if self.outside_client(node).is_some() {
+            self.add_fact(node, Fact::StopRequested);
+            return Ok(None);
+        }
         self.with_node(node, |node, now, out| node.stop(now, out));
-        Ok(PendingCommand::Stop { node: self.combined_controller(node).unwrap_or(node) })
+        Ok(Some(PendingCommand::Stop { node: self.combined_controller(node).unwrap_or(node) }))
+    }
+
+    /// Executes the `expire` command.
+    pub(super) fn expire_sessions(&mut self, client: NodeId) -> Result<(), Refusal> {
+        if !self.clients.contains_key(&client) {
+            return Err(self.requirement_refusal(client, Requirement::Consumer));
+        }
+        self.add_fact(client, Fact::SessionsExpired);
+        let name = self.name(client);
+        let coordinators: Vec<i32> = self.brokers.keys().copied().filter(|id| self.is_running(*id)).collect();
+        for id in coordinators {
+            self.act(NodeId(id), |cluster, now, out| {
+                let is_meant = |client_id: &str| client_name(client_id) == *name;
+                cluster.brokers.get_mut(&id).into_iter().for_each(|broker| broker.expire_group_sessions(now, &is_meant, out));
+            });
+        }
+        Ok(())
     }
 
     /// Ends one node, if it is running.

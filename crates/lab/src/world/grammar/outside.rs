@@ -14,7 +14,7 @@ use std::rc::Rc;
 pub(in crate::world) const REQUEST_BASE64: GeneralPurpose = URL_SAFE_NO_PAD;
 
 /// Converts a client id into a name that is valid in commands.
-pub(in crate::world) fn client_name(text: &str) -> String {
+pub fn client_name(text: &str) -> String {
     let name: String = text.chars().map(|c| if c.is_alphanumeric() || "._-".contains(c) { c } else { '_' }).collect();
     match name.as_str() {
         "" => "client".into(),
@@ -25,7 +25,7 @@ pub(in crate::world) fn client_name(text: &str) -> String {
 
 pub(super) fn parse_outside(line: &mut LineParser) -> Parsed<Outside> {
     let connection = line.next(ExpectedSyntax::Number(0, i64::MAX))?.number(0, i64::MAX)? as u64;
-    Ok(match line.choice(&[("connect", 'c'), ("request", 'r'), ("close", 'x')])? {
+    Ok(match line.choice(&[("connect", 'c'), ("request", 'r'), ("close", 'x'), ("killed", 'k')])? {
         'c' => {
             let client = line.next(ExpectedSyntax::Client)?.value();
             let broker = line.next(ExpectedSyntax::Broker)?.broker()?;
@@ -38,6 +38,7 @@ pub(super) fn parse_outside(line: &mut LineParser) -> Parsed<Outside> {
             let (name, data) = (line.next(ExpectedSyntax::Request)?, line.next(ExpectedSyntax::Request)?);
             Outside::Request { connection, call, request: request(&name, &data)? }
         }
+        'k' => Outside::Killed { client: line.client()? },
         _ => Outside::Close { connection },
     })
 }

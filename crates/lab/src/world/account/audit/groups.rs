@@ -68,6 +68,11 @@ impl GroupProgress {
         GroupProgress { was_assigned: true, ..GroupProgress::starting_at(offset) }
     }
 
+    /// The progress of the same members in a new topic with the same name.
+    pub(super) fn for_new_topic(&self) -> GroupProgress {
+        GroupProgress { members: self.members.clone(), ..GroupProgress::assigned_at(0) }
+    }
+
     pub(super) fn assign(&mut self, node: NodeId, is_external: bool) {
         if is_external && self.committed.is_none() && (self.is_empty || self.members.last() != Some(&node)) {
             self.fetched_before_restart = self.last_read.map(|(_, end)| end - 1);

@@ -28,6 +28,8 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
         let case = WorstCase::of_record(partition, offsets.start, Some(commit.when), commit.when.at);
         findings.add(finding, offsets.count() as u64, Some(WorstCase { client: Some(ReportedClient::Group((*group).clone())), ..case }));
     };
+    let all_commits = || inputs.iter().flat_map(|(.., progress)| &progress.transactional_commits);
+    let advancing: BTreeSet<u64> = all_commits().filter(|commit| !commit.offsets.is_empty()).map(|commit| commit.when.fact).collect();
     let mut commits = SortedMap::<i64, Vec<(&Input, &TransactionalCommit)>>::new();
     for input in inputs {
         for commit in &input.2.transactional_commits {
@@ -43,6 +45,15 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
             if after > before {
                 commits.entry(commit.producer_id).or_default().push((input, commit));
             }
+        }
+    }
+    // A group that goes back after a crash may only repeat what it had fetched ahead. But if a transaction has committed no new offset, or
+    // if outputs are equal, its input may have been processed again.
+    for input in inputs {
+        let is_suspect =
+            |commit: &&TransactionalCommit| !advancing.contains(&commit.when.fact) || duplicating.contains(&commit.producer_id);
+        if let Some(commit) = input.2.transactional_commits.iter().find(is_suspect).filter(|_| !input.2.rewinds.is_empty()) {
+            report(Finding::UncertainEffect, input, commit.offsets.start..commit.offsets.start + 1, commit);
         }
     }
     commits.iter_mut().for_each(|(_, commits)| commits.sort_by_cached_key(|(_, commit)| commit.when.fact));

@@ -10,7 +10,7 @@ use crate::world::World;
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
-use crate::world::account::summary::Summary;
+use crate::world::account::summary::{Summary, has_unsubscribed};
 use crate::world::fate::Losses;
 use crate::world::record_set::RecordSet;
 use std::rc::Rc;
@@ -26,6 +26,8 @@ struct Fates<'a> {
     aborted: RecordSet,
     /// The records of open transactions.
     open: RecordSet,
+    /// The stored records of committed transactions that have no marker.
+    unmarked: RecordSet,
     /// The records that are neither lost nor aborted.
     stored: RecordSet,
     /// The records that were acknowledged, and those that were read, outside of transactions that have not committed.
@@ -48,6 +50,10 @@ impl Audit {
             topic.summarize_records(name, &fates, summary);
             for (_, fates) in fates {
                 fates.summarize(summary);
+                if summary.now - self.last_commit_at > IN_FLIGHT_DURATION {
+                    let case = fates.unmarked.lowest().map(|first| WorstCase::of_record(&fates.partition, first.offset, None, summary.now));
+                    summary.tallies.findings.add(Finding::HangingTransaction, fates.unmarked.len(), case);
+                }
                 let groups = fates.audit.groups.iter().filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member);
                 inputs.extend(groups.map(|(group, progress)| (fates.partition.clone(), group, progress)));
                 if !fates.losses.acknowledged.is_empty() {
@@ -144,6 +150,7 @@ impl TopicAudit {
         for (attempt, is_stored) in self.records.unacknowledged(&counts) {
             let case = WorstCase::of_record(&TopicPartition::new(topic, attempt.partition), -1, Some(attempt.when), now);
             if attempt.wants_ack {
+                summary.tallies.findings.add(Finding::NeverStored, u64::from(!is_stored), Some(case.clone()));
                 summary
                     .tallies
                     .findings
@@ -175,7 +182,9 @@ impl<'a> Fates<'a> {
             }
         }
         // A transaction is committed once its coordinator has decided so, even if the marker never arrives.
-        open = open.without(&audit.acknowledged.without(&world.ledger.uncommitted(&partition)));
+        let committed = audit.acknowledged.without(&world.ledger.uncommitted(&partition));
+        let unmarked = if deleted_at.is_none() { open.intersection(&committed).without(&losses.gone) } else { RecordSet::default() };
+        open = open.without(&committed);
         losses.acknowledged = losses.acknowledged.without(&aborted);
         losses.acknowledged.add_all(&undone.intersection(&audit.acknowledged));
         losses.read = losses.read.without(&aborted).without(&open);
@@ -188,6 +197,7 @@ impl<'a> Fates<'a> {
             losses,
             aborted,
             open,
+            unmarked,
             stored,
             acknowledged,
             read,
@@ -250,7 +260,8 @@ impl<'a> Fates<'a> {
         let behind = unread.within(position..self.audit.high_watermark);
         let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
         let is_up = |owner: &NodeId| world.is_up(*owner);
-        if !(progress.members.last().is_some_and(is_up) && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION)) {
+        let is_in_flight = progress.members.last().is_some_and(is_up) && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
+        if !behind.is_empty() && !is_in_flight && !has_unsubscribed(world, group, &partition.topic) {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
         }
         if let Some(offset) = progress.fetched_before_restart {

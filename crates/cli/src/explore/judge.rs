@@ -1,0 +1,282 @@
+//! Judges one run: whether its fault struck, whether it did harm, and what the cluster saw of it.
+
+use super::mistakes::{Mistake, Signs, diagnose};
+use super::plan::{Plan, is_selected};
+use crate::serve::test::FinishedTest;
+use kafka_playground::kafka::errors::ErrorCode;
+use kafka_playground::kafka::fact::{Fact, FactKind};
+use kafka_playground::kafka::fault::RequestFault;
+use kafka_playground::kafka::protocol::Api;
+use kafka_playground::sim::{EPOCH, Micros, NodeId, SECOND};
+use kafka_playground::text::describe_fact;
+use kafka_playground::text::promise::{describe_evidence, describe_finding, describe_promise};
+use kafka_playground::text::report::{describe_note, describe_unapplied};
+use kafka_playground::text::{Lang, format_clock};
+use kafka_playground::world::account::{Finding, Note, ReportedClient};
+use kafka_playground::world::promise::{Outcome, PromiseVerdict};
+use kafka_playground::world::trace::TraceEntry;
+use std::collections::BTreeSet;
+
+const MAX_TIMELINE_LINES: usize = 9;
+/// A rebalance that has taken this long is waiting for a member that is gone.
+const STALLED_REBALANCE_DURATION: Micros = 2 * SECOND;
+
+/// The result of one run.
+#[derive(Clone)]
+pub(super) enum Verdict {
+    Passed,
+    /// The fault never struck, for this reason.
+    NotStruck(String),
+    /// A fault of this client's process is not possible, for this reason.
+    NoProcess {
+        client: String,
+        reason: &'static str,
+    },
+    /// The test failed, but that shows no harm, for this reason.
+    Unclear(&'static str),
+    Harm(Box<Harm>),
+    /// The run was stopped because the exploration ended.
+    Cancelled,
+}
+
+/// What went wrong in a run.
+#[derive(Clone)]
+pub(super) struct Harm {
+    pub(super) failure: Option<String>,
+    /// The broken promises, each with its evidence.
+    pub(super) broken: Vec<String>,
+    pub(super) timeline: Vec<String>,
+    pub(super) hints: Vec<String>,
+    pub(super) mistakes: Vec<&'static Mistake>,
+    /// The lines of the plan that had no effect.
+    pub(super) idle_lines: Vec<String>,
+    pub(super) decisive_at: Micros,
+    pub(super) recording: String,
+    pub(super) output: String,
+}
+
+/// A finished run with faults, and the clients that count as the application.
+pub(super) struct Judge<'a> {
+    pub(super) test: &'a FinishedTest,
+    pub(super) plan: &'a Plan,
+    pub(super) clients: &'a [String],
+}
+
+impl Judge<'_> {
+    pub(super) fn verdict(&self, output: String) -> Verdict {
+        let (test, facts) = (self.test, self.facts());
+        if let Some(client) = test.unreached.first() {
+            let reason = if cfg!(target_os = "linux") { "it runs in the test's own process; see --app" } else { "that needs Linux" };
+            return Verdict::NoProcess { client: client.to_string(), reason };
+        }
+        let is_required = |line: &str| self.plan.required.iter().any(|required| required.ends_with(line));
+        if let Some((line, error)) = test.review.unapplied.iter().find(|(line, _)| is_required(line)) {
+            return Verdict::NotStruck(describe_unapplied(Lang::En, line, error.as_ref()).text());
+        }
+        let (broken, of_spared): (Vec<_>, Vec<_>) =
+            test.review.verdicts.iter().filter(|of| of.outcome == Outcome::Broken).partition(|verdict| !self.harms_only_spared(verdict));
+        if broken.is_empty() {
+            if test.failure.is_none() {
+                return Verdict::Passed;
+            }
+            let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
+            if let Some(gone) = ended.next_back().filter(|gone| !self.has_reconnected(gone)) {
+                return Verdict::NoProcess { client: test.world.name(gone.node).to_string(), reason: "nothing restarts it; see --app" };
+            }
+            if let Some(reason) = self.excuse().or((!of_spared.is_empty()).then_some("the fault harmed the test's own clients")) {
+                return Verdict::Unclear(reason);
+            }
+        }
+        let (signs, name) = (self.signs(), |node| test.world.name(node));
+        let describe = |of: &&PromiseVerdict| {
+            format!("{}. {}", describe_promise(Lang::En, &of.promise).text(), describe_evidence(Lang::En, of, name).text())
+        };
+        let is_idle = |line: &&String| test.review.unapplied.iter().any(|(idle, _)| line.ends_with(idle));
+        Verdict::Harm(Box::new(Harm {
+            failure: test.failure.clone(),
+            broken: broken.iter().map(describe).collect(),
+            timeline: self.timeline(),
+            hints: self.hints(&signs, &broken),
+            mistakes: diagnose(&signs, &self.plan.exposes),
+            idle_lines: self.plan.lines.iter().filter(is_idle).cloned().collect(),
+            decisive_at: broken
+                .iter()
+                .find_map(|of| of.worst_case_time())
+                .or(facts.first().map(|first| first.at))
+                .unwrap_or(test.world.now),
+            recording: test.recording.clone(),
+            output,
+        }))
+    }
+
+    fn facts(&self) -> &[TraceEntry] {
+        &self.test.activity.since_fault
+    }
+
+    fn is_application(&self, node: NodeId) -> bool {
+        self.test.world.outside_client(node).is_some_and(|client| is_selected(self.clients, &client.name))
+    }
+
+    /// The facts of the application's clients since the fault.
+    fn own_facts(&self) -> impl DoubleEndedIterator<Item = &TraceEntry> {
+        self.facts().iter().filter(|entry| self.is_application(entry.node))
+    }
+
+    fn has_after(&self, at: Micros, is_wanted: impl Fn(&TraceEntry) -> bool) -> bool {
+        self.facts().iter().any(|entry| entry.at > at && is_wanted(entry))
+    }
+
+    fn has_reconnected(&self, gone: &TraceEntry) -> bool {
+        self.has_after(gone.at, |entry| entry.fact == Fact::Connected && self.is_application(entry.node))
+    }
+
+    fn harms_only_spared(&self, verdict: &PromiseVerdict) -> bool {
+        let is_spared = |client: &ReportedClient| matches!(client, ReportedClient::Producer(node) if !self.is_application(*node));
+        let harmed = self.test.review.report.clients.iter().filter(|of| match verdict.finding {
+            Some(Finding::Lost) => of.tally.lost > 0,
+            Some(Finding::OutOfOrder) => of.tally.out_of_order > 0,
+            _ => false,
+        });
+        harmed.map(|of| is_spared(&of.client)).reduce(|all, one| all && one).unwrap_or(false)
+    }
+
+    /// Why a correct application could not have passed the test by the time it ended, if the cluster can tell.
+    fn excuse(&self) -> Option<&'static str> {
+        let (exit, facts) = (self.test.activity.exit?, self.facts());
+        let is_delayed = |entry: &TraceEntry| matches!(entry.fact, Fact::FaultInjected { fault: RequestFault::Delay(_, by), .. } if entry.at + by > exit.at);
+        // If the application has stopped trying and the test has then begun to read, the test has not merely given up.
+        let last_failure = self.own_facts().rfind(|entry| matches!(entry.fact, Fact::RequestFailed { .. })).or(facts.first())?;
+        let has_checked = self.has_after(last_failure.at, |entry| matches!(entry.fact, Fact::PositionReset { .. }));
+        let is_stalled = |entry: &TraceEntry| match &entry.fact {
+            Fact::RebalanceStarted { group, .. } if exit.at - entry.at > STALLED_REBALANCE_DURATION => {
+                let is_end = |of: &TraceEntry| matches!(&of.fact, Fact::GroupStable { group: of, .. } | Fact::GroupEmpty { group: of } if of == group);
+                !self.has_after(entry.at - 1, is_end)
+            }
+            _ => false,
+        };
+        let is_undiscovered = |entry: &TraceEntry| {
+            match &entry.fact {
+            Fact::PartitionsAdded { topic, from, .. } => !self.has_after(entry.at, |later| {
+                matches!(&later.fact, Fact::PartitionsAssigned { partitions, .. } if partitions.iter().any(|of| of.topic == *topic && of.partition >= *from))
+            }),
+            _ => false,
+        }
+        };
+        if exit.was_down || ((exit.had_deferred_commands || facts.iter().any(is_delayed)) && !has_checked && !self.has_stopped_consuming())
+        {
+            Some("the test gave up before the fault had ended")
+        } else if facts.iter().any(is_stalled) {
+            Some("the test gave up while the group waited for a member's session timeout")
+        } else {
+            facts.iter().any(is_undiscovered).then_some("the test gave up before the consumer had refreshed its metadata")
+        }
+    }
+
+    /// Whether a commit was refused for good, and the consumer then neither committed nor was assigned partitions again.
+    fn has_stopped_consuming(&self) -> bool {
+        let is_refused = |entry: &&TraceEntry| matches!(entry.fact, Fact::RequestFailed { request: Api::OffsetCommit, error: Some(error), .. } if !error.is_retriable());
+        let goes_on = |entry: &TraceEntry| match entry.fact {
+            Fact::PartitionsAssigned { .. } => self.is_application(entry.node),
+            ref fact => matches!(fact, Fact::OffsetsCommitted { .. }),
+        };
+        self.own_facts().find(is_refused).is_some_and(|refused| !self.has_after(refused.at, goes_on))
+    }
+
+    fn signs(&self) -> Signs {
+        let (activity, report) = (&self.test.activity, &self.test.review.report);
+        let has = |finding| report.findings.count(finding) > 0;
+        let is_write_failure = |entry: &&TraceEntry| {
+            matches!(
+                entry.fact,
+                Fact::RequestFailed { request: Api::Produce | Api::EndTxn | Api::AddPartitionsToTxn | Api::TxnOffsetCommit, .. }
+            )
+        };
+        let is_ack = |entry: &TraceEntry| matches!(entry.fact, Fact::BatchAcknowledged { .. }) && self.is_application(entry.node);
+        let fencing = [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch];
+        let is_one_too_low = |((_, partition), offset): (&(_, _), &i64)| activity.read_to.get(partition) == Some(&(offset + 1));
+        Signs {
+            lost_with_weak_acks: has(Finding::MissingWithoutAck) || (has(Finding::Lost) && self.weakest_acks().is_some()),
+            reused_sequence: has(Finding::Discarded),
+            reordered: has(Finding::OutOfOrder),
+            stored_twice: has(Finding::StoredTwice),
+            never_stored: has(Finding::NeverStored),
+            skipped: has(Finding::Skipped) && !has(Finding::Lost),
+            reread: has(Finding::ReadTwice) || self.rereads().is_some(),
+            commits_one_too_low: !activity.committed.is_empty() && activity.committed.iter().all(is_one_too_low),
+            passed_aborted_input: has(Finding::NoEffect) || has(Finding::SkippedInput),
+            aborted: self.facts().iter().any(|entry| matches!(entry.fact, Fact::TransactionDecided { commit: false, .. })),
+            was_restarted: self.own_facts().any(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested)),
+            stopped_after_refused_commit: self.has_stopped_consuming(),
+            stopped_writing: self.own_facts().rfind(is_write_failure).is_some_and(|failure| !self.has_after(failure.at, is_ack)),
+            was_fenced: self
+                .own_facts()
+                .any(|of| matches!(of.fact, Fact::RequestFailed { error: Some(error), .. } if fencing.contains(&error))),
+            loops: report.notes.iter().any(|note| matches!(note, Note::RepeatedRequest { .. })),
+        }
+    }
+
+    /// The application's `acks`, if it is 0 or 1.
+    fn weakest_acks(&self) -> Option<i16> {
+        self.own_facts().filter_map(|of| if let Fact::BatchSent { acks: acks @ 0.., .. } = of.fact { Some(acks) } else { None }).min()
+    }
+
+    /// The first read of the application at an offset that it had fetched before. Unlike `read-once`, this also counts a restart.
+    fn rereads(&self) -> Option<&TraceEntry> {
+        let assigned = self.own_facts().find(|entry| matches!(entry.fact, Fact::PartitionsAssigned { .. }))?;
+        let read_before = |partition| self.test.activity.read_before_fault.get(partition).copied().unwrap_or(0);
+        self.own_facts().filter(|entry| entry.at >= assigned.at).find(
+            |entry| matches!(&entry.fact, Fact::RecordsRead { partition, first_offset, .. } if *first_offset < read_before(partition)),
+        )
+    }
+
+    /// What the cluster saw besides the broken promises.
+    fn hints(&self, signs: &Signs, broken: &[&PromiseVerdict]) -> Vec<String> {
+        let (world, report) = (&self.test.world, &self.test.review.report);
+        let kinds = [Finding::NeverStored, Finding::MissingWithoutAck, Finding::StoredTwice, Finding::Unread, Finding::UncertainEffect];
+        let unpromised = kinds.into_iter().filter(|kind| broken.iter().all(|verdict| verdict.finding != Some(*kind)));
+        let mut hints: Vec<String> =
+            unpromised.filter_map(|kind| Some(describe_finding(Lang::En, report, kind, |node| world.name(node))?.text())).collect();
+        if let Some(Fact::RecordsRead { partition, first_offset, .. }) = self.rereads().map(|entry| &entry.fact) {
+            hints.push(format!(
+                "The application continued at {partition}@{first_offset}. It got no record before that again, and some after it twice."
+            ));
+        }
+        let observed = [
+            (signs.commits_one_too_low, "Each last commit names the last record, and not the offset after it."),
+            (signs.stopped_after_refused_commit, "After its commit was refused, the consumer never committed or rejoined."),
+            (signs.stopped_writing, "After its last failed request, the application got nothing acknowledged."),
+        ];
+        hints.extend(observed.into_iter().filter(|(is_seen, _)| *is_seen).map(|(_, hint)| hint.to_owned()));
+        hints.extend(self.weakest_acks().map(|acks| format!("The application writes with acks={acks}.")));
+        hints.extend(report.notes.iter().map(|note| describe_note(Lang::En, note).text()));
+        hints
+    }
+
+    /// The fault, and the first of each thing that the application did next.
+    fn timeline(&self) -> Vec<String> {
+        let (world, facts) = (&self.test.world, self.facts());
+        let is_shown = |entry: &&TraceEntry| match &entry.fact {
+            Fact::Killed => !self.is_application(entry.node),
+            Fact::ProcessKilled | Fact::PartitionsAdded { .. } | Fact::OffsetsCommitted { .. } | Fact::LeaderElected { .. } => true,
+            Fact::TransactionDecided { .. } | Fact::MemberJoined { .. } | Fact::ShutdownStarted { .. } | Fact::RecordsRemoved { .. } => {
+                true
+            }
+            Fact::RequestFailed { .. } | Fact::BatchAcknowledged { .. } | Fact::RecordsRead { .. } | Fact::BatchRetried { .. } => {
+                self.is_application(entry.node)
+            }
+            Fact::Disconnected => self.is_application(entry.node),
+            fact => fact.kind() == FactKind::Fault,
+        };
+        let mut kinds = BTreeSet::new();
+        let is_new = |entry: &&TraceEntry| {
+            kinds.insert((<&str>::from(&entry.fact), matches!(entry.fact, Fact::TransactionDecided { commit: true, .. })))
+        };
+        let before = self.test.activity.before_fault.iter().filter(|before| facts.first().is_some_and(|first| first.at == before.at));
+        let name = |node| world.name(node).to_string();
+        let line = |entry: &TraceEntry| {
+            let told = describe_fact(Lang::En, &entry.fact, &name(entry.node), entry.at, &name);
+            format!("{}  {} {}", format_clock(entry.at - EPOCH), told.who, told.said.text())
+        };
+        before.chain(facts.iter().filter(is_shown).filter(is_new)).take(MAX_TIMELINE_LINES).map(line).collect()
+    }
+}

@@ -1,0 +1,168 @@
+//! The known mistakes of Kafka applications: how each shows in a run, and how it is usually fixed.
+
+/// What the cluster saw the application do after the fault.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Signs {
+    /// The application wrote with acks=0 or acks=1, and records were lost.
+    pub(super) lost_with_weak_acks: bool,
+    pub(super) reused_sequence: bool,
+    pub(super) reordered: bool,
+    pub(super) stored_twice: bool,
+    pub(super) never_stored: bool,
+    pub(super) skipped: bool,
+    pub(super) reread: bool,
+    /// Every group's last commit is one below the end of what was read.
+    pub(super) commits_one_too_low: bool,
+    pub(super) passed_aborted_input: bool,
+    pub(super) aborted: bool,
+    pub(super) was_restarted: bool,
+    /// A commit was refused, and the group neither committed nor was assigned partitions afterwards.
+    pub(super) stopped_after_refused_commit: bool,
+    /// A write or a transaction failed, and nothing was acknowledged afterwards.
+    pub(super) stopped_writing: bool,
+    pub(super) was_fenced: bool,
+    pub(super) loops: bool,
+}
+
+/// How well a mistake fits a run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fit {
+    No,
+    /// Nothing contradicts it. This is enough if the fault is known to expose the mistake.
+    Possible,
+    /// The cluster saw it, or its typical effect.
+    Likely,
+}
+
+fn fit(is_likely: bool, is_possible: bool) -> Fit {
+    match (is_likely, is_possible) {
+        (true, _) => Fit::Likely,
+        (_, true) => Fit::Possible,
+        _ => Fit::No,
+    }
+}
+
+pub(super) struct Mistake {
+    pub(super) name: &'static str,
+    pub(super) title: &'static str,
+    pub(super) fix: &'static str,
+    fit: fn(&Signs) -> Fit,
+}
+
+/// The mistakes with the clearest signs come first.
+pub(super) const MISTAKES: &[Mistake] = &[
+    Mistake {
+        name: "weak-acks",
+        title: "records are written with acks=0 or acks=1",
+        fix: "Use acks=all, and min.insync.replicas=2 for the topic.",
+        fit: |signs| fit(signs.lost_with_weak_acks, false),
+    },
+    Mistake {
+        name: "reused-sequence",
+        title: "the client library reuses a sequence number",
+        fix: "Update the client library. Until then, replace the producer after a failed send.",
+        fit: |signs| fit(signs.reused_sequence, false),
+    },
+    Mistake {
+        name: "no-rewind",
+        title: "the consumer does not go back after an aborted transaction",
+        fix: "After abortTransaction, seek every assigned partition to its committed offset.",
+        fit: |signs| fit(signs.passed_aborted_input, signs.aborted),
+    },
+    Mistake {
+        name: "offset-reset",
+        title: "an offset reset skips records",
+        fix: "Use auto.offset.reset=earliest, or none and handle the error. With latest, a group also skips the start of a new partition.",
+        fit: |signs| fit(signs.skipped, false),
+    },
+    Mistake {
+        name: "reordering",
+        title: "retries reorder records",
+        fix: "Set enable.idempotence=true, or allow only one request in flight. Leave the retries to the producer.",
+        fit: |signs| fit(signs.reordered, false),
+    },
+    Mistake {
+        name: "off-by-one",
+        title: "the committed offset is one too low",
+        fix: "Commit the offset of the next record to read: the processed record's offset plus one.",
+        fit: |signs| fit(signs.commits_one_too_low && signs.reread, false),
+    },
+    Mistake {
+        name: "failed-producer",
+        title: "a producer that has failed for good is never replaced",
+        fix: "After a fatal error, such as being fenced, close the producer and create a new one, or exit and let a supervisor restart the \
+              application. If the error should not be fatal, update the client library.",
+        fit: |signs| fit(signs.was_fenced && signs.stopped_writing, signs.stopped_writing),
+    },
+    Mistake {
+        name: "refused-commit",
+        title: "a refused commit stops the consumer",
+        fix: "Catch the error of a commit that fails in a rebalance, and keep polling. The uncommitted records are delivered again.",
+        fit: |signs| fit(signs.stopped_after_refused_commit, false),
+    },
+    Mistake {
+        name: "ignored-send-result",
+        title: "a record counts as sent before Kafka has acknowledged it",
+        fix: "Check the result of every send; flush does not do that. Confirm a record, mark it as sent or commit its input only after its ack.",
+        fit: |signs| fit(signs.never_stored, true),
+    },
+    Mistake {
+        name: "no-flush",
+        title: "the producer is not flushed at shutdown",
+        fix: "On SIGTERM, stop taking input, flush or close the producer and check the results. Only then commit and exit.",
+        fit: |signs| fit(signs.never_stored && signs.was_restarted, false),
+    },
+    Mistake {
+        name: "resend",
+        title: "a record is sent again although its first copy was stored",
+        fix: "Set enable.idempotence=true, and leave the retries to the producer: it can't recognize a record that you send again. Otherwise \
+              let consumers drop duplicates by an id.",
+        fit: |signs| fit(signs.stored_twice && !signs.reread && !signs.was_restarted, false),
+    },
+    Mistake {
+        name: "stuck-client",
+        title: "the client library is stuck",
+        fix: "Update the client library, and give every blocking call a time limit.",
+        fit: |signs| fit(signs.loops, true),
+    },
+    Mistake {
+        name: "late-transaction-request",
+        title: "a late request ends the wrong transaction (KAFKA-17754)",
+        fix: "Use a client and brokers with transaction version 2 (KIP-890), such as those of Kafka 4.0.",
+        fit: |_| Fit::Possible,
+    },
+    Mistake {
+        name: "early-commit",
+        title: "offsets are committed before the work is done",
+        fix: "Commit a record only after it and all records before it are processed. Turn off automatic commits if the work is asynchronous; \
+              with parallel workers, commit only up to the first unfinished record.",
+        fit: |signs| fit(false, signs.was_restarted),
+    },
+    Mistake {
+        name: "repeated-work",
+        title: "work is repeated when records are delivered again",
+        fix: "Make the work idempotent: store the record's id or offset together with its effect, and skip what is known. For output to Kafka, \
+              use a transaction.",
+        fit: |signs| fit(false, signs.reread || signs.stored_twice),
+    },
+    Mistake {
+        name: "poison-record",
+        title: "a record that can't be parsed stops the consumer",
+        fix: "Catch parse errors for each record, also for a null value. Log the record or send it to a dead-letter topic, and go on.",
+        fit: |_| Fit::Possible,
+    },
+];
+
+/// The mistakes that fit a run, best first. `exposes` names those that its fault usually exposes. Only if the cluster saw no clear sign can
+/// there be more than one.
+pub(super) fn diagnose(signs: &Signs, exposes: &[String]) -> Vec<&'static Mistake> {
+    let expected = || exposes.iter().filter_map(|name| MISTAKES.iter().find(|mistake| mistake.name == name));
+    match expected().chain(MISTAKES).find(|mistake| (mistake.fit)(signs) == Fit::Likely) {
+        Some(likely) => vec![likely],
+        None => {
+            let mut possible: Vec<&Mistake> = expected().filter(|mistake| (mistake.fit)(signs) == Fit::Possible).take(2).collect();
+            possible.dedup_by_key(|mistake| mistake.name);
+            possible
+        }
+    }
+}

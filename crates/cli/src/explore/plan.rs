@@ -1,0 +1,287 @@
+//! Turns the catalogue into the faults to try, by filling in the clients, topics and groups of the run without faults.
+
+use super::catalogue::Recipe;
+use crate::serve::activity::{Activity, Subject};
+use kafka_playground::kafka::fault::matches_pattern;
+use kafka_playground::world::World;
+use kafka_playground::world::command::Command;
+use regex::{Captures, Regex};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::LazyLock;
+
+/// The line of a finding's `faults.txt` that separates the setup from the fault.
+pub(super) const FAULT_MARKER: &str = "# fault: ";
+
+/// The faults of one run.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Plan {
+    /// The name of the recipe, or those of two recipes with `+` between them.
+    pub(super) name: String,
+    pub(super) description: String,
+    pub(super) exposes: Vec<String>,
+    pub(super) lines: Vec<String>,
+    /// The lines that must take effect for the faults to count as struck.
+    pub(super) required: Vec<String>,
+    /// Identifies the plan in every shard, although their runs without faults may differ in their numbers of requests.
+    pub(super) key: String,
+    /// Plans with a lower rank are tried first.
+    pub(super) rank: usize,
+    /// The same plan, but striking at the next request.
+    later: Vec<String>,
+}
+
+impl Plan {
+    /// A plan without lines, which stands for a recipe that is left out.
+    pub(super) fn named(name: &str) -> Plan {
+        Plan { name: name.to_owned(), ..Plan::default() }
+    }
+
+    /// Reads the `faults.txt` of an earlier finding.
+    pub(super) fn of_finding(text: &str) -> Option<Plan> {
+        let (name, text) = text.split_once(FAULT_MARKER)?.1.split_once('\n')?;
+        let Recipe { name, description, exposes, lines, .. } = Recipe::parse(name.trim(), text);
+        Some(Plan { key: lines.concat(), required: vec![lines.first()?.clone()], name, description, exposes, lines, ..Plan::default() })
+    }
+
+    /// The end of a scenario file with these faults, which [`Plan::of_finding`] can read.
+    pub(super) fn to_text(&self) -> String {
+        let exposes = if self.exposes.is_empty() { String::new() } else { format!("# exposes: {}\n", self.exposes.join(" ")) };
+        format!("{FAULT_MARKER}{}\n# {}\n{exposes}{}\n", self.name, self.description, self.lines.join("\n"))
+    }
+
+    /// The clients whose process the plan must reach.
+    pub(super) fn signalled_clients(&self) -> BTreeSet<String> {
+        let client = |line: &String| match innermost(Command::parse(line).ok()?) {
+            Command::Kill { node } | Command::Stop { node } => Some(node.to_string()).filter(|name| !name.contains(':')),
+            _ => None,
+        };
+        self.lines.iter().filter_map(client).filter(|name| name.parse::<i32>().is_err()).collect()
+    }
+
+    /// The plans with one line less. A line that ends a fault or shortens it stays, because the cluster must recover.
+    pub(super) fn simpler(&self) -> Vec<Plan> {
+        use Command::{Close, Expire, Heal, HealNodes, Off, Resume, Start};
+        let is_fault = |line: &&String| {
+            let command = Command::parse(line).map(innermost);
+            !matches!(command, Ok(Start { .. } | Resume { .. } | Heal { .. } | HealNodes { .. } | Off(_) | Close { .. } | Expire { .. }))
+        };
+        let faults: Vec<&String> = self.lines.iter().filter(is_fault).collect();
+        faults.iter().filter(|_| faults.len() > 1).map(|line| self.without(|other| other == *line)).collect()
+    }
+
+    pub(super) fn without(&self, is_dropped: impl Fn(&String) -> bool) -> Plan {
+        let mut plan = self.clone();
+        [&mut plan.lines, &mut plan.required].into_iter().for_each(|lines| lines.retain(|line| !is_dropped(line)));
+        plan
+    }
+}
+
+fn innermost(command: Command) -> Command {
+    match command {
+        Command::On { command, .. } | Command::After { command, .. } => innermost(Rc::unwrap_or_clone(command)),
+        command => command,
+    }
+}
+
+/// What the run without faults has shown about the clients that faults may strike.
+pub(super) struct Profile<'a> {
+    pub(super) activity: &'a Activity,
+    pub(super) world: &'a World,
+    /// The patterns of `--client`. Without any, all clients are meant.
+    pub(super) clients: &'a [String],
+}
+
+type Variables = BTreeMap<String, String>;
+
+impl Profile<'_> {
+    /// The requests and facts of the selected clients, most frequent first.
+    fn occurrences(&self) -> Vec<(&Rc<str>, &'static str, &Subject, u64)> {
+        let own = self.activity.counts.iter().filter(|((client, ..), _)| is_selected(self.clients, client));
+        let mut all: Vec<_> = own.map(|((client, name, subject), count)| (client, *name, subject, *count)).collect();
+        all.sort_by_cached_key(|(.., count)| Reverse(*count));
+        all
+    }
+
+    /// One line for each selected client, such as "app reads orders in group billing".
+    pub(super) fn describe(&self) -> Vec<String> {
+        let mut clients: BTreeMap<String, BTreeMap<(u8, &str), BTreeSet<&str>>> = BTreeMap::new();
+        for (client, name, subject, _) in self.occurrences() {
+            let (verb, what) = match (name, subject) {
+                ("Fetch", Subject::Topic(topic)) => ((0, "reads"), topic),
+                ("JoinGroup" | "ConsumerGroupHeartbeat" | "ShareFetch" | "OffsetCommit", Subject::Group(group)) => {
+                    ((1, "is in group"), group)
+                }
+                ("Produce", Subject::Topic(topic)) => ((2, "writes"), topic),
+                ("EndTxn", Subject::Transaction(id)) => ((3, "runs transactions as"), id),
+                _ => continue,
+            };
+            clients.entry(client.to_string()).or_default().entry(verb).or_default().insert(what);
+        }
+        let phrase = |((_, verb), names): ((u8, &str), BTreeSet<&str>)| format!("{verb} {}", Vec::from_iter(names).join(", "));
+        clients.into_iter().map(|(client, does)| format!("{client} {}", Vec::from_iter(does.into_iter().map(phrase)).join("; "))).collect()
+    }
+
+    /// The plans with one fault of this recipe. There are none if no client does what the recipe waits for.
+    ///
+    /// # Errors
+    /// Fails if a line of the recipe is invalid.
+    pub(super) fn plans(&self, recipe: &Recipe) -> Result<Vec<Plan>, String> {
+        let mut variants = vec![Variables::new()];
+        for (name, values) in &recipe.variables {
+            let with = |known: &Variables, value: &String| known.clone().into_iter().chain([(name.clone(), value.clone())]).collect();
+            variants = variants.iter().flat_map(|known| values.iter().map(|value| with(known, value))).collect();
+        }
+        let (mut plans, mut applicable) = (Vec::<Plan>::new(), 0);
+        for variant in &variants {
+            let targets = self.targets(recipe, variant);
+            for (target, (variables, count)) in targets.iter().enumerate() {
+                for (position, nth) in positions(*count) {
+                    let (Some(lines), Some(later)) = (fill(recipe, variables, nth)?, fill(recipe, variables, nth + 1)?) else { continue };
+                    if plans.iter().all(|plan| plan.lines != lines) {
+                        let Recipe { name, description, exposes, .. } = recipe.clone();
+                        let (key, rank) = (format!("{name} {variables:?} {position}"), position + target + applicable);
+                        plans.push(Plan { name, description, exposes, required: lines[..1].to_vec(), lines, key, rank, later });
+                    }
+                }
+            }
+            applicable += usize::from(!targets.is_empty());
+        }
+        Ok(plans)
+    }
+
+    /// The variables for each client and subject that the recipe's first line can wait for, with the number of its occurrences.
+    fn targets(&self, recipe: &Recipe, variant: &Variables) -> Vec<(Variables, u64)> {
+        let first = recipe.lines.first().map(|line| substitute(line, variant)).unwrap_or_default();
+        let ["on", trigger, kind @ ("$topic" | "$partition" | "$group" | "$transaction"), ..] = first.split(' ').collect::<Vec<_>>()[..]
+        else {
+            return Vec::from_iter((!recipe.lines.is_empty()).then(|| (variant.clone(), 1)));
+        };
+        let (all, mut known, mut targets) = (self.occurrences(), BTreeSet::new(), Vec::new());
+        for (client, _, subject, count) in all.iter().filter(|(_, name, subject, _)| *name == trigger && variable(subject).0 == kind) {
+            let own = || all.iter().filter(|(other, ..)| other == client);
+            let has_sent = |request: &str| own().any(|(_, name, ..)| *name == request);
+            let topic = topic_of(subject).or_else(|| own().find_map(|(_, name, of, _)| topic_of(of).filter(|_| *name == "RecordsRead")));
+            let (client, name) = (generalize(client), generalize(&topic_of(subject).map_or(variable(subject).1, ToString::to_string)));
+            // One partition stands for its topic.
+            if !recipe.needs.iter().all(|request| has_sent(request)) || !known.insert((client.clone(), name)) {
+                continue;
+            }
+            let mut variables = variant.clone();
+            let related = own().map(|(.., subject, _)| *subject).filter(|other| topic_of(other).is_none() || topic_of(other) == topic);
+            for (name, value) in [*subject].into_iter().chain(related).map(variable) {
+                variables.entry(name.to_owned()).or_insert(value);
+            }
+            variables.extend(topic.map(|topic| ("$more_partitions".into(), (3 * self.world.partitions(topic).len()).to_string())));
+            let protocol = if has_sent("ConsumerGroupHeartbeat") { "group.protocol=consumer" } else { "group.protocol=classic" };
+            variables.extend([("$client".into(), client), ("$protocol".into(), protocol.into())]);
+            targets.push((variables, *count));
+        }
+        targets
+    }
+}
+
+/// Whether faults may strike a client.
+pub(super) fn is_selected(patterns: &[String], client: &str) -> bool {
+    patterns.is_empty() || patterns.iter().any(|pattern| matches_pattern(client, pattern))
+}
+
+fn topic_of(subject: &Subject) -> Option<&Rc<str>> {
+    match subject {
+        Subject::Topic(topic) => Some(topic),
+        Subject::Partition(partition) => Some(&partition.topic),
+        Subject::Group(_) | Subject::Transaction(_) => None,
+    }
+}
+
+/// The variable that stands for a subject, and its value.
+fn variable(subject: &Subject) -> (&'static str, String) {
+    match subject {
+        Subject::Topic(topic) => ("$topic", generalize(topic)),
+        Subject::Partition(partition) => ("$partition", format!("{}-{}", generalize(&partition.topic), partition.partition)),
+        Subject::Group(group) => ("$group", generalize(group)),
+        Subject::Transaction(id) => ("$transaction", generalize(id)),
+    }
+}
+
+/// Replaces the parts of a name that look random with `*`, because tests often use new names in every run. Characters that a line of a
+/// scenario can't hold without quotes are replaced as well.
+fn generalize(name: &str) -> String {
+    static PART: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r##"[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[[:alnum:]]+|[\s"#=,$]"##).expect("a valid regex")
+    });
+    let replace = |part: &Captures| {
+        let (part, digits) = (&part[0], part[0].bytes().filter(u8::is_ascii_digit).count());
+        let is_hex = part.len() >= 8 && part.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_kept =
+            part.starts_with(|first: char| first.is_ascii_alphanumeric()) && !is_hex && digits < 4 && (digits == 0 || part.len() < 6);
+        if is_kept { part.to_owned() } else { "*".to_owned() }
+    };
+    PART.replace_all(name, replace).into_owned()
+}
+
+/// Where in a series of `count` requests a fault strikes, each with its rank. The second request is usually the first in a steady state.
+fn positions(count: u64) -> impl Iterator<Item = (usize, u64)> {
+    [count.min(2), count, 1, count.div_ceil(2)].into_iter().enumerate()
+}
+
+fn substitute(line: &str, variables: &Variables) -> String {
+    static VARIABLE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\$[a-z_]+").expect("a valid regex"));
+    VARIABLE.replace_all(line, |name: &Captures| variables.get(&name[0]).map_or(&name[0], String::as_str).to_owned()).into_owned()
+}
+
+/// The recipe's lines with these variables. Returns `None` if they need one that the client does not have, such as a group.
+fn fill(recipe: &Recipe, variables: &Variables, nth: u64) -> Result<Option<Vec<String>>, String> {
+    const OF_CLIENT: [&str; 5] = ["$topic", "$partition", "$more_partitions", "$group", "$transaction"];
+    let lines: Vec<String> = recipe.lines.iter().map(|line| substitute(line, variables).replace("$nth", &nth.to_string())).collect();
+    if lines.iter().any(|line| OF_CLIENT.iter().any(|name| line.contains(name))) {
+        return Ok(None);
+    }
+    let canonical =
+        |line: &String| Command::parse(line).map(|of| of.to_string()).map_err(|error| format!("{}: {line}: {error}", recipe.name));
+    lines.iter().map(canonical).collect::<Result<_, _>>().map(Some)
+}
+
+/// The plans with two faults of different recipes. The second strikes one request later than it does alone. Each recipe is paired with the
+/// first few before any is paired with the last.
+pub(super) fn pairs(singles: &[Plan]) -> Vec<Plan> {
+    let best: Vec<(usize, &Plan)> = singles.iter().filter(|plan| plan.rank == 0).enumerate().collect();
+    let mut pairs = Vec::new();
+    for ((first_at, first), (second_at, second)) in best.iter().flat_map(|first| best.iter().map(move |second| (first, second))) {
+        if first.name != second.name {
+            pairs.push(Plan {
+                name: format!("{}+{}", first.name, second.name),
+                description: format!("{} {}", first.description, second.description),
+                exposes: [&second.exposes[..], &first.exposes].concat(),
+                lines: [&first.lines[..], &second.later].concat(),
+                required: [&first.required[..], &second.later[..1]].concat(),
+                key: format!("{} {}", first.key, second.key),
+                rank: first_at + second_at,
+                later: Vec::new(),
+            });
+        }
+    }
+    pairs.sort_by_cached_key(|plan| plan.rank);
+    pairs
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // Why: a fault that names last run's random topic never strikes.
+    #[test]
+    fn random_parts_of_names_become_patterns() {
+        for (name, pattern) in [
+            ("consumer-billing-1", "consumer-billing-1"),
+            ("orders.v2", "orders.v2"),
+            ("eos-c276870a-1111-4bcd-abcd-0123456789ab-StreamThread-1-producer", "eos-*-StreamThread-1-producer"),
+            ("test_1766448000123", "test_*"),
+            ("orders-k3jzhq", "orders-*"),
+            ("my group", "my*group"),
+        ] {
+            assert_eq!(generalize(name), pattern);
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! Reports an exploration: each finding as text and as a folder of files, and all results as a summary, as JSON and as JUnit XML.
+
+use super::driver::{Finding, PlanResult, RUNS_PER_FINDING};
+use super::plan::Plan;
+use super::runner::Runner;
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, report};
+use kafka_playground::lab::link::encode_link;
+use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fs, iter};
+
+const MAX_LISTED_NAMES: usize = 12;
+const MAX_OUTPUT_LINES: usize = 3;
+const MAX_OUTPUT_LINE_CHARS: usize = 200;
+
+pub(super) struct Report<'a> {
+    pub(super) runner: &'a Runner,
+    /// The folder that gets a subfolder for each finding.
+    pub(super) folder: &'a Path,
+    pub(super) results: Vec<(Plan, PlanResult)>,
+    /// The text of each finding, by its cause, and the time until it was confirmed.
+    pub(super) findings: BTreeMap<String, (String, Duration)>,
+}
+
+impl Report<'_> {
+    /// Adds a result. A finding is printed and saved at once.
+    pub(super) fn add(&mut self, plan: Plan, result: PlanResult, elapsed: Duration, out: &mut impl Write) -> io::Result<()> {
+        if let PlanResult::Found(finding) = &result {
+            let text = self.describe(finding);
+            writeln!(out, "\nFinding {}: {text}", self.findings.len() + 1).and_then(|()| out.flush())?;
+            self.save(finding, &text)?;
+            self.findings.insert(finding.cause().to_owned(), (text, elapsed));
+        }
+        self.results.push((plan, result));
+        Ok(())
+    }
+
+    fn folder_of(&self, finding: &Finding) -> PathBuf {
+        self.folder.join(finding.cause())
+    }
+
+    fn describe(&self, finding: &Finding) -> String {
+        let (Finding { plan, harm, harmful_runs }, folder) = (finding, self.folder_of(finding));
+        let outcome = if harm.broken.is_empty() { "the test fails" } else { "a promise is broken" };
+        let mut text = format!("with the fault {}, {outcome} ({harmful_runs} of {RUNS_PER_FINDING} runs)\n", plan.name);
+        let mut section = |title: &str, lines: Vec<String>| {
+            // Writing into a String cannot fail.
+            iter::once(title).chain(iter::repeat("")).zip(lines).for_each(|(title, line)| _ = writeln!(text, "  {title:12}{line}"));
+        };
+        let indented = |line: &str| format!("  {}", String::from_iter(line.trim().chars().take(MAX_OUTPUT_LINE_CHARS)));
+        let output: Vec<&str> = harm.output.lines().filter(|line| !line.trim().is_empty()).collect();
+        let last_lines = output[output.len().saturating_sub(MAX_OUTPUT_LINES)..].iter().map(|line| indented(line));
+        section("Fault", iter::once(plan.description.clone()).chain(plan.lines.iter().map(|line| indented(line))).collect());
+        section("Events", harm.timeline.clone());
+        let failure = harm.failure.as_ref().map(|how| iter::once(format!("{how}. Its output ends with:")).chain(last_lines).collect());
+        section("Test", failure.unwrap_or_else(|| vec!["It passed, so it does not notice this harm.".to_owned()]));
+        section("Broken", harm.broken.clone());
+        section("Hints", harm.hints.clone());
+        for (title, mistake) in ["Looks like", "Or"].into_iter().zip(&harm.mistakes) {
+            section(title, vec![format!("{}.", capitalize(mistake.title))]);
+            section("Usual fix", vec![mistake.fix.to_owned()]);
+        }
+        let (processes, file) = (&self.runner.processes, folder.join("faults.txt").display().to_string());
+        let app = processes.app.iter().flat_map(|app| ["--app".to_owned(), join(app)]);
+        let words = ["kafka-playground", "serve", &file].map(String::from).into_iter().chain(app).chain(["--".to_owned()]);
+        section("Reproduce", vec![join(&Vec::from_iter(words.chain(processes.test.iter().cloned())))]);
+        section("Files", vec![format!("{}: output.txt; run.txt, and link.txt to append to the page's URL", folder.display())]);
+        text.trim_end().to_owned()
+    }
+
+    fn save(&self, finding: &Finding, text: &str) -> io::Result<()> {
+        let (folder, harm) = (self.folder_of(finding), &finding.harm);
+        let link = report::replay(&harm.recording).map(|mut lab| {
+            lab.seek(harm.decisive_at);
+            format!("#{}\n", encode_link(&lab, &finding.plan.name, ""))
+        });
+        let link = link.unwrap_or_else(|| "The run is too long for a link. Open run.txt in the lab.\n".to_owned());
+        let faults = format!("{}{}", self.runner.setup, finding.plan.to_text());
+        let files = [("faults", &*faults), ("output", &harm.output), ("run", &harm.recording), ("link", &link), ("finding", text)];
+        let write = |(name, text): (&str, &str)| fs::write(folder.join(name).with_extension("txt"), text);
+        let written = fs::create_dir_all(&folder).and_then(|()| files.into_iter().try_for_each(write));
+        written.map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", folder.display())))
+    }
+
+    fn passed_count(&self) -> usize {
+        self.results.iter().filter(|(_, result)| matches!(result, PlanResult::Passed)).count()
+    }
+
+    pub(super) fn exit_code(&self) -> u8 {
+        match (self.findings.len(), self.passed_count()) {
+            (1.., _) => EXIT_CHECK_FAILED,
+            (0, 0) => EXIT_ERROR,
+            (0, _) => EXIT_SUCCESS,
+        }
+    }
+
+    pub(super) fn print_summary(&self, elapsed: Duration, out: &mut impl Write) -> io::Result<()> {
+        let count = |status| self.results.iter().filter(|(_, result)| label(result).0 == status).count();
+        let headline = match (self.findings.len(), self.passed_count()) {
+            (0, 0) => "Nothing was tested".to_owned(),
+            (0, _) if count("unclear") > 0 => "No finding, but some failures are unclear".to_owned(),
+            (0, _) => "No finding".to_owned(),
+            (1, _) => "1 finding".to_owned(),
+            (findings, _) => format!("{findings} findings"),
+        };
+        let struck = count("passed") + count("finding") + count("unclear");
+        writeln!(out, "\n{headline}. Faults struck in {struck} runs, which took {} s.", elapsed.as_secs())?;
+        let titles =
+            [("finding", "Harm"), ("unclear", "Unclear"), ("passed", "Passed"), ("not struck", "Never struck"), ("left out", "Left out")];
+        for (status, title) in titles {
+            // The reason why a fault never struck names its line, so these are listed together.
+            let mut groups: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
+            for (plan, (_, reason)) in self.results.iter().map(|(plan, result)| (plan, label(result))).filter(|(_, of)| of.0 == status) {
+                let name = if plan.name.contains('+') { "pairs of faults" } else { &plan.name };
+                *groups.entry(if status == "not struck" { "" } else { reason }).or_default().entry(name).or_default() += 1;
+            }
+            for (reason, names) in groups {
+                let with_count = |(name, count): (&&str, &usize)| if *count > 1 { format!("{name} ({count})") } else { name.to_string() };
+                let limit = if status == "passed" { usize::MAX } else { MAX_LISTED_NAMES };
+                let listed = names.iter().map(with_count).take(limit).chain((names.len() > limit).then(|| "…".to_owned()));
+                let reason = if reason.is_empty() { String::new() } else { format!(" ({reason})") };
+                writeln!(out, "  {title}{reason}: {}", Vec::from_iter(listed).join(", "))?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn write_json(&self, file: &Path) -> io::Result<()> {
+        let finding = |(_, result): &(Plan, PlanResult)| {
+            let PlanResult::Found(finding) = result else { return None };
+            let Finding { plan, harm, harmful_runs } = &**finding;
+            let mistakes = Vec::from_iter(harm.mistakes.iter().map(|of| json!({ "name": of.name, "title": of.title, "fix": of.fix })));
+            Some(json!({
+                "cause": finding.cause(), "fault": plan.name, "lines": plan.lines, "harmful_runs": harmful_runs, "runs": RUNS_PER_FINDING,
+                "seconds": self.findings.get(finding.cause())?.1.as_secs_f32(), "test_failure": harm.failure, "broken_promises": harm.broken,
+                "events": harm.timeline, "hints": harm.hints, "mistakes": mistakes, "folder": self.folder_of(finding),
+            }))
+        };
+        let run = |(plan, result): &(Plan, PlanResult)| json!({ "fault": plan.name, "lines": plan.lines, "result": label(result).0, "reason": label(result).1 });
+        let (findings, runs) = (Vec::from_iter(self.results.iter().filter_map(finding)), Vec::from_iter(self.results.iter().map(run)));
+        fs::write(file, serde_json::to_string_pretty(&json!({ "findings": findings, "runs": runs }))?)
+    }
+
+    pub(super) fn write_junit(&self, file: &Path) -> io::Result<()> {
+        let mut suite = TestSuite::new("explore");
+        for (plan, result) in &self.results {
+            let (kind, reason) = label(result);
+            let mut status = match result {
+                PlanResult::Passed => TestCaseStatus::success(),
+                PlanResult::Found(_) | PlanResult::SameCause(_) => TestCaseStatus::non_success(NonSuccessKind::Failure),
+                _ => TestCaseStatus::skipped(),
+            };
+            status.set_type(kind).set_message(reason).set_description(self.findings.get(reason).map_or(reason, |(text, _)| text));
+            let mut case = TestCase::new(if plan.lines.is_empty() { plan.name.clone() } else { plan.lines.join(" · ") }, status);
+            case.set_classname(plan.name.as_str());
+            suite.add_test_case(case);
+        }
+        report::write_suite(file, suite)
+    }
+}
+
+/// The kind of a result, and its reason or cause.
+fn label(result: &PlanResult) -> (&'static str, &str) {
+    match result {
+        PlanResult::Passed => ("passed", ""),
+        PlanResult::Found(finding) => ("finding", finding.cause()),
+        PlanResult::SameCause(cause) => ("finding", cause),
+        PlanResult::Unclear(reason) => ("unclear", reason),
+        PlanResult::NotStruck(reason) => ("not struck", reason),
+        PlanResult::LeftOut(reason) => ("left out", reason),
+    }
+}
+
+fn capitalize(text: &str) -> String {
+    text.chars().take(1).flat_map(char::to_uppercase).chain(text.chars().skip(1)).collect()
+}
+
+/// Joins words into a command line for a shell.
+fn join(words: &[String]) -> String {
+    shlex::try_join(words.iter().map(String::as_str)).unwrap_or_else(|_| words.join(" "))
+}

@@ -1,0 +1,122 @@
+//! Notes what the clients of a test do: which requests they send about what, and what happens once a fault has struck.
+
+use kafka_playground::kafka::fact::Fact;
+use kafka_playground::kafka::protocol::Request;
+use kafka_playground::kafka::protocol::group::GroupRequest;
+use kafka_playground::kafka::record::{TopicPartition, is_internal};
+use kafka_playground::sim::{Micros, NodeId, Origin};
+use kafka_playground::world::World;
+use kafka_playground::world::trace::TraceEntry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::rc::Rc;
+
+/// At most this many facts are kept after a fault.
+const MAX_FACTS: usize = 200_000;
+
+/// What a request or a fact is about.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Subject {
+    Topic(Rc<str>),
+    Partition(TopicPartition),
+    Group(Rc<str>),
+    Transaction(Rc<str>),
+}
+
+/// Something that an `on` line can wait for: the client, the name of the request or fact, and its subject.
+pub(crate) type Occurrence = (Rc<str>, &'static str, Subject);
+
+/// The state of the cluster when the test command exited.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Exit {
+    pub(crate) at: Micros,
+    /// Whether a partition was offline, a link was cut, or a node was paused.
+    pub(crate) was_down: bool,
+    /// Whether an `after` line was still waiting, such as the end of a fault.
+    pub(crate) had_deferred_commands: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Activity {
+    pub(crate) counts: BTreeMap<Occurrence, u64>,
+    /// The client that has most recently sent a request for each group.
+    members: BTreeMap<Rc<str>, Rc<str>>,
+    /// The latest offset that each group has committed, and one past the highest offset that has been read.
+    pub(crate) committed: BTreeMap<(Rc<str>, TopicPartition), i64>,
+    pub(crate) read_to: BTreeMap<TopicPartition, i64>,
+    /// `read_to` when the first fault struck.
+    pub(crate) read_before_fault: BTreeMap<TopicPartition, i64>,
+    /// The ids of the commands that inject faults.
+    pub(crate) fault_ids: Range<u64>,
+    /// The latest read or commit before the first fault.
+    pub(crate) before_fault: Option<TraceEntry>,
+    /// The facts from the first fault until the exit of the test, without those of replication.
+    pub(crate) since_fault: Vec<TraceEntry>,
+    pub(crate) exit: Option<Exit>,
+}
+
+impl Activity {
+    pub(super) fn on_request(&mut self, client: Rc<str>, request: &Request) {
+        let subjects = match request {
+            Request::Produce { batches, .. } => partition_subjects(batches.iter().map(|(partition, _)| partition)),
+            Request::Fetch(fetch) => partition_subjects(fetch.partitions.iter().map(|asked| &asked.partition)),
+            Request::ListOffsets { partitions, .. } => partition_subjects(partitions.iter().map(|(partition, ..)| partition)),
+            Request::Group(GroupRequest::FindCoordinator { .. }) => return,
+            Request::Group(request) => request.group().cloned().map(Subject::Group).into_iter().collect(),
+            Request::Share(request) => [Subject::Group(request.group().clone())].into(),
+            Request::Transaction(request) => [Subject::Transaction(request.id().clone())].into(),
+            _ => return,
+        };
+        if let Some(Subject::Group(group)) = subjects.first() {
+            self.members.insert(group.clone(), client.clone());
+        }
+        self.count(&client, request.api().name(), subjects);
+    }
+
+    fn count(&mut self, client: &Rc<str>, name: &'static str, subjects: BTreeSet<Subject>) {
+        subjects.into_iter().for_each(|subject| *self.counts.entry((client.clone(), name, subject)).or_default() += 1);
+    }
+
+    pub(super) fn on_fact(&mut self, world: &World, entry: &TraceEntry) {
+        let name: &'static str = (&entry.fact).into();
+        match &entry.fact {
+            Fact::RecordsRead { partition, last_offset, .. } if world.outside_client(entry.node).is_some() => {
+                self.count(&world.name(entry.node), name, partition_subjects([partition].into_iter()));
+                let read_to = self.read_to.entry(partition.clone()).or_default();
+                *read_to = (last_offset + 1).max(*read_to);
+            }
+            Fact::OffsetsCommitted { group, offsets, .. } => {
+                self.committed.extend(offsets.iter().map(|(partition, offset)| ((group.clone(), partition.clone()), *offset)));
+                if let Some(client) = self.members.get(group).cloned() {
+                    self.count(&client, name, [Subject::Group(group.clone())].into());
+                }
+            }
+            _ => {}
+        }
+        let is_fault = matches!(entry.origin, Origin::Command(id) if self.fault_ids.contains(&id));
+        let is_replication =
+            matches!(entry.fact, Fact::Replicated { .. } | Fact::HighWatermarkAdvanced { .. } | Fact::HighWatermarkLearned { .. });
+        if self.since_fault.is_empty() && !is_fault {
+            if matches!(entry.fact, Fact::RecordsRead { .. } | Fact::OffsetsCommitted { .. }) {
+                self.before_fault = Some(entry.clone());
+            }
+        } else if self.exit.is_none() && !is_replication && !entry.fact.is_internal() && self.since_fault.len() < MAX_FACTS {
+            if self.since_fault.is_empty() {
+                self.read_before_fault = self.read_to.clone();
+            }
+            self.since_fault.push(entry.clone());
+        }
+    }
+
+    pub(super) fn on_exit(&mut self, world: &World, has_offline: bool) {
+        let mut nodes = world.brokers.keys().map(|id| NodeId(*id)).chain(world.clients.keys().copied());
+        let was_down = has_offline || world.network.changed_links().any(|(_, link)| link.cut) || nodes.any(|node| world.is_paused(node));
+        self.exit = Some(Exit { at: world.now, was_down, had_deferred_commands: world.deferred_times().next().is_some() });
+    }
+}
+
+/// These partitions and their topics.
+fn partition_subjects<'a>(partitions: impl Iterator<Item = &'a TopicPartition>) -> BTreeSet<Subject> {
+    let own = partitions.filter(|partition| !is_internal(&partition.topic));
+    own.flat_map(|partition| [Subject::Topic(partition.topic.clone()), Subject::Partition(partition.clone())]).collect()
+}

@@ -1,0 +1,206 @@
+//! Runs the user's test and application, sends the application its faults as signals, and leaves no process behind.
+//!
+//! Programs come only from the command line. A fault reaches a process only if that process owns a connection of the client, and either
+//! belongs to the `--app` or was started by the test. A wrapper such as `mvn` also starts the test itself as a child, so the only process
+//! that has connected so far counts as the test.
+
+mod system;
+
+use kafka_playground::kafka::fact::Fact;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io;
+use std::path::PathBuf;
+use std::process::{self, ExitStatus};
+use std::rc::Rc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+pub(super) use system::Signal;
+use system::{Pid, ProcessTree, Socket};
+use tokio::process::{Child, Command};
+use tokio::runtime::Handle;
+use tokio::task::AbortHandle;
+
+/// The environment variable that marks all processes of a run, so that those whose parent has exited are still found.
+const RUN_VARIABLE: &str = "PLAYGROUND_RUN";
+const RESTART_DELAY: Duration = Duration::from_millis(200);
+/// A process can start another one while it is being killed, so the search is repeated.
+const MAX_KILL_ROUNDS: usize = 50;
+
+/// The programs of a test run.
+#[derive(Clone)]
+pub(crate) struct ProcessOptions {
+    pub(crate) test: Vec<String>,
+    pub(crate) app: Option<Vec<String>>,
+    /// If set, the output goes to `output.txt` in this folder, and its subfolder `tmp` is the programs' temporary folder.
+    pub(crate) folder: Option<PathBuf>,
+}
+
+/// Splits the value of `--app` into words, as a shell would.
+pub(crate) fn parse_app(text: &str) -> Result<Vec<String>, String> {
+    shlex::split(text).filter(|words| !words.is_empty()).ok_or_else(|| "expected a command, such as \"python app.py\"".to_owned())
+}
+
+impl Signal {
+    /// The signal that a fact about an external client stands for.
+    pub(super) fn of(fact: &Fact) -> Option<Signal> {
+        match fact {
+            Fact::Killed => Some(Signal::Kill),
+            Fact::StopRequested => Some(Signal::Terminate),
+            Fact::Paused => Some(Signal::Pause),
+            Fact::Resumed => Some(Signal::Resume),
+            _ => None,
+        }
+    }
+}
+
+#[derive(Default)]
+struct Shared {
+    /// The running test command and application.
+    test: Option<Pid>,
+    app: Option<Pid>,
+    /// Whether the application must be restarted even if it exits successfully.
+    is_app_stopping: bool,
+    is_over: bool,
+    /// The first two processes that have connected to the cluster.
+    connected: BTreeSet<Pid>,
+}
+
+fn lock(shared: &Mutex<Shared>) -> MutexGuard<'_, Shared> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The processes of one run. They are killed when this is dropped.
+pub(super) struct Processes {
+    marker: String,
+    shared: Arc<Mutex<Shared>>,
+    runtime: Handle,
+    supervisor: Option<AbortHandle>,
+    paused: BTreeMap<Rc<str>, BTreeSet<Pid>>,
+}
+
+impl Processes {
+    /// Starts the application, if there is one, and then the test. Must be called inside a runtime.
+    pub(super) fn start(
+        options: &ProcessOptions,
+        mut variables: Vec<(&'static str, String)>,
+        on_exit: impl FnOnce(Option<ExitStatus>) + Send + 'static,
+    ) -> io::Result<Processes> {
+        static RUNS: AtomicU64 = AtomicU64::new(0);
+        let run = format!("{}-{}", process::id(), RUNS.fetch_add(1, Ordering::Relaxed));
+        let (marker, shared) = (format!("{RUN_VARIABLE}={run}"), Arc::<Mutex<Shared>>::default());
+        let mut processes =
+            Processes { marker, shared: shared.clone(), runtime: Handle::current(), supervisor: None, paused: BTreeMap::new() };
+        variables.push((RUN_VARIABLE, run));
+        if let Some(app) = &options.app {
+            let mut command = command(app, options, &variables)?;
+            command.stdin(process::Stdio::null());
+            let child = spawn(&mut command)?;
+            lock(&shared).app = child.id();
+            processes.supervisor = Some(tokio::spawn(supervise(child, command, shared.clone())).abort_handle());
+        }
+        let mut test = spawn(&mut command(&options.test, options, &variables)?)?;
+        lock(&shared).test = test.id();
+        tokio::spawn(async move {
+            let status = test.wait().await;
+            lock(&shared).test = None;
+            on_exit(status.ok());
+        });
+        Ok(processes)
+    }
+
+    /// Notes which process has opened a connection.
+    pub(super) fn on_connection(&self, socket: Socket) {
+        if lock(&self.shared).connected.len() < 2 {
+            let shared = self.shared.clone();
+            self.runtime.spawn_blocking(move || {
+                let test = lock(&shared).test;
+                let family = ProcessTree::read().family(test);
+                let owners = if family.len() > 1 { system::owners(&family, &[socket]) } else { family };
+                lock(&shared).connected.extend(owners);
+            });
+        }
+    }
+
+    /// Sends a signal to the application that owns these sockets of a client. Returns whether there is such a process.
+    pub(super) fn signal(&mut self, client: &Rc<str>, sockets: &[Socket], signal: Signal) -> bool {
+        let targets = if signal == Signal::Resume { self.paused.remove(client).unwrap_or_default() } else { self.targets(sockets, signal) };
+        targets.iter().for_each(|pid| system::send(*pid, signal));
+        if signal == Signal::Pause {
+            self.paused.entry(client.clone()).or_default().extend(&targets);
+        }
+        !targets.is_empty()
+    }
+
+    fn targets(&self, sockets: &[Socket], signal: Signal) -> BTreeSet<Pid> {
+        let (tree, mut shared) = (ProcessTree::read(), lock(&self.shared));
+        let app = tree.family(shared.app);
+        if !system::owners(&app, sockets).is_empty() {
+            shared.is_app_stopping |= signal == Signal::Terminate;
+            return app;
+        }
+        let is_application = |pid: &Pid| {
+            let own = tree.family([*pid]);
+            Some(*pid) != shared.test && shared.connected.iter().any(|other| !own.contains(other))
+        };
+        system::owners(&tree.family(shared.test), sockets).into_iter().filter(is_application).collect()
+    }
+
+    /// Kills the test, the application, and every process that they have started.
+    pub(super) fn kill_all(&mut self) {
+        self.supervisor.take().iter().for_each(AbortHandle::abort);
+        lock(&self.shared).is_over = true;
+        for _ in 0..MAX_KILL_ROUNDS {
+            let (tree, shared) = (ProcessTree::read(), lock(&self.shared));
+            let left = tree.family(tree.with_variable(&self.marker).chain(shared.test).chain(shared.app));
+            left.iter().chain(&shared.test).for_each(|pid| system::send(*pid, Signal::Kill));
+            drop(shared);
+            if left.is_empty() {
+                return;
+            }
+            std::thread::sleep(Duration::from_millis(10));
+        }
+    }
+}
+
+impl Drop for Processes {
+    fn drop(&mut self) {
+        self.kill_all();
+    }
+}
+
+fn command(words: &[String], options: &ProcessOptions, variables: &[(&str, String)]) -> io::Result<Command> {
+    let [program, arguments @ ..] = words else { return Err(io::Error::other("no command was given")) };
+    let mut command = Command::new(program);
+    command.args(arguments).envs(variables.iter().cloned()).kill_on_drop(true);
+    if let Some(folder) = &options.folder {
+        let (temporary, output) = (folder.join("tmp"), File::options().create(true).append(true).open(folder.join("output.txt"))?);
+        fs::create_dir_all(&temporary)?;
+        command.envs(["TMPDIR", "TMP", "TEMP"].map(|name| (name, &temporary)));
+        command.stdin(process::Stdio::null()).stdout(output.try_clone()?).stderr(output);
+    }
+    Ok(command)
+}
+
+fn spawn(command: &mut Command) -> io::Result<Child> {
+    command.spawn().map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", command.as_std().get_program().display())))
+}
+
+/// Restarts the application whenever it has failed or was stopped, as a service manager would.
+async fn supervise(mut child: Child, mut command: Command, shared: Arc<Mutex<Shared>>) {
+    loop {
+        let has_finished = child.wait().await.is_ok_and(|status| status.success());
+        lock(&shared).app = None;
+        if !std::mem::take(&mut lock(&shared).is_app_stopping) && has_finished {
+            return;
+        }
+        tokio::time::sleep(RESTART_DELAY).await;
+        // The lock keeps `kill_all` from missing a process that starts at the same time.
+        let mut shared = lock(&shared);
+        let Some(next) = (!shared.is_over).then(|| spawn(&mut command).inspect_err(|error| eprintln!("{error}")).ok()).flatten() else {
+            return;
+        };
+        (shared.app, child) = (next.id(), next);
+    }
+}
