@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        option: ["--all", "--failures", "--verdicts --all"]
+        task: ["clients --all", "clients --failures", "clients --verdicts --all", "examples --all"]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-java@v5
@@ -24,9 +24,11 @@ jobs:
         with: { node-version: "20" }
       - uses: actions/setup-go@v6
         with: { go-version-file: tests/clients/go/go.mod, cache: false }
-      - run: cargo xtask clients ${{ matrix.option }}
+      - run: cargo xtask ${{ matrix.task }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: logs${{ matrix.option }}
-          path: target/clients/*.log
+          name: logs ${{ matrix.task }}
+          path: |
+            target/clients/*.log
+            target/clients/examples/*-*-*/

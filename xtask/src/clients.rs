@@ -4,6 +4,7 @@
 //! clients' dependencies are installed in `target/clients`.
 
 mod delivery;
+pub mod examples;
 mod failures;
 mod faults;
 mod franz_tests;

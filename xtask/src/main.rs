@@ -33,6 +33,7 @@ cargo xtask clients [NAME...] --kafka | --bootstrap HOST:PORT    test their feat
 cargo xtask clients --failures | --speed | --franz-tests         test rebalances and data loss; measure them; run franz-go's own tests
 cargo xtask clients --verdicts [--all]                           compare reports with an independent checker in random runs
 cargo xtask clients --page                                       break the cluster on its page under two of them, and measure the page
+cargo xtask examples [NAME... | --all] [--passes N]              let `explore` find the bugs in examples/, and nothing in their mended forms
 cargo xtask mutants [NAME...]                                    remove one replication rule at a time, and check that the search finds data loss
 cargo xtask docs                                                 build the documentation in dist/docs, after `dist`
 cargo xtask shot [--out FOLDER]                                  take screenshots of the lab in dist/ in every size, language and theme
@@ -124,6 +125,7 @@ fn run(given: &[String]) -> Result<(), String> {
         "test" => test::run(Arguments::read(rest, &["--native"], &[])?.has("--native")),
         "lint" => Arguments::read(rest, &[], &[]).and_then(|_| test::lint()),
         "clients" => clients::run(rest),
+        "examples" => clients::examples::run(rest),
         "mutants" => mutants::run(rest),
         "record" => record(rest),
         "docs" => Arguments::read(rest, &[], &[]).and_then(|_| docs::run()),

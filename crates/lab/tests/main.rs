@@ -9,6 +9,7 @@ mod outside;
 mod promises;
 mod quorum;
 mod races;
+mod roles;
 mod routine;
 mod rules;
 mod scenarios;

@@ -146,7 +146,7 @@ impl Language {
 }
 
 /// Downloads the jars of a Maven artifact and of its dependencies into a folder.
-fn fetch_jars(artifact: &str, pom: &Path, folder: &Path) -> Result<(), String> {
+pub(super) fn fetch_jars(artifact: &str, pom: &Path, folder: &Path) -> Result<(), String> {
     let mut mvn = Command::new("mvn");
     mvn.args(["-q", "dependency:copy-dependencies", "-f"]).arg(pom).arg(format!("-DoutputDirectory={}", folder.display()));
     mvn.args(["group", "artifact", "version"].iter().zip(artifact.split(':')).map(|(name, value)| format!("-Dclient.{name}={value}")));
@@ -160,7 +160,7 @@ pub(super) fn go_command(program: &str) -> Result<Command, String> {
 }
 
 /// Runs `install` if `files` differ from `copy`, which holds their contents at the last successful installation.
-fn install_if_changed(files: &[PathBuf], copy: &Path, install: impl FnOnce() -> Result<(), String>) -> Result<(), String> {
+pub(super) fn install_if_changed(files: &[PathBuf], copy: &Path, install: impl FnOnce() -> Result<(), String>) -> Result<(), String> {
     let texts: Result<Vec<_>, _> = files.iter().map(|file| fs::read(file).map_err(|e| format!("{}: {e}", file.display()))).collect();
     let text = texts?.concat();
     if fs::read(copy).is_ok_and(|installed| installed == text) {

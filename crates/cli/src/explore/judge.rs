@@ -237,9 +237,8 @@ impl Judge<'_> {
         let mut hints: Vec<String> =
             unpromised.filter_map(|kind| Some(describe_finding(Lang::En, report, kind, |node| world.name(node))?.text())).collect();
         if let Some(Fact::RecordsRead { partition, first_offset, .. }) = self.rereads().map(|entry| &entry.fact) {
-            hints.push(format!(
-                "The application continued at {partition}@{first_offset}. It got no record before that again, and some after it twice."
-            ));
+            hints
+                .push(format!("From {partition}@{first_offset} on, the application fetched records that it had fetched before the fault."));
         }
         let observed = [
             (signs.commits_one_too_low, "Each last commit names the last record, and not the offset after it."),

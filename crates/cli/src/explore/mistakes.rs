@@ -153,16 +153,16 @@ pub(super) const MISTAKES: &[Mistake] = &[
     },
 ];
 
-/// The mistakes that fit a run, best first. `exposes` names those that its fault usually exposes. Only if the cluster saw no clear sign can
-/// there be more than one.
+/// The one or two mistakes that fit a run best. `exposes` names those that its fault usually exposes.
 pub(super) fn diagnose(signs: &Signs, exposes: &[String]) -> Vec<&'static Mistake> {
     let expected = || exposes.iter().filter_map(|name| MISTAKES.iter().find(|mistake| mistake.name == name));
-    match expected().chain(MISTAKES).find(|mistake| (mistake.fit)(signs) == Fit::Likely) {
-        Some(likely) => vec![likely],
-        None => {
-            let mut possible: Vec<&Mistake> = expected().filter(|mistake| (mistake.fit)(signs) == Fit::Possible).take(2).collect();
-            possible.dedup_by_key(|mistake| mistake.name);
-            possible
-        }
-    }
+    let with = |fit: Fit| move |mistake: &&Mistake| (mistake.fit)(signs) == fit;
+    let choices: [Vec<&Mistake>; 3] = [
+        expected().filter(with(Fit::Likely)).take(2).collect(),
+        MISTAKES.iter().filter(with(Fit::Likely)).take(1).collect(),
+        expected().filter(with(Fit::Possible)).take(2).collect(),
+    ];
+    let mut best = choices.into_iter().find(|mistakes| !mistakes.is_empty()).unwrap_or_default();
+    best.dedup_by_key(|mistake| mistake.name);
+    best
 }

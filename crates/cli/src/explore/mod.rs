@@ -173,7 +173,7 @@ impl ExploreArgs {
         for recipe in recipes {
             let plans = profile.plans(recipe)?;
             let reason = match &recipe.opt_in {
-                _ if plans.is_empty() => "the application does nothing that it applies to".to_owned(),
+                _ if plans.is_empty() => "not applicable".to_owned(),
                 _ if self.without.contains(&recipe.name) => "--without".to_owned(),
                 Some(reason) if !self.with.contains(&recipe.name) => format!("{reason}; see --with"),
                 _ => {

@@ -14,7 +14,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, iter};
 
-const MAX_LISTED_NAMES: usize = 12;
 const MAX_OUTPUT_LINES: usize = 3;
 const MAX_OUTPUT_LINE_CHARS: usize = 200;
 
@@ -121,8 +120,7 @@ impl Report<'_> {
             }
             for (reason, names) in groups {
                 let with_count = |(name, count): (&&str, &usize)| if *count > 1 { format!("{name} ({count})") } else { name.to_string() };
-                let limit = if status == "passed" { usize::MAX } else { MAX_LISTED_NAMES };
-                let listed = names.iter().map(with_count).take(limit).chain((names.len() > limit).then(|| "…".to_owned()));
+                let listed = names.iter().map(with_count);
                 let reason = if reason.is_empty() { String::new() } else { format!(" ({reason})") };
                 writeln!(out, "  {title}{reason}: {}", Vec::from_iter(listed).join(", "))?;
             }

@@ -1,0 +1,139 @@
+//! Tests `kafka-playground explore`, and the faults of an application's process. `cargo xtask examples` tests them with real clients.
+#![cfg(target_os = "linux")]
+#![allow(clippy::unwrap_used, clippy::disallowed_methods)]
+
+use kafka_playground::kafka::record::{Record, RecordBatch};
+use kafka_wire::produce_request::{PartitionProduceData, TopicProduceData};
+use kafka_wire::{ApiKey, ProduceRequest, Request, RequestHeader};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Output, Stdio};
+use std::thread::sleep;
+use std::time::Duration;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_kafka-playground");
+/// `sh write CLIENT…` sends one record as each of these clients, from one process. It fails if it gets no response.
+const WRITE: &str = r#"exec bash -c '
+exec 3<>/dev/tcp/${BOOTSTRAP_SERVERS/:/\/}
+for client; do printf "$(<$client.request)" >&3; read -r -N 1 -t 5 -u 3 || exit 1; read -r -N 99 -t 0.1 -u 3; done
+exit 0' write "$@"
+"#;
+
+/// Creates a folder with the script `write`, and with a cluster of one broker.
+fn folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("explore").join(name);
+    _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).unwrap();
+    for client in ["app", "seed"] {
+        let record = Record { id: None, key: None, value: Some(client.into()), timestamp_ms: 1_750_000_000_000, coordinator: None };
+        let (first, rest) = RecordBatch::new([record]).to_bytes(0).unwrap();
+        let partition_data = vec![PartitionProduceData { index: 0, records: Some([&first[..], &rest[..]].concat().into()) }];
+        let topic_data = vec![TopicProduceData { name: "orders".into(), partition_data, ..Default::default() }];
+        let header = RequestHeader { api: ApiKey::Produce, version: 9, correlation_id: 7, client_id: Some(client.into()) };
+        let bytes = Request::from(ProduceRequest { acks: -1, timeout_ms: 5_000, topic_data, ..Default::default() }).encode(&header);
+        fs::write(folder.join(format!("{client}.request")), String::from_iter(bytes.iter().map(|byte| format!("\\x{byte:02x}")))).unwrap();
+    }
+    fs::write(folder.join("write"), WRITE).unwrap();
+    fs::write(folder.join("cluster.txt"), "cluster brokers=1\ntopic orders replicas=1\n").unwrap();
+    folder
+}
+
+/// Starts the program with these options, which are separated by commas, and with a shell script as the test command.
+fn start(folder: &Path, options: &str, script: &str) -> Child {
+    let mut command = Command::new(PROGRAM);
+    command.args(options.split(',')).args(["--", "sh", "-c", script]).current_dir(folder).stdout(Stdio::piped()).spawn().unwrap()
+}
+
+fn run(folder: &Path, options: &str, script: &str) -> (Option<i32>, String) {
+    let Output { status, stdout, .. } = start(folder, options, script).wait_with_output().unwrap();
+    (status.code(), String::from_utf8(stdout).unwrap())
+}
+
+fn serve(folder: &Path, fault: &str, options: &str, script: &str) -> String {
+    fs::write(folder.join("faults.txt"), format!("cluster brokers=1\ntopic orders replicas=1\n{fault}\n")).unwrap();
+    run(folder, &format!("serve,faults.txt,--page,0{options}"), script).1
+}
+
+fn is_running(folder: &Path, pid_file: &str) -> bool {
+    let pid = fs::read_to_string(folder.join(pid_file)).unwrap();
+    fs::read_to_string(format!("/proc/{}/stat", pid.trim())).is_ok_and(|stat| !stat.contains(") Z "))
+}
+
+#[test]
+fn a_run_that_fails_without_faults_tests_nothing() {
+    // Why: every later run would fail too, or pass without touching Kafka.
+    let folder = folder("nothing");
+    for (options, script, reason) in [
+        ("", "true", "It never connected"),
+        ("", "sh write app; echo broken; exit 3", "even without a fault. Its output ends with:\nbroken"),
+        (",--client,ap", "sh write app", "No client called ap read or wrote records. These clients connected: app."),
+    ] {
+        let (code, said) = run(&folder, &format!("explore,cluster.txt{options}"), script);
+        assert!(code == Some(2) && said.starts_with("Nothing was tested.") && said.contains(reason), "{said}");
+    }
+}
+
+#[test]
+fn a_finding_can_be_reproduced_and_is_tried_first_next_time() {
+    // Why: a developer fixes the bug with that file, and wants to know at once whether it is gone.
+    let folder = folder("finding");
+    let options = "explore,cluster.txt,--jobs,4,--fail-fast,--json,results.json,--junit,results.xml";
+    let (code, said) = run(&folder, options, "sh write app");
+    assert!(code == Some(1) && said.contains("the test fails (5 of 5 runs)"), "{said}");
+    assert!(fs::read_to_string(folder.join("results.xml")).unwrap().contains("<failure"));
+    let results = || serde_json::from_slice::<serde_json::Value>(&fs::read(folder.join("results.json")).unwrap()).unwrap();
+    let finding = results()["findings"][0].clone();
+    let file = format!("{}/faults.txt", finding["folder"].as_str().unwrap());
+    assert!(run(&folder, &format!("serve,{file},--page,0"), "sh write app").1.starts_with("The command failed"));
+
+    run(&folder, "explore,cluster.txt,--fail-fast,--json,results.json", "sh write app");
+    let results = results();
+    let first = results["runs"].as_array().unwrap().iter().find(|run| run["result"] != "left out").unwrap();
+    assert_eq!((&first["result"], &first["lines"]), (&"finding".into(), &finding["lines"]));
+}
+
+#[test]
+fn only_an_application_is_killed_and_never_the_test() {
+    // Why: a wrapper such as `mvn` or `go test` runs the test itself as a child process.
+    let (folder, kill) = (folder("kill"), "on Produce from=app delay response 1s\non Produce from=app after 300ms kill app");
+    let said = serve(&folder, kill, "", "sh write seed; sh write app; echo exit $?");
+    assert!(said.contains("exit 137") && !said.contains("only closed"), "{said}");
+    for script in ["sh write app; echo exit $?", "exec sh write app"] {
+        let said = serve(&folder, kill, "", script);
+        assert!(said.contains("only closed the connections of app") && !said.contains("137") && !said.contains("SIGKILL"), "{said}");
+    }
+}
+
+#[test]
+fn a_named_application_is_restarted() {
+    // Why: the test does not know about this process, so nobody else would restart it.
+    let folder = folder("restart");
+    let app = ",--app,sh -c 'echo $$ >> pids; sh write app && touch done; sleep 60'";
+    let said = serve(
+        &folder,
+        "on Produce delay response 1s\non Produce stop app",
+        app,
+        "until [ -e done ]; do sleep 0.1; done; tail -1 pids > pid",
+    );
+    assert_eq!(fs::read_to_string(folder.join("pids")).unwrap().lines().count(), 2, "{said}");
+    assert!(!is_running(&folder, "pid"));
+}
+
+#[test]
+fn no_process_outlives_a_timeout_or_an_interrupt() {
+    // Why: a forgotten consumer keeps a core busy, and may join the next run. This one has even left its parent and its session.
+    let folder = folder("leftovers");
+    let script = "(setsid sleep 600 & echo $! > pid); touch started; sleep 600";
+    assert_eq!(run(&folder, "explore,--run-limit,1s", script).0, Some(2));
+    assert!(!is_running(&folder, "pid"));
+
+    fs::remove_file(folder.join("started")).unwrap();
+    let mut explore = start(&folder, "explore", script);
+    while !folder.join("started").exists() {
+        sleep(Duration::from_millis(20));
+    }
+    assert!(is_running(&folder, "pid"));
+    Command::new("sh").args(["-c", &format!("kill -INT {}", explore.id())]).status().unwrap();
+    assert_eq!(explore.wait().unwrap().code(), Some(2));
+    assert!(!is_running(&folder, "pid"));
+}
