@@ -104,6 +104,10 @@ const CANONICAL: &[&str] = &[
     "slow 1 2 latency=200ms",
     "slow 1 p1 latency=200ms jitter=500us loss=1/10",
     "fail 101 orders-3",
+    "expire app-*",
+    "cut leader:orders-0 followers:orders-*-1",
+    "isolate follower:t-0,coordinator:g,transaction-coordinator:x,controller:active",
+    "outside 0 killed app",
     "disk 1 latency=50ms",
     "elect preferred orders-0",
     "elect unclean a-b-c-12",
@@ -216,7 +220,7 @@ fn errors_say_where_and_suggest_what_was_meant() {
         ("produce p1 t value=\"open", "column 14: Found \"value=\\\"open\", expected a complete JSON string."),
         ("produce p1 t key=a key=b", "column 20: Found \"key=b\", expected a name not used yet."),
         ("topic t replicas=1,2 partitions=1", "column 22: Found \"partitions=1\", expected an option that goes with \"replicas\"."),
-        ("kill -1", "column 6: Found \"-1\", expected a node or client, such as \"broker-1\"."),
+        ("kill -1", "column 6: Found \"-1\", expected a node, client or role, such as \"broker-1\" or \"leader:orders-0\"."),
         ("producer broker-1", "column 10: Found \"broker-1\", expected a client name, such as \"p1\"."),
         ("consumer c1 group=g", "column 20: Found the end of the line, expected the option \"topics\"."),
         (
@@ -233,7 +237,7 @@ fn errors_say_where_and_suggest_what_was_meant() {
         ),
         // `error` and `lose request` apply only to requests, so they can't follow an event such as `LeaderElected`.
         ("on LeaderElected orders-0 error UNKNOWN_SERVER_ERROR", "column 27: Found \"error\", expected a command."),
-        ("on LeaderElected lose request", "column 30: Found the end of the line, expected a node or client, such as \"broker-1\"."),
+        ("on LeaderElected lose request", "column 30: Found the end of the line, expected a node, client or role, such as \"broker-1\" or \"leader:orders-0\"."),
         (
             "on Produce describe brokers",
             "column 12: Found \"describe\", expected a command that can be scheduled, such as \"start broker-1\".",

@@ -65,6 +65,10 @@ fn a_search_that_rests_on_nothing_is_no_all_clear() {
     assert_eq!(headline(kill(&SAFE.replace("producer p1\n", ""))), "Not tested: no producer sends records");
     let rejected = headline(kill(&format!("{SAFE}stop 2\nstop 3\n")));
     assert_eq!(rejected, "Not tested: even without a fault, no record was acknowledged in orders-0");
+    assert_eq!(
+        headline(kill(&format!("{SAFE}on Produce order kill 1\n"))),
+        "Not tested: “on Produce order kill 1” had no effect in any run"
+    );
     let unsafe_one = headline(kill(&format!("{SAFE}producer q acks=1 max.request.size=10\n")));
     assert_eq!(unsafe_one, "Not tested: even without a fault, no record of q was acknowledged");
     let elsewhere = SearchSpec { nodes: vec![NodeSelector::Name("3".into())], ..kill(&UNCLEAN.replace("brokers=2", "brokers=3")) };
@@ -280,6 +284,8 @@ fn partitions_differ_if_their_brokers_do() {
     let lasts = || vec![FaultDuration::For(15 * SECOND)];
     let flushes = "cluster brokers=2\ntopic t replicas=1/2\nconfig broker=1 log.flush.interval.messages=1\nproducer p\nwait 1s\n";
     assert_eq!(found_faults(&search(SearchSpec { lasts: lasts(), ..spec(flushes, &[FaultKind::PowerLoss], 1) })), ["power-loss 2"]);
+    let moves = "cluster brokers=3\ntopic t replicas=1,2/1,2\nproducer p\nafter 1s reassign t-1 3\n";
+    assert_eq!(found_faults(&search(SearchSpec { lasts: lasts(), ..spec(moves, &[FaultKind::LoseDisk], 1) })), ["lose-disk 3"]);
     for fault in ["cut 3 4", "fail 4 t-1", "kill 4"] {
         let scenario = format!("cluster brokers=4\ntopic t replicas=1,2/3,4\nwait 1s\n{fault}\nproducer p\nwait 1s\n");
         assert_eq!(found_faults(&search(SearchSpec { lasts: lasts(), ..spec(&scenario, &[FaultKind::LoseDisk], 1) })), ["lose-disk 3"]);

@@ -457,3 +457,29 @@ fn a_group_need_not_read_a_topic_that_it_has_left() {
     );
     ["read-within 20s", "read-all"].into_iter().for_each(|promise| _ = assert_verdict(&scenario, promise, (Kept, None)));
 }
+
+#[test]
+fn a_commit_outside_of_a_transaction_is_not_exactly_once() {
+    // Why: `enable.auto.commit` is on by default, and commits the input of an aborted transaction.
+    let next = "produce seed in value=b · wait 1s · begin tx · produce tx out value=B · offsets tx c1 · commit tx · wait 1s";
+    assert_verdict(&format!("{PIPELINE} · abort tx · commit c1 · {next}"), "effect-once", (Broken, Some(Finding::NoEffect)));
+    assert_verdict(&format!("{PIPELINE} · commit c1 · commit tx · {next}"), "effect-once", (NotTested, Some(Finding::PlainCommit)));
+}
+
+#[test]
+fn a_consumer_that_assigns_its_partitions_reads_for_its_group() {
+    // Why: its commits counted for the group, and its reads did not.
+    let own =
+        "produce p1 orders value=a · wait 1s · close c1 · produce p1 orders value=b count=2 · consumer d assign=orders-0 group=g · wait 6s";
+    let next = "close d · produce p1 orders value=c · consumer e topics=orders group=g · wait 6s";
+    assert_eq!(assert_verdict(&format!("{GROUP} · {own} · {next}"), "read-all", (Kept, None)), 4);
+    let skips = format!("{GROUP} · {own} · poll d off · produce p1 orders value=x count=2 · seek d orders-0 4 · poll d on · wait 2s");
+    assert_verdict(&skips, "read-all", (Broken, Some(Finding::Skipped)));
+}
+
+#[test]
+fn an_aborted_record_is_never_late() {
+    // Why: a `read_committed` consumer waits for the end of the transaction, and then has nothing to read.
+    let scenario = format!("{PIPELINE} · wait 50s · abort tx · wait 1s · begin tx · produce tx out value=B · commit tx · wait 1s");
+    assert_verdict(&scenario, "read-within 30s", (Kept, None));
+}

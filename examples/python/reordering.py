@@ -5,7 +5,7 @@ kit.topics(events=1)
 p = kit.producer({"enable.idempotence": kit.MENDED})
 for i in range(30):
     p.produce("events", key="account", value=str(i))
-    time.sleep(0.01)
+    time.sleep(0.01) if i else p.flush(kit.LIMIT)
 p.flush(kit.LIMIT)
 events = list(dict.fromkeys(kit.stored_soon("events", range(30))))  # The readers ignore duplicates.
 if events != sorted(events):

@@ -117,6 +117,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::TransactionBegun { id } => producer("begins a transaction as %0", "%0 트랜잭션 시작", &[Code(id)]),
         Fact::CommitRequested { id } => producer("asks to commit the transaction of %0", "%0 트랜잭션 커밋 요청", &[Code(id)]),
         Fact::CommitConfirmed { id } => producer("learns that the transaction of %0 is committed", "%0 트랜잭션 커밋 확인", &[Code(id)]),
+        Fact::ReadsForGroup { group, .. } => consumer("keeps its offsets in group %0", "오프셋을 %0 그룹에 보관", &[Code(group)]),
         Fact::ConsumerStarted => consumer("starts", "시작", &[]),
         Fact::TransactionFailed { error, fatal: false, .. } => {
             producer("can only abort its transaction now: %0", "이제 트랜잭션을 중단할 수만 있음: %0", &[Code(error)])
@@ -413,8 +414,8 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::Started => leader("starts", "프로세스 시작", &[]),
         Fact::Killed => leader("is killed", "강제 종료됨", &[]),
         Fact::Stopped => leader("has stopped", "종료됨", &[]),
-        Fact::StopRequested => producer("is asked to exit (SIGTERM)", "종료 요청(SIGTERM)을 받음", &[]),
-        Fact::ProcessKilled => producer("loses its process (SIGKILL)", "프로세스가 강제 종료됨(SIGKILL)", &[]),
+        Fact::StopRequested => producer("is asked to exit (`SIGTERM`)", "종료 요청(`SIGTERM`)을 받음", &[]),
+        Fact::ProcessKilled => producer("loses its process (`SIGKILL`)", "프로세스가 강제 종료됨(`SIGKILL`)", &[]),
         Fact::SessionsExpired => consumer("loses its group sessions", "그룹 세션이 만료됨", &[]),
         Fact::Connected => producer("connects", "연결함", &[]),
         Fact::Disconnected => producer("closes its last connection", "마지막 연결을 닫음", &[]),

@@ -188,6 +188,14 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 rejoined without a committed offset, and went on after %1. The cluster can't see whether it had processed what it had fetched until then.",
             "그룹 %3|이 커밋한 오프셋 없이 다시 참여해 %1 다음부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
         ),
+        Finding::PlainCommit => (
+            "Group %3 committed past %1 outside of a transaction, as `enable.auto.commit` does. That input may have had no effect.",
+            "그룹 %3|이 `enable.auto.commit`처럼 트랜잭션 밖에서 %1 다음으로 커밋했습니다. 그 입력은 반영되지 않았을 수 있습니다.",
+        ),
+        Finding::DelayedStart => (
+            "A fault struck a request that a producer needs before it writes. The cluster can't see records that waited for it.",
+            "프로듀서가 쓰기 전에 필요한 요청에 장애가 일어났습니다. 그동안 기다린 레코드는 클러스터가 볼 수 없습니다.",
+        ),
         Finding::UncertainEffect => (
             "Group %3 may have processed %1 twice or not at all. Its output doesn't show which.",
             "그룹 %3|이 %1|을 두 번 처리했거나 처리하지 않았을 수 있습니다. 출력만으로는 알 수 없습니다.",

@@ -283,6 +283,9 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         NotTestedReason::NoFaultStruck => {
             plain("no fault struck a node that the records depend on", "레코드와 관련된 노드에 발생한 장애가 없음")
         }
+        NotTestedReason::IdleLine(line) => {
+            say(lang, "“%0” had no effect in any run", "‘%0’ 명령이 어느 실행에서도 적용되지 않음", &[Arg::Text(line)])
+        }
         NotTestedReason::Undecided { faults } => say(
             lang,
             "the cluster or a client did not recover from “%0”, so the promise remained in doubt",

@@ -26,7 +26,7 @@ pub fn describe_cause_step(lang: Lang, world: &World, moment: &CauseStep) -> Fac
             let said = match input {
                 Outside::Connect { .. } => say(lang, "connects", "연결함", &[]),
                 Outside::Request { .. } => say(lang, "sends %0", "%0 요청을 보냄", &args),
-                Outside::Killed { .. } => say(lang, "loses its process (SIGKILL)", "프로세스가 강제 종료됨(SIGKILL)", &[]),
+                Outside::Killed { .. } => say(lang, "loses its process (`SIGKILL`)", "프로세스가 강제 종료됨(`SIGKILL`)", &[]),
                 Outside::Close { .. } => say(lang, "closes its connection", "연결을 닫음", &[]),
             };
             FactSentence { voice: SubjectRole::Producer, who: client.to_string(), said }

@@ -12,13 +12,14 @@ use kafka_playground::search::odds::{FORKS_PER_INSTANT, OddsPlan, OddsSampler, T
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::search::{self, FaultSearch, SearchError};
-use kafka_playground::sim::Micros;
+use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run};
 use kafka_playground::text::search::{
     describe_durations, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost, describe_remedy_result,
     describe_search_evidence, fault_duration_label, time_left_label, untried_brokers_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
+use kafka_playground::world::account::{ClientAccounting, ReportedClient};
 use kafka_playground::world::command::Command as Line;
 use kafka_playground::world::error::{LineError, ScenarioError};
 use kafka_playground::world::script::Script;
@@ -31,6 +32,8 @@ use threads::{Worker, on_all_cores};
 const STEPS_PER_SLICE: usize = 2_000;
 /// The number of shards per CPU core. Several shards balance the load, because some shards take longer than others.
 const SHARDS_PER_CORE: u64 = 2;
+/// How long `odds` lets a scenario run without restarts, to see whether its producers work. A rolling restart takes about as long.
+const ODDS_TRIAL_DURATION: Micros = 30 * SECOND;
 
 /// Find the fewest and mildest faults that lose an acknowledged record, or list the cases that were tried
 ///
@@ -206,11 +209,23 @@ fn format_error(file: &str, wrong: SearchError) -> String {
 /// Why a count of losses in this scenario would mislead, if it would.
 fn odds_obstacle(scenario: &str) -> Option<String> {
     let result = runner::run(scenario);
-    let world = &result.world;
-    if let Some(line) = Evidence::of_scenario(&result).refused {
-        Some(describe_not_tested(Lang::En, &NotTestedReason::Refused(line)))
-    } else if world.producers().any(|(_, producer)| producer.rate.is_some() && producer.client.config().acks == 0) {
-        Some(describe_not_tested(Lang::En, &NotTestedReason::NoAcksRequested { missing: 0 }))
+    let refused = Evidence::of_scenario(&result).refused;
+    let mut world = result.into_world().ok()?;
+    let mut account = ClientAccounting::begin(&world);
+    world.advance_to(world.now + ODDS_TRIAL_DURATION);
+    let facts = world.drain_facts();
+    account.on_facts(&world, &facts);
+    let (report, streams) = (account.report(&world), || world.producers().filter(|(_, producer)| producer.rate.is_some()));
+    let has_no_ack = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_none_or(|tally| tally.acknowledged == 0);
+    // A stream never commits its transaction.
+    let failed = streams().filter(|(node, producer)| has_no_ack(node) || producer.client.config().transactional_id.is_some());
+    let producers: Vec<String> = failed.map(|(_, producer)| producer.name.to_string()).collect();
+    let has_acks_0 = streams().any(|(_, producer)| producer.client.config().acks == 0);
+    let reason = refused.map(NotTestedReason::Refused).or(has_acks_0.then_some(NotTestedReason::NoAcksRequested { missing: 0 }));
+    if let Some(reason) = reason.or((!producers.is_empty()).then_some(NotTestedReason::ProducersFailed { producers })) {
+        Some(describe_not_tested(Lang::En, &reason))
+    } else if !world.has_healed(0) {
+        Some("a rolling restart waits until all nodes are up and all replicas are in sync, which they are not".to_owned())
     } else {
         (!world.lost_records().is_empty()).then(|| "the scenario has already lost a record; see `kafka-playground lost`".to_owned())
     }

@@ -188,9 +188,10 @@ fn parse_only(arguments: &str) -> String {
 }
 
 /// Rewrites the arguments of a `serve` example so that a test can run it. As written, `serve` either needs the reader's test program or
-/// never exits. Other commands are returned unchanged.
+/// never exits. `explore` always needs that program. Other commands are returned unchanged.
 fn runnable(arguments: &str) -> String {
     match arguments.split_once(" -- ") {
+        Some(_) if arguments.starts_with("explore") => parse_only(arguments),
         Some((serve, _test_program)) => format!("{serve} --page 0 -- true"),
         None if arguments.starts_with("serve") => parse_only(arguments),
         None => arguments.to_owned(),

@@ -88,6 +88,8 @@ pub enum Fact {
         connection: u64,
         producer_id: i64,
         max_timestamp_ms: i64,
+        /// How long ago that timestamp was, by the client's clock. Never negative.
+        age: Micros,
         digests: Digests,
     },
     /// An external client received the acknowledgement for a batch.
@@ -117,6 +119,8 @@ pub enum Fact {
     CommitConfirmed { id: Rc<str> },
     /// A simulated consumer was created.
     ConsumerStarted,
+    /// A consumer that assigns its partitions itself keeps their offsets in a group.
+    ReadsForGroup { group: Rc<str>, partitions: Vec<TopicPartition> },
     /// A producer's transaction failed and must be aborted. If `fatal`, the producer can no longer be used.
     TransactionFailed { id: Rc<str>, error: Exception, fatal: bool },
     // ---- consumers
@@ -477,7 +481,7 @@ impl Fact {
             | Fact::RebalanceStarted { group, .. }
             | Fact::GroupStable { group, .. }
             | Fact::GroupEmpty { group } => (Some(FactSubject::Group(group)), FactKind::Cluster),
-            Fact::OffsetsCommitted { group, .. } => (Some(FactSubject::Group(group)), FactKind::Detail),
+            Fact::OffsetsCommitted { group, .. } | Fact::ReadsForGroup { group, .. } => (Some(FactSubject::Group(group)), FactKind::Detail),
             Fact::TransactionBegun { id } | Fact::TransactionFailed { id, .. } | Fact::TransactionDecided { id, .. } => {
                 (Some(FactSubject::Transaction(id)), FactKind::Records)
             }

@@ -125,10 +125,10 @@ fn records_have_to_be_read_in_time() {
     // Records that are still unread at the end of the run count as late.
     let frozen = scenario.replace("wait 70s\n", "freeze c1\nfreeze c2\nwait 30s\n");
     assert!(verdict_for("read-within 20s", &frozen).outcome == Broken);
-    // A group that has read everything and then closes is not expected to read later records.
+    // A group that has read everything and then closes is not late with later records, but has not shown that it reads them either.
     let closed =
         scenario.replace("cut 1 c2\ncut 2 c2\ncut 3 c2\n", "rate p1 off\nwait 2s\nclose c1\nclose c2\nwait 1s\nrate p1 orders 5/s\n");
-    assert!(verdict_for("read-within 20s", &closed).outcome == Kept);
+    assert!(verdict_for("read-within 20s", &closed).outcome == NotTested);
 }
 
 #[test]

@@ -137,6 +137,8 @@ fn every_command_has_a_block() {
         "heal",
         "slow 1 2 latency=200ms jitter=10ms loss=1/10",
         "fail 1 t-0",
+        "expire c1",
+        "kill leader:t-0",
         "disk 1 latency=50ms",
         "elect unclean t-0",
         "reassign cancel t-0",

@@ -125,11 +125,10 @@ impl<'a> Driver<'a> {
             return PlanResult::SameCause(known.to_owned());
         }
         let mut finding = self.repeat(plan.clone(), harm);
-        if finding.harmful_runs < MIN_HARMFUL_RUNS && finding.harm.broken.is_empty() {
-            return PlanResult::Unclear(match is_interrupted() {
-                true => "the test failed, but the exploration was stopped before that was repeated".to_owned(),
-                false => format!("the test failed in only {} of {RUNS_PER_FINDING} runs", finding.harmful_runs),
-            });
+        if finding.harmful_runs < MIN_HARMFUL_RUNS && is_interrupted() {
+            return PlanResult::Unclear("the run failed, but the exploration was stopped before that was repeated".to_owned());
+        } else if finding.harmful_runs < MIN_HARMFUL_RUNS && finding.harm.broken.is_empty() {
+            return PlanResult::Unclear(format!("the test failed in only {} of {RUNS_PER_FINDING} runs", finding.harmful_runs));
         }
         while let Some(simpler) = self.shrink(&finding) {
             finding = simpler;

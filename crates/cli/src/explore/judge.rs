@@ -217,7 +217,7 @@ impl Judge<'_> {
 
     /// The application's `acks`, if it is 0 or 1.
     fn weakest_acks(&self) -> Option<i16> {
-        self.own_facts().filter_map(|of| if let Fact::BatchSent { acks: acks @ 0.., .. } = of.fact { Some(acks) } else { None }).min()
+        self.test.activity.weak_acks.iter().filter(|(client, _)| is_selected(self.clients, client)).map(|(_, acks)| *acks).min()
     }
 
     /// The first read of the application at an offset that it had fetched before. Unlike `read-once`, this also counts a restart.

@@ -46,6 +46,8 @@ pub(crate) struct Activity {
     pub(crate) read_to: BTreeMap<TopicPartition, i64>,
     /// `read_to` when the first fault struck.
     pub(crate) read_before_fault: BTreeMap<TopicPartition, i64>,
+    /// The clients that write with acks=0 or acks=1, each with that value.
+    pub(crate) weak_acks: BTreeMap<Rc<str>, i16>,
     /// The ids of the commands that inject faults.
     pub(crate) fault_ids: Range<u64>,
     /// The latest read or commit before the first fault.
@@ -57,6 +59,9 @@ pub(crate) struct Activity {
 
 impl Activity {
     pub(super) fn on_request(&mut self, client: Rc<str>, request: &Request) {
+        if let Request::Produce { acks: acks @ 0.., .. } = request {
+            self.weak_acks.insert(client.clone(), *acks);
+        }
         let subjects = match request {
             Request::Produce { batches, .. } => partition_subjects(batches.iter().map(|(partition, _)| partition)),
             Request::Fetch(fetch) => partition_subjects(fetch.partitions.iter().map(|asked| &asked.partition)),

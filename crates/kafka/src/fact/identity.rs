@@ -17,7 +17,8 @@ impl Fact {
                 *offset = offset.map(|_| 0);
                 *sent_at = 0;
             }
-            Fact::BatchSent { partition: _, records, acks, connection, producer_id, max_timestamp_ms, digests } => {
+            Fact::BatchSent { partition: _, records, acks, connection, producer_id, max_timestamp_ms, age, digests } => {
+                *age = 0;
                 (*records, *acks, *connection, *producer_id, *max_timestamp_ms, *digests) = (0, 0, 0, 0, 0, None)
             }
             Fact::BatchAcknowledged { partition: _, base_offset, last_offset, leader_epoch, acks, transaction: _, digests } => {
@@ -85,6 +86,7 @@ impl Fact {
             | Fact::CommitRequested { id: _ }
             | Fact::CommitConfirmed { id: _ }
             | Fact::ConsumerStarted
+            | Fact::ReadsForGroup { group: _, partitions: _ }
             | Fact::TransactionFailed { id: _, error: _, fatal: _ }
             | Fact::PartitionsRevoked { group: _, partitions: _ }
             | Fact::PollingStopped

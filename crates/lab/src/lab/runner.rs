@@ -200,8 +200,11 @@ impl World {
 }
 
 impl ScenarioResult {
-    /// The world at the end of the scenario, or the error that [`World::from_scenario`] describes.
-    pub(crate) fn into_world(self) -> Result<World, ScenarioError> {
+    /// The world at the end of the scenario.
+    ///
+    /// # Errors
+    /// See [`World::from_scenario`].
+    pub fn into_world(self) -> Result<World, ScenarioError> {
         match self.stopped {
             Some(error) => Err(error),
             None if self.world.created.is_none() => Err(LineError::Refused(Refusal::ClusterFirst).at_line(1)),

@@ -53,6 +53,8 @@ pub enum NotTestedReason {
     OtherShards,
     /// No fault could be injected, or none affects a partition with records.
     NoFaultStruck,
+    /// This `on` or `after` line of the scenario had no effect in any run.
+    IdleLine(String),
     /// Long after these faults had ended, the promise was still in doubt, for example because a group never read a record.
     Undecided {
         faults: Vec<String>,
@@ -86,6 +88,8 @@ pub struct Evidence {
     pub has_early_acks: bool,
     /// The faults that struck in at least one run, as indices into the report's `faults`.
     pub struck: BTreeSet<usize>,
+    /// The `on` and `after` lines of the scenario that have had no effect in any run.
+    idle_lines: Vec<String>,
     /// The number of simulated runs with faults that kept the promise.
     kept_runs: u64,
     /// The number of those that neither kept nor broke it, for example because a fault prevented every write.
@@ -127,6 +131,7 @@ impl Evidence {
         };
         self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
         self.has_traffic |= !self.failed_producers.is_empty();
+        self.idle_lines = idle_lines(run);
         let world = &run.world;
         let has_followers =
             |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);
@@ -142,6 +147,7 @@ impl Evidence {
     }
 
     pub(super) fn on_run_with_faults(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
+        self.idle_lines.retain(|line| idle_lines(run).contains(line));
         if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && run.active.is_empty() {
             self.undecided.get_or_insert_with(|| run.injections.iter().map(|injection| injection.fault.to_string()).collect());
         }
@@ -154,6 +160,7 @@ impl Evidence {
     }
 
     pub(super) fn merge(&mut self, other: Evidence) {
+        self.idle_lines.retain(|line| other.idle_lines.contains(line));
         self.struck.extend(other.struck);
         self.undecided = self.undecided.take().or(other.undecided);
         self.kept_runs += other.kept_runs;
@@ -182,10 +189,17 @@ impl Evidence {
     pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
         if let Some(faults) = &self.undecided {
             Some(NotTestedReason::Undecided { faults: faults.clone() })
+        } else if let Some(line) = self.idle_lines.first() {
+            Some(NotTestedReason::IdleLine(line.clone()))
         } else if self.struck.is_empty() {
             Some(NotTestedReason::NoFaultStruck)
         } else {
             (self.kept_runs == 0).then_some(NotTestedReason::NotExercised)
         }
     }
+}
+
+fn idle_lines(run: &SearchRun) -> Vec<String> {
+    let lines = run.world.unapplied_commands().map(|of| &*of.line);
+    lines.filter(|line| matches!(line, Command::On { .. } | Command::After { .. })).map(ToString::to_string).collect()
 }

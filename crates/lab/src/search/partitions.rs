@@ -3,12 +3,14 @@
 
 use super::fault::{CandidateFault, FaultKind};
 use super::hash::hash;
+use crate::kafka::fault::partition_matches_name;
 use crate::kafka::group::partition_for;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::NodeId;
 use crate::world::World;
+use crate::world::command::Command;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -37,6 +39,8 @@ pub(super) struct PartitionClass {
     replicas: Vec<[bool; 3]>,
     /// For each replica, a hash of its broker's own settings and of the faults that are already in force there.
     conditions: Vec<u64>,
+    /// For each word of the scenario's waiting `after` and `on` lines that can be a name: whether it names the partition, and which replicas.
+    mentions: Vec<(bool, Vec<usize>)>,
     configs: [Option<Rc<str>>; DURABILITY_CONFIGS.len()],
     faults: BTreeSet<Exposure>,
     /// The groups and the consumers without a group that read the partition, each with whether the reading consumer can fail.
@@ -59,6 +63,8 @@ pub(super) struct Classifier<'a> {
     world: &'a World,
     faults_by_node: BTreeMap<NodeId, Vec<&'a CandidateFault>>,
     readers: BTreeMap<TopicPartition, BTreeSet<(Rc<str>, bool)>>,
+    /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
+    deferred_words: Vec<(String, Vec<NodeId>)>,
 }
 
 impl<'a> Classifier<'a> {
@@ -81,7 +87,23 @@ impl<'a> Classifier<'a> {
         for (node, share) in world.share_consumers() {
             share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, &share.group, node));
         }
-        Classifier { world, faults_by_node, readers }
+        let lines: Vec<String> = world.deferred_lines().map(ToString::to_string).collect();
+        let with_nodes = |word: &str| {
+            let names = Command::parse(&format!("isolate {}", word.rsplit('=').next().unwrap_or(word))).map(|command| command.nodes());
+            (word.to_owned(), names.iter().flatten().flat_map(|name| world.nodes(name)).collect())
+        };
+        Classifier {
+            world,
+            faults_by_node,
+            readers,
+            deferred_words: lines.iter().flat_map(|line| line.split(' ')).map(with_nodes).collect(),
+        }
+    }
+
+    /// Whether a client has a changed link, or is named in a waiting line. It then can't stand for other clients with its settings.
+    pub(super) fn is_singled_out(&self, client: NodeId) -> bool {
+        self.deferred_words.iter().any(|(_, nodes)| nodes.contains(&client))
+            || self.world.network.changed_links().any(|((from, to), _)| *from == client || *to == client)
     }
 
     /// The class of a partition, or `None` if the partition does not exist.
@@ -91,12 +113,18 @@ impl<'a> Classifier<'a> {
         let log_end = |id: &i32| self.world.brokers.get(id).and_then(|broker| broker.log(partition)).map(|log| log.end_offset());
         let longest = state.replicas.iter().map(log_end).max().flatten();
         let faults = state.replicas.iter().filter_map(|id| self.faults_by_node.get(&NodeId(*id))).flatten();
+        let mention = |(word, nodes): &(String, Vec<NodeId>)| {
+            let name = word.split(['@', ':']).any(|part| partition_matches_name(partition, part));
+            let number = word.strip_prefix("partition=").is_some_and(|number| number.parse() == Ok(partition.partition));
+            (name || number, nodes.iter().filter_map(|node| state.replicas.iter().position(|id| *id == node.0)).collect())
+        };
         Some(PartitionClass {
             is_offline: state.leader == NO_LEADER,
             in_sync: state.isr.len(),
             min_in_sync: self.world.min_insync_replicas(&partition.topic),
             replicas: state.replicas.iter().map(|id| [*id == state.leader, state.isr.contains(id), log_end(id) < longest]).collect(),
             conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
+            mentions: self.deferred_words.iter().map(mention).collect(),
             configs: DURABILITY_CONFIGS.map(|name| image.topic_config(&partition.topic, name).cloned()),
             faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),

@@ -88,6 +88,10 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<Stri
         |topic: &&Rc<str>| replication_factor(world, topic).is_some_and(|count| count as i32 > world.min_insync_replicas(topic));
     let min_isr = user_topics(world).filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
     let flushes = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages")).is_some_and(|set| &**set == "1");
+    // A topic that a producer has created has the brokers' defaults.
+    let is_declared = |topic: &Rc<str>| commands().any(|command| matches!(command, Command::Topic { topic: name, .. } if name == topic));
+    let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(topic)).collect();
+    let has_few_replicas = |topic: &&Rc<str>| replication_factor(world, topic) < Some(USUAL_REPLICATION_FACTOR);
     let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder);
     let has_transactions = producers().any(|config| config.transactional_id.is_some());
     let open = |settings: Vec<(bool, String)>| Vec::from_iter(settings.into_iter().filter_map(|(is_open, one)| is_open.then_some(one)));
@@ -103,6 +107,8 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<Stri
         (is_about_writes && producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
         (user_topics(world).any(|topic| !flushes(topic)), "flush.messages=1".into()),
+        (!created.is_empty(), "log.flush.interval.messages=1".into()),
+        (created.iter().any(has_few_replicas), with_enough_brokers(world, "default.replication.factor", USUAL_REPLICATION_FACTOR)),
         (consumer_lacks("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
         (has_transactions && consumer_lacks("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
     ]));

@@ -100,6 +100,8 @@ pub struct ClientAccounting {
     empty_groups: BTreeSet<Rc<str>>,
     /// The time at which each producer first asked for a commit that has not been confirmed.
     committing: SortedMap<(NodeId, Rc<str>), Micros>,
+    /// The clients for which a fault has struck a request that precedes writes.
+    delayed_starts: BTreeSet<NodeId>,
     /// The names of the share groups. In a share group, several members read the same partition.
     shared: Vec<Rc<str>>,
     /// The group that a member has just left voluntarily.

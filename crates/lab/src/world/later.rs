@@ -175,6 +175,11 @@ impl DeferredCommands {
         self.unapplied.values().filter(|of| of.refusal.is_some() || of.line.is_fault() || matches!(*of.line, Command::On { .. }))
     }
 
+    /// The `after` and `on` lines that are still waiting.
+    pub(super) fn waiting_lines(&self) -> impl Iterator<Item = &Command> {
+        self.waiting.iter().map(|waiting| &*waiting.line)
+    }
+
     /// The times at which the registered `after` commands are due.
     pub(super) fn due_times(&self) -> impl Iterator<Item = Micros> {
         self.waiting.iter().filter_map(|waiting| if let FireCondition::Instant(at) = waiting.until { Some(at) } else { None })

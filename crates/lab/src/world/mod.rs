@@ -199,6 +199,11 @@ impl World {
         self.later.due_times()
     }
 
+    /// The `after` and `on` lines that are still waiting.
+    pub(crate) fn deferred_lines(&self) -> impl Iterator<Item = &Command> {
+        self.later.waiting_lines()
+    }
+
     /// The number of commands that have not completed yet.
     pub fn pending_command_count(&self) -> usize {
         self.answers.pending_count()

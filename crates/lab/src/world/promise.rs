@@ -102,12 +102,12 @@ impl Promise {
             Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart]),
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
             Promise::EffectOnce => {
-                (&[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput], &[F::UncertainEffect, F::SharedClientId])
+                (&[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput], &[F::PlainCommit, F::UncertainEffect, F::SharedClientId])
             }
             Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId]),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
-                &[F::HiddenWait, F::OpenTransaction, F::PendingWrites],
+                &[F::HiddenWait, F::DelayedStart, F::OpenTransaction, F::PendingWrites],
             ),
             Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId, F::NeverStarted, F::UnreadAfterClose]),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::StillOffline]),

@@ -39,6 +39,8 @@ struct PartitionAudit {
     committed_read_facts: Vec<(std::ops::Range<i64>, FactAt)>,
     was_compacted: bool,
     groups: SortedMap<Rc<str>, GroupProgress>,
+    /// What each consumer outside of all groups has read. It may turn out to commit for one.
+    reads_without_group: SortedMap<NodeId, RecordSet>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -196,6 +198,9 @@ impl Audit {
                 self.groups(partition).for_each(|progress| progress.on_read(node, ranges, when));
                 let of = self.partition(partition);
                 ranges.iter().for_each(|range| of.read.add(*range));
+                if !of.groups.values().any(|progress| progress.members.contains(&node)) {
+                    ranges.iter().for_each(|range| of.reads_without_group.entry(node).or_default().add(*range));
+                }
                 if *isolation == Isolation::LastStable {
                     ranges.iter().for_each(|range| of.committed_reads.add(*range));
                     of.committed_reads_end = of.committed_reads_end.max(last_offset + 1);
@@ -215,6 +220,12 @@ impl Audit {
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
                     self.partition(partition).groups.entry(group.clone()).or_default().on_commit(*offset, *producer_id, when);
+                }
+            }
+            Fact::ReadsForGroup { group, partitions } => {
+                for partition in partitions {
+                    let of = self.partition(partition);
+                    of.groups.entry(group.clone()).or_default().adopt(node, &of.reads_without_group.remove(&node).unwrap_or_default());
                 }
             }
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),

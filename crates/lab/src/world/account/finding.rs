@@ -81,6 +81,10 @@ pub enum Finding {
     UnreadAfterClose,
     /// A pipeline may have processed input records twice or not at all, and its output does not show it.
     UncertainEffect,
+    /// A pipeline committed offsets outside of its transactions.
+    PlainCommit,
+    /// A fault struck a request that an external producer must complete before it writes.
+    DelayedStart,
     /// Partitions have no leader at the end.
     StillOffline,
     /// A partition was offline for longer than promised, and an external client may have held records back meanwhile.

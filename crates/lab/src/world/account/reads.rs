@@ -143,8 +143,7 @@ impl ClientAccounting {
                 }
                 Some(since) if !has_more => {
                     reader.waits_since = None;
-                    let wait = ClientWait::new(Some(partition), since, at);
-                    self.tallies.add_unread(client, is_independent(&self.groups, client), reader.read_to, wait);
+                    self.tallies.add_stall(client, is_independent(&self.groups, client), ClientWait::new(Some(partition), since, at));
                 }
                 _ => {}
             }
@@ -180,7 +179,7 @@ impl ClientAccounting {
             reader.next = reader.next.max(Some(last + 1));
             reader.last = Some((node, at));
             if let Some(since) = reader.waits_since.take() {
-                self.tallies.add_unread(&client, is_group || !is_member, first, ClientWait::new(Some(partition), since, at));
+                self.tallies.add_stall(&client, is_group || !is_member, ClientWait::new(Some(partition), since, at));
             }
             let committed = reader.committed;
             let is_owner = reader.owner == Some(node);
@@ -320,15 +319,22 @@ pub(super) fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &
 }
 
 impl Tallies {
-    /// Adds an interval in which a reader read nothing although records were available. `offset` is its position. A group member's wait
-    /// counts only for the member, because the group has its own.
-    pub(super) fn add_unread(&mut self, client: &ReportedClient, is_independent: bool, offset: i64, wait: ClientWait) {
+    /// Adds an interval in which a reader read nothing although the log had more. That may have been aborted records only. A group member's
+    /// wait counts only for the member, because the group has its own.
+    fn add_stall(&mut self, client: &ReportedClient, is_independent: bool, wait: ClientWait) {
         wait.keep_if_longest(&mut self.clients.entry(client.clone()).or_default().unread);
         if let Some(partition) = wait.partition.clone().filter(|_| is_independent) {
             wait.keep_if_longest(&mut self.partition(&partition).unread);
-            let case = WorstCase { partition, offset, client: Some(client.clone()), from: wait.from, to: wait.to, fact: None };
-            self.findings.add_wait(Finding::ReadDelay, case);
             self.reads.record_stall(wait);
         }
+    }
+
+    /// Adds a stall at whose end the record at `offset` is still unread.
+    pub(super) fn add_unread(&mut self, client: &ReportedClient, is_independent: bool, offset: i64, wait: ClientWait) {
+        if let Some(partition) = wait.partition.clone().filter(|_| is_independent) {
+            let case = WorstCase { partition, offset, client: Some(client.clone()), from: wait.from, to: wait.to, fact: None };
+            self.findings.add_wait(Finding::ReadDelay, case);
+        }
+        self.add_stall(client, is_independent, wait);
     }
 }

@@ -60,12 +60,18 @@ impl ClientAccounting {
                 self.has_external_writes = true;
                 self.tallies.count(partition, producer(), |tally| tally.sent_without_ack += *records as u64);
             }
-            Fact::BatchSent { partition, .. } => {
+            Fact::FaultInjected {
+                api: Api::ApiVersions | Api::Metadata | Api::InitProducerId | Api::AddPartitionsToTxn, client, ..
+            } => {
+                self.delayed_starts.insert(*client);
+            }
+            Fact::BatchSent { partition, age, .. } => {
                 self.has_external_writes = true;
                 self.tallies.producer(node);
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 writes.open += 1;
-                let since = writes.cut_off_at.take().unwrap_or(at);
+                // A batch that was created after the connection broke has not waited since then.
+                let since = writes.cut_off_at.take().map_or(at, |cut_off_at| cut_off_at.max(at - age));
                 writes.waits_since.get_or_insert(since);
             }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } => {
@@ -186,6 +192,9 @@ impl ClientAccounting {
             tallies.add_ack_wait(node, wait.ongoing(), None);
         }
         self.committing.iter().for_each(|((node, _), from)| tallies.add_commit_wait(*node, *from..now, None));
+        let delayed = self.delayed_starts.iter().filter(|node| self.outside.contains(node));
+        let delayed = delayed.filter(|node| self.tallies.clients.contains_key(&ReportedClient::Producer(**node)));
+        tallies.findings.add(Finding::DelayedStart, delayed.count() as u64, None);
         for (record, open) in &self.unacked {
             tallies.count(&open.partition, Some(ReportedClient::Producer(NodeId(record.producer))), |tally| tally.unacked += 1);
         }

@@ -619,10 +619,19 @@ impl Cluster {
             }
         };
         let client = Consumer::new(name.clone(), config, reads, self.bootstrap_servers());
-        let consumer =
-            ConsumerNode { name: name.clone(), configs: configs.clone(), group, process, subscription: subscription.clone(), client };
+        let consumer = ConsumerNode {
+            name: name.clone(),
+            configs: configs.clone(),
+            group: group.clone(),
+            process,
+            subscription: subscription.clone(),
+            client,
+        };
         self.open(node, ClientNode::Consumer(consumer));
         self.add_fact(node, Fact::ConsumerStarted);
+        if let (SubscriptionSpec::Partitions(partitions), Some(group)) = (subscription, group) {
+            self.add_fact(node, Fact::ReadsForGroup { group, partitions: partitions.clone() });
+        }
         Ok(None)
     }
 

@@ -12,8 +12,8 @@ impl Cluster {
         Some(self.metadata()?.partition(partition)?.leader).filter(|leader| *leader != NO_LEADER)
     }
 
-    /// Whether [`Cluster::degradation`] is at most `tolerated`.
-    pub(crate) fn has_healed(&self, tolerated: usize) -> bool {
+    /// Whether at most `tolerated` nodes are unavailable, replicas out of sync, and partitions without a leader.
+    pub fn has_healed(&self, tolerated: usize) -> bool {
         self.degradation() <= tolerated
     }
 

@@ -7,6 +7,9 @@ use crate::world::record_set::RecordSet;
 use std::collections::VecDeque;
 use std::ops::Range;
 
+/// Most groups use no transactions, and then their commits are never looked at. One is enough to raise a doubt.
+const MAX_PLAIN_COMMITS: usize = 100;
+
 /// A transaction's commit of the group's offset.
 #[derive(Clone, Debug)]
 pub(super) struct TransactionalCommit {
@@ -48,6 +51,8 @@ pub(super) struct GroupProgress {
     /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
     pub(super) fetched_before_restart: Option<i64>,
     pub(super) transactional_commits: Vec<TransactionalCommit>,
+    /// The commits outside of transactions that have moved the offset forward. Their producer id is -1.
+    pub(super) plain_commits: Vec<TransactionalCommit>,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
     /// The owner's latest read: the reader, and the end of the read.
@@ -71,6 +76,14 @@ impl GroupProgress {
     /// The progress of the same members in a new topic with the same name.
     pub(super) fn for_new_topic(&self) -> GroupProgress {
         GroupProgress { members: self.members.clone(), ..GroupProgress::assigned_at(0) }
+    }
+
+    /// Makes a consumer that assigns its partitions itself the owner. `read` is what it has read before its group was known.
+    pub(super) fn adopt(&mut self, node: NodeId, read: &RecordSet) {
+        self.assign(node, false);
+        self.read.add_all(read);
+        self.start = self.start.or(read.lowest().map(|first| first.offset));
+        self.position = read.last().map_or(self.position, |last| last.offset + 1);
     }
 
     pub(super) fn assign(&mut self, node: NodeId, is_external: bool) {
@@ -133,16 +146,20 @@ impl GroupProgress {
         } else if offset > self.position || self.start.is_none() {
             self.move_to(offset, when);
         }
-        if let Some(producer_id) = producer_id {
-            let from = self.committed.map(|(offset, _)| offset).or(self.start).unwrap_or(offset);
-            self.transactional_commits.push(TransactionalCommit {
-                producer_id,
+        let from = self.committed.map(|(offset, _)| offset).or(self.start).unwrap_or(offset);
+        if producer_id.is_some() || (from < offset && self.plain_commits.len() < MAX_PLAIN_COMMITS) {
+            let commits = if producer_id.is_some() { &mut self.transactional_commits } else { &mut self.plain_commits };
+            commits.push(TransactionalCommit {
+                producer_id: producer_id.unwrap_or(-1),
                 offsets: from..offset,
                 when,
                 read_in: self.uncommitted_reads.iter().find(|(end, _)| *end > from).map(|(_, fact)| *fact),
                 reading_from: self.reading_from,
-                is_reread: std::mem::take(&mut self.is_reread),
-                follows_other_producer: self.committed.and_then(|(_, previous)| previous).is_some_and(|previous| previous != producer_id),
+                is_reread: producer_id.is_some() && std::mem::take(&mut self.is_reread),
+                follows_other_producer: self
+                    .committed
+                    .and_then(|(_, previous)| previous)
+                    .is_some_and(|previous| Some(previous) != producer_id),
             });
         }
         self.committed = Some((offset, producer_id));

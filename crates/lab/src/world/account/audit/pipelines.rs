@@ -32,8 +32,17 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
     let advancing: BTreeSet<u64> = all_commits().filter(|commit| !commit.offsets.is_empty()).map(|commit| commit.when.fact).collect();
     let mut commits = SortedMap::<i64, Vec<(&Input, &TransactionalCommit)>>::new();
     for input in inputs {
+        // A commit outside of a transaction passes input whether or not its output is committed.
+        let producers: BTreeSet<i64> = input.2.transactional_commits.iter().map(|commit| commit.producer_id).collect();
+        for (commit, producer) in input.2.plain_commits.iter().flat_map(|commit| producers.iter().map(move |id| (commit, *id))) {
+            report(Finding::PlainCommit, input, commit.offsets.clone(), commit);
+            commits.entry(producer).or_default().push((input, commit));
+        }
+        let mut committed_to = 0;
         for commit in &input.2.transactional_commits {
             let (before, after) = (commit.offsets.start, commit.offsets.end);
+            // The group's offset was reset in between.
+            report(Finding::EffectTwice, input, before..after.min(std::mem::replace(&mut committed_to, after)), commit);
             let reread = commit.reading_from..before.min(after);
             if after < before {
                 report(Finding::EffectTwice, input, after..before, commit);

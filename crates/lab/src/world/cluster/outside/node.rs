@@ -9,7 +9,7 @@ use crate::kafka::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, decode_assign
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::kafka::protocol::{Api, FetchedPartition, ProducedPartition, Request, Response};
 use crate::kafka::record::{BatchRecords, RecordBatch, TopicPartition};
-use crate::sim::{Micros, PortableHasher, SECOND, SortedMap};
+use crate::sim::{MILLISECOND, Micros, PortableHasher, SECOND, SortedMap};
 use crate::world::command::Library;
 use serde::{Deserialize, Serialize};
 use std::hash::{Hash, Hasher};
@@ -152,15 +152,15 @@ impl OutsideNode {
         Some(self.last_ack.map_or(first, |last| last.max(first)))
     }
 
-    /// Processes a request from the client, and returns the facts to emit.
-    pub(super) fn on_request(&mut self, now: Micros, connection: u64, request: &Request) -> Vec<Fact> {
+    /// Processes a request from the client, and returns the facts to emit. `clock_offset_ms` is how far the client's clock is ahead.
+    pub(super) fn on_request(&mut self, now: Micros, clock_offset_ms: i64, connection: u64, request: &Request) -> Vec<Fact> {
         self.last_request_at = now;
         self.count_repeat(request);
         match request {
             Request::Produce { acks, batches, .. } => {
                 return batches
                     .iter()
-                    .flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, batch))
+                    .flat_map(|(partition, batch)| self.on_batch_sent(now, clock_offset_ms, connection, partition, *acks, batch))
                     .collect();
             }
             Request::Fetch(fetch) => {
@@ -189,7 +189,14 @@ impl OutsideNode {
             Request::Share(ShareRequest::Heartbeat { group, epoch: 0.., .. }) => self.group = Some(group.clone()),
             // An offset commit also reveals the group of a consumer with manual assignment. Ignore commits from clients that read no
             // partitions, because those are tools that reset offsets.
-            Request::Group(GroupRequest::OffsetCommit { group, .. }) if !self.reads.is_empty() => self.group = Some(group.clone()),
+            Request::Group(GroupRequest::OffsetCommit { group, generation, offsets, .. }) if !self.reads.is_empty() => {
+                self.group = Some(group.clone());
+                if *generation < 0 && self.members.is_empty() {
+                    let partitions =
+                        offsets.iter().map(|(partition, _)| partition.clone()).filter(|of| self.reads.contains_key(of)).collect();
+                    return vec![Fact::ReadsForGroup { group: group.clone(), partitions }];
+                }
+            }
             Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id),
             Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id),
             Request::Group(GroupRequest::LeaveGroup { members, .. }) => {
@@ -218,7 +225,15 @@ impl OutsideNode {
     }
 
     /// Records a batch that the client sends. Returns the facts to emit, including `BatchRetried` for a retry.
-    fn on_batch_sent(&mut self, now: Micros, connection: u64, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
+    fn on_batch_sent(
+        &mut self,
+        now: Micros,
+        clock_offset_ms: i64,
+        connection: u64,
+        partition: &TopicPartition,
+        acks: i16,
+        batch: &RecordBatch,
+    ) -> Vec<Fact> {
         let (records, producer_id, max_timestamp_ms) =
             (batch.records.len() as i32, batch.producer_id, batch.max_timestamp_ms().unwrap_or(-1));
         let mut told = vec![Fact::BatchSent {
@@ -228,6 +243,8 @@ impl OutsideNode {
             connection,
             producer_id,
             max_timestamp_ms,
+            age: (now / MILLISECOND).saturating_add(clock_offset_ms).saturating_sub(max_timestamp_ms).clamp(0, now / MILLISECOND)
+                * MILLISECOND,
             digests: batch.digests(),
         }];
         if !self.writes.contains_key(partition) && self.writes.len() >= MAX_TRACKED_PARTITIONS {
