@@ -237,7 +237,10 @@ fn errors_say_where_and_suggest_what_was_meant() {
         ),
         // `error` and `lose request` apply only to requests, so they can't follow an event such as `LeaderElected`.
         ("on LeaderElected orders-0 error UNKNOWN_SERVER_ERROR", "column 27: Found \"error\", expected a command."),
-        ("on LeaderElected lose request", "column 30: Found the end of the line, expected a node, client or role, such as \"broker-1\" or \"leader:orders-0\"."),
+        (
+            "on LeaderElected lose request",
+            "column 30: Found the end of the line, expected a node, client or role, such as \"broker-1\" or \"leader:orders-0\".",
+        ),
         (
             "on Produce describe brokers",
             "column 12: Found \"describe\", expected a command that can be scheduled, such as \"start broker-1\".",

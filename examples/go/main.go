@@ -1,4 +1,4 @@
-// A correct idempotent producer. That of Sarama 1.26.1 fails for good after two lost Produce requests (its issue 1430).
+// A correct idempotent producer. That of Sarama 1.26.1 fails for good once it has given up a record (its issue 1430).
 package main
 
 import (

@@ -192,7 +192,7 @@ impl Judge<'_> {
             )
         };
         let is_ack = |entry: &TraceEntry| matches!(entry.fact, Fact::BatchAcknowledged { .. }) && self.is_application(entry.node);
-        let fencing = [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch];
+        let fatal = [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch, ErrorCode::OutOfOrderSequenceNumber];
         let is_one_too_low = |((_, partition), offset): (&(_, _), &i64)| activity.read_to.get(partition) == Some(&(offset + 1));
         Signs {
             lost_with_weak_acks: has(Finding::MissingWithoutAck) || (has(Finding::Lost) && self.weakest_acks().is_some()),
@@ -208,9 +208,9 @@ impl Judge<'_> {
             was_restarted: self.own_facts().any(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested)),
             stopped_after_refused_commit: self.has_stopped_consuming(),
             stopped_writing: self.own_facts().rfind(is_write_failure).is_some_and(|failure| !self.has_after(failure.at, is_ack)),
-            was_fenced: self
+            had_fatal_error: self
                 .own_facts()
-                .any(|of| matches!(of.fact, Fact::RequestFailed { error: Some(error), .. } if fencing.contains(&error))),
+                .any(|of| matches!(of.fact, Fact::RequestFailed { error: Some(error), .. } if fatal.contains(&error))),
             loops: report.notes.iter().any(|note| matches!(note, Note::RepeatedRequest { .. })),
         }
     }

@@ -20,7 +20,8 @@ pub(super) struct Signs {
     pub(super) stopped_after_refused_commit: bool,
     /// A write or a transaction failed, and nothing was acknowledged afterwards.
     pub(super) stopped_writing: bool,
-    pub(super) was_fenced: bool,
+    /// The producer was fenced, or its sequence numbers were refused.
+    pub(super) had_fatal_error: bool,
     pub(super) loops: bool,
 }
 
@@ -92,7 +93,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         title: "a producer that has failed for good is never replaced",
         fix: "After a fatal error, such as being fenced, close the producer and create a new one, or exit and let a supervisor restart the \
               application. If the error should not be fatal, update the client library.",
-        fit: |signs| fit(signs.was_fenced && signs.stopped_writing, signs.stopped_writing),
+        fit: |signs| fit(signs.had_fatal_error && signs.stopped_writing, signs.stopped_writing),
     },
     Mistake {
         name: "refused-commit",
@@ -104,7 +105,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "ignored-send-result",
         title: "a record counts as sent before Kafka has acknowledged it",
         fix: "Check the result of every send; flush does not do that. Confirm a record, mark it as sent or commit its input only after its ack.",
-        fit: |signs| fit(signs.never_stored, true),
+        fit: |signs| fit(signs.never_stored && !(signs.had_fatal_error && signs.stopped_writing), true),
     },
     Mistake {
         name: "no-flush",
