@@ -291,3 +291,18 @@ fn partitions_differ_if_their_brokers_do() {
         assert_eq!(found_faults(&search(SearchSpec { lasts: lasts(), ..spec(&scenario, &[FaultKind::LoseDisk], 1) })), ["lose-disk 3"]);
     }
 }
+
+#[test]
+fn a_broker_that_is_stopped_briefly_comes_back() {
+    // Why: its shutdown takes longer than the fault, so the start was refused and the broker stayed down.
+    let brief = spec(&SAFE.replace("1,2,3 min.insync.replicas=2", "1"), &[FaultKind::Stop], 1);
+    let spec = SearchSpec { promise: Promise::OnlineWithin(30 * SECOND), lasts: vec![FaultDuration::For(SECOND)], ..brief };
+    assert_eq!(search(spec).outcome(), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_remedy_saves_a_record_that_the_scenario_wrote() {
+    // Why: the found run needs none of the search's own records, so the remedy seemed not to be tested.
+    let report = search(spec("cluster brokers=3\ntopic t replicas=1\nproducer p\nproduce p t\nwait 8s\n", &[FaultKind::PowerLoss], 1));
+    assert_eq!(remedy(&remedies(&report), "flush.messages=1").replay, SearchOutcome::Kept);
+}

@@ -483,3 +483,18 @@ fn an_aborted_record_is_never_late() {
     let scenario = format!("{PIPELINE} · wait 50s · abort tx · wait 1s · begin tx · produce tx out value=B · commit tx · wait 1s");
     assert_verdict(&scenario, "read-within 30s", (Kept, None));
 }
+
+#[test]
+fn an_empty_transaction_is_committed_at_once() {
+    // Why: the producer sends no request for it, so its commit seemed to wait for ever.
+    let scenario = format!("{PIPELINE} · commit tx · begin tx · commit tx · wait 1m");
+    assert_verdict(&scenario, "write-within 20s", (Kept, None));
+}
+
+#[test]
+fn acknowledged_records_above_the_high_watermark_are_unread() {
+    // Why: with too few in-sync replicas, acks=1 acknowledges records that no consumer gets.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2 min.insync.replicas=2 · producer p acks=1 \
+        · consumer c topics=t group=g auto.offset.reset=earliest · wait 6s · produce p t · kill 2 · wait 15s · produce p t count=5 · wait 1m";
+    assert_verdict(scenario, "read-all", (NotTested, Some(Finding::Unread)));
+}

@@ -263,3 +263,18 @@ fn partitions_added_later_break_the_order_of_keys() {
     let moved = lab.world().ledger.acknowledged_count(&kafka_playground::kafka::record::TopicPartition::new(&"t".into(), 1));
     assert!(moved == 0 || tally_of(&report, "c").out_of_order > 0, "{:?}", tally_of(&report, "c"));
 }
+
+#[test]
+fn a_rack_that_fails_for_good_stops_the_acks() {
+    // Why: a record that was given up once ended the wait, so the outage seemed to be over.
+    let lab = run_scenario(
+        "cluster brokers=4 racks=a,a,b,b\ntopic t replicas=1,2,3,4 min.insync.replicas=3\nproducer p1\nwait 8s\nrate p1 t 2/s\nwait 2s\n",
+    );
+    let failure = BrokerFailure { mode: FailureMode::Crash, duration: None };
+    let mut table = WhatIfTable::new(Rc::new(lab.world().clone()), failure);
+    let at = table.rows.iter().position(|row| row.rack.as_deref() == Some("a")).expect("a row for the rack");
+    while table.advance([at], 100_000) {}
+    let (said, because) = what_if_caption(Lang::En, failure, &table.rows[at]).expect("a caption");
+    let caption = format!("{} {}", said.text(), because.text());
+    assert!(caption.contains("would get no more acks"), "{caption}");
+}

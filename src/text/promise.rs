@@ -222,7 +222,10 @@ fn kept_template(promise: &Promise, has_wait: bool) -> Template {
         Promise::EffectOnce => {
             ("%0 input record|s committed, each by one transaction.", "입력 레코드 %0개를 각각 트랜잭션 하나가 커밋했습니다.")
         }
-        Promise::ReadOnce => ("%0 record|s read once.", "레코드 %0개를 한 번씩 읽었습니다."),
+        Promise::ReadOnce => (
+            "%0 read|s of records, none repeated except after a seek or an offset reset.",
+            "레코드를 %0번 읽었고, seek나 오프셋 초기화 뒤를 빼면 다시 읽은 적은 없습니다.",
+        ),
         Promise::WriteWithin(_) => ("%0 record|s acknowledged, each within %2.", "레코드 %0개가 모두 %2 안에 ack를 받았습니다."),
         Promise::ReadWithin(_) => ("%0 record|s read, each within %2.", "레코드 %0개를 모두 %2 안에 읽었습니다."),
         Promise::OnlineWithin(_) if has_wait => ("The longest was %2 (%1).", "가장 긴 경우는 %2입니다(%1)."),

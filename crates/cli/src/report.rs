@@ -145,5 +145,10 @@ pub(crate) fn write_suite(file: &Path, suite: TestSuite) -> io::Result<()> {
     report.add_test_suite(suite);
     // The schema that Jenkins validates against does not allow `skipped` on the root element.
     let text = report.to_string().map_err(io::Error::other)?.replacen(&format!(r#" skipped="{}""#, report.skipped), "", 1);
-    fs::write(file, text)
+    write_file(file, &text)
+}
+
+/// Writes a file. An error names its path.
+pub(crate) fn write_file(file: &Path, text: &str) -> io::Result<()> {
+    fs::write(file, text).map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", file.display())))
 }

@@ -3,6 +3,7 @@
 //! A file begins with a comment that describes the fault. Comments of the form `# key: value` may follow. `docs/guides/explore.md`
 //! describes them, and the variables.
 
+use super::mistakes::MISTAKES;
 use std::fs;
 use std::path::Path;
 
@@ -26,6 +27,7 @@ const BUILT_IN: &[(&str, &str)] = &built_in![
     "sigterm-with-pending-writes",
     "retry-with-latency",
     "producer-fenced",
+    "transaction-aborted",
     "clean-restart",
     "lost-ack",
     "lost-write",
@@ -98,6 +100,12 @@ pub(super) fn load(folder: Option<&Path>) -> Result<Vec<Recipe>, String> {
     for (name, text) in BUILT_IN {
         if recipes.iter().all(|recipe| recipe.name != *name) {
             recipes.push(Recipe::parse(name, text));
+        }
+    }
+    let known = Vec::from_iter(MISTAKES.iter().map(|mistake| mistake.name));
+    for recipe in &recipes {
+        if let Some(name) = recipe.exposes.iter().find(|name| !known.contains(&name.as_str())) {
+            return Err(format!("{}: found `# exposes: {name}`, expected one of {}", recipe.name, known.join(", ")));
         }
     }
     Ok(recipes)

@@ -110,8 +110,7 @@ impl<'a> Driver<'a> {
             Verdict::Cancelled if is_interrupted() => PlanResult::LeftOut("the exploration was stopped".to_owned()),
             Verdict::Cancelled => PlanResult::LeftOut("the time limit was reached".to_owned()),
             Verdict::NoProcess { client, reason } => {
-                // At its first or last request, an application may have a good reason not to be found, or not to come back.
-                lock(&self.unreachable).extend(signalled.into_iter().filter(|_| plan.rank == 0).map(|client| (client, reason)));
+                lock(&self.unreachable).extend(signalled.into_iter().map(|client| (client, reason)));
                 no_process(&client, reason)
             }
             Verdict::Harm(harm) => self.investigate(plan, *harm),

@@ -65,7 +65,10 @@ pub(super) struct Judge<'a> {
 impl Judge<'_> {
     pub(super) fn verdict(&self, output: String) -> Verdict {
         let (test, facts) = (self.test, self.facts());
-        if let Some(client) = test.unreached.first() {
+        if let Some((client, is_test)) = test.unreached.first_key_value() {
+            if cfg!(target_os = "linux") && !is_test {
+                return Verdict::NotStruck(format!("The process of {client} had already ended."));
+            }
             let reason = if cfg!(target_os = "linux") { "it runs in the test's own process; see --app" } else { "that needs Linux" };
             return Verdict::NoProcess { client: client.to_string(), reason };
         }
@@ -80,8 +83,8 @@ impl Judge<'_> {
                 return Verdict::Passed;
             }
             let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
-            if let Some(gone) = ended.next_back().filter(|gone| !self.has_reconnected(gone)) {
-                return Verdict::NoProcess { client: test.world.name(gone.node).to_string(), reason: "nothing restarts it; see --app" };
+            if ended.next_back().is_some_and(|gone| !self.has_reconnected(gone)) {
+                return Verdict::Unclear("the application did not connect again after it was ended; if nothing restarts it, see --app");
             }
             if let Some(reason) = self.excuse().or((!of_spared.is_empty()).then_some("the fault harmed the test's own clients")) {
                 return Verdict::Unclear(reason);

@@ -105,7 +105,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "ignored-send-result",
         title: "a record counts as sent before Kafka has acknowledged it",
         fix: "Check the result of every send; flush does not do that. Confirm a record, mark it as sent or commit its input only after its ack.",
-        fit: |signs| fit(signs.never_stored && !(signs.had_fatal_error && signs.stopped_writing), true),
+        fit: |signs| fit(signs.never_stored && !signs.aborted && !(signs.had_fatal_error && signs.stopped_writing), true),
     },
     Mistake {
         name: "no-flush",

@@ -95,6 +95,17 @@ pub(super) struct Profile<'a> {
 
 type Variables = BTreeMap<String, String>;
 
+/// Values with which the syntax of a recipe can be checked.
+const SAMPLE_VARIABLES: [(&str, &str); 7] = [
+    ("$client", "app"),
+    ("$topic", "orders"),
+    ("$partition", "orders-0"),
+    ("$more_partitions", "3"),
+    ("$group", "billing"),
+    ("$transaction", "billing"),
+    ("$protocol", "group.protocol=classic"),
+];
+
 impl Profile<'_> {
     /// The requests and facts of the selected clients, most frequent first.
     fn occurrences(&self) -> Vec<(&Rc<str>, &'static str, &Subject, u64)> {
@@ -135,6 +146,12 @@ impl Profile<'_> {
         }
         let (mut plans, mut applicable) = (Vec::<Plan>::new(), 0);
         for variant in &variants {
+            // A typing error would otherwise look like a request that no client sends.
+            fill(
+                recipe,
+                &variant.clone().into_iter().chain(SAMPLE_VARIABLES.map(|(name, value)| (name.into(), value.into()))).collect(),
+                1,
+            )?;
             let targets = self.targets(recipe, variant);
             for (target, (variables, count)) in targets.iter().enumerate() {
                 for (position, nth) in positions(*count) {

@@ -2,7 +2,7 @@
 
 use super::driver::{Finding, PlanResult, RUNS_PER_FINDING};
 use super::plan::Plan;
-use super::runner::Runner;
+use super::runner::{Runner, is_interrupted};
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, report};
 use kafka_playground::lab::link::encode_link;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
@@ -53,10 +53,13 @@ impl Report<'_> {
         };
         let indented = |line: &str| format!("  {}", String::from_iter(line.trim().chars().take(MAX_OUTPUT_LINE_CHARS)));
         let output: Vec<&str> = harm.output.lines().filter(|line| !line.trim().is_empty()).collect();
-        let last_lines = output[output.len().saturating_sub(MAX_OUTPUT_LINES)..].iter().map(|line| indented(line));
+        // Test runners print a summary after the assertion that failed.
+        let assertion = output.iter().rposition(|line| line.contains("AssertionError") || line.contains("AssertionFailedError"));
+        let first = assertion.unwrap_or(output.len().saturating_sub(MAX_OUTPUT_LINES));
+        let excerpt = output[first..].iter().take(MAX_OUTPUT_LINES).map(|line| indented(line));
         section("Fault", iter::once(plan.description.clone()).chain(plan.lines.iter().map(|line| indented(line))).collect());
         section("Events", harm.timeline.clone());
-        let failure = harm.failure.as_ref().map(|how| iter::once(format!("{how}. Its output ends with:")).chain(last_lines).collect());
+        let failure = harm.failure.as_ref().map(|how| iter::once(format!("{how}. From its output:")).chain(excerpt).collect());
         section("Test", failure.unwrap_or_else(|| vec!["It passed, so it does not notice this harm.".to_owned()]));
         section("Broken", harm.broken.clone());
         section("Hints", harm.hints.clone());
@@ -94,6 +97,7 @@ impl Report<'_> {
         match (self.findings.len(), self.passed_count()) {
             (1.., _) => EXIT_CHECK_FAILED,
             (0, 0) => EXIT_ERROR,
+            (0, _) if is_interrupted() => EXIT_ERROR,
             (0, _) => EXIT_SUCCESS,
         }
     }
@@ -102,6 +106,7 @@ impl Report<'_> {
         let count = |status| self.results.iter().filter(|(_, result)| label(result).0 == status).count();
         let headline = match (self.findings.len(), self.passed_count()) {
             (0, 0) => "Nothing was tested".to_owned(),
+            (0, _) if is_interrupted() => "Interrupted before a finding".to_owned(),
             (0, _) if count("unclear") > 0 => "No finding, but some failures are unclear".to_owned(),
             (0, _) => "No finding".to_owned(),
             (1, _) => "1 finding".to_owned(),
@@ -141,7 +146,7 @@ impl Report<'_> {
         };
         let run = |(plan, result): &(Plan, PlanResult)| json!({ "fault": plan.name, "lines": plan.lines, "result": label(result).0, "reason": label(result).1 });
         let (findings, runs) = (Vec::from_iter(self.results.iter().filter_map(finding)), Vec::from_iter(self.results.iter().map(run)));
-        fs::write(file, serde_json::to_string_pretty(&json!({ "findings": findings, "runs": runs }))?)
+        report::write_file(file, &serde_json::to_string_pretty(&json!({ "findings": findings, "runs": runs }))?)
     }
 
     pub(super) fn write_junit(&self, file: &Path) -> io::Result<()> {

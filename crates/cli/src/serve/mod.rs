@@ -153,7 +153,7 @@ pub(crate) fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> 
 pub(crate) fn span(text: &str) -> Result<Micros, String> {
     match Command::parse(&format!("wait {text}")) {
         Ok(Command::Wait { duration }) if duration > 0 => Ok(duration),
-        _ => Err("expected a duration with its unit, such as 10m".to_owned()),
+        _ => Err("expected a positive duration with its unit, such as 10m".to_owned()),
     }
 }
 

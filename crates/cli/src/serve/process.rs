@@ -133,6 +133,12 @@ impl Processes {
         !targets.is_empty()
     }
 
+    /// Whether the test or one of its children owns these sockets.
+    pub(super) fn is_owned_by_test(&self, sockets: &[Socket]) -> bool {
+        let test = lock(&self.shared).test;
+        !system::owners(&ProcessTree::read().family(test), sockets).is_empty()
+    }
+
     fn targets(&self, sockets: &[Socket], signal: Signal) -> BTreeSet<Pid> {
         let (tree, mut shared) = (ProcessTree::read(), lock(&self.shared));
         let app = tree.family(shared.app);

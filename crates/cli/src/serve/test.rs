@@ -12,7 +12,7 @@ use kafka_playground::world::apply::{Refusal, Requirement};
 use kafka_playground::world::command::Promise;
 use kafka_playground::world::error::LineError;
 use kafka_playground::world::trace::TraceEntry;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitStatus;
@@ -32,8 +32,8 @@ pub(crate) struct TestCommandRun {
     /// The time at which the test command exited, or `None` while it is running.
     ended_at: Option<Micros>,
     pub(super) processes: Processes,
-    /// The clients whose process a `kill` or `stop` could not reach.
-    unreached: BTreeSet<Rc<str>>,
+    /// The clients whose process a `kill` or `stop` could not reach, each with whether that process is the test itself.
+    unreached: BTreeMap<Rc<str>, bool>,
     pub(crate) activity: Activity,
     /// Says whether the command must be stopped now.
     pub(crate) is_overdue: Box<dyn Fn() -> bool>,
@@ -47,7 +47,7 @@ pub(crate) struct FinishedTest {
     pub(crate) failure: Option<String>,
     /// Whether the command was stopped because it was overdue.
     pub(crate) was_stopped: bool,
-    pub(crate) unreached: BTreeSet<Rc<str>>,
+    pub(crate) unreached: BTreeMap<Rc<str>, bool>,
     pub(crate) review: RunReview,
     pub(crate) activity: Activity,
     pub(crate) world: World,
@@ -71,7 +71,7 @@ impl TestCommandRun {
             refused: Vec::new(),
             ended_at: None,
             processes: Processes::start(options, variables, on_exit)?,
-            unreached: BTreeSet::new(),
+            unreached: BTreeMap::new(),
             activity: Activity::default(),
             is_overdue: Box::new(|| false),
             was_stopped: false,
@@ -94,7 +94,7 @@ impl TestCommandRun {
     pub(super) fn signal(&mut self, client: &Rc<str>, sockets: &[(u16, u16)], signal: Signal) -> bool {
         let is_sent = self.processes.signal(client, sockets, signal);
         if !is_sent && matches!(signal, Signal::Kill | Signal::Terminate) {
-            self.unreached.insert(client.clone());
+            self.unreached.insert(client.clone(), self.processes.is_owned_by_test(sockets));
         }
         // Without a process, `kill` still closes the connections and `pause` still holds them, but `stop` does nothing.
         if !is_sent && signal == Signal::Terminate {

@@ -198,8 +198,16 @@ impl SearchRun {
     pub(super) fn end_fault(&mut self, index: usize) {
         self.active.retain(|active| *active != index);
         for command in &self.injections[index].fault.clone().end {
-            _ = self.apply(command);
+            _ = self.apply(&self.after_shutdown(command).unwrap_or_else(|| command.clone()));
         }
+    }
+
+    /// If `command` starts a broker that is still shutting down, returns a trigger that starts it as soon as it has stopped.
+    fn after_shutdown(&self, command: &Command) -> Option<Command> {
+        let Command::Start { node, .. } = command else { return None };
+        let id: i32 = node.to_string().parse().ok()?;
+        let is_stopping = self.world.is_up(NodeId(id)) && self.world.brokers.get(&id)?.state == BrokerState::ControlledShutdown;
+        is_stopping.then(|| Command::parse(&format!("on Stopped from={id} {command}")).ok())?
     }
 
     /// Lets a fault that is due go on until it has lasted `longer`.

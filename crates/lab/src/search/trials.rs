@@ -7,6 +7,7 @@ use super::remedy::{Remedy, remedies};
 use super::report::{SearchReport, SearchSpec, Shard};
 use super::schedule::Schedule;
 use super::scope::Scope;
+use super::traffic::send_of;
 use super::{FaultSearch, SearchError};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -105,11 +106,18 @@ impl RemedyTrials {
         let search = FaultSearch::new(SearchSpec { scenario: remedy.scenario.clone(), meanwhile, ..self.spec.clone() }, Shard::ALL).ok()?;
         let found = self.found.for_scope(&search.scope, |command| remedy.apply_to(command));
         let Scope { base, promise, .. } = &*search.scope;
+        let outcome = |schedule: &Schedule| Some(SearchOutcome::of(&schedule.run(base)?.verdict(promise)));
+        let mut replay = outcome(&found)?;
+        // If the harmed record was written before the search began, the found run has no traffic left, and nothing would be counted.
+        if matches!(replay, SearchOutcome::NotTested(_)) && found.meanwhile.iter().all(|command| send_of(command).is_none()) {
+            let with_traffic = Schedule { meanwhile: search.report().question.meanwhile.clone(), ..found.clone() };
+            replay = outcome(&with_traffic).filter(|outcome| *outcome == SearchOutcome::Kept).unwrap_or(replay);
+        }
         let result = RemedyResult {
             index,
             setting: remedy.setting,
             can_compare: remedy.can_compare,
-            replay: SearchOutcome::of(&found.run(base)?.verdict(promise)),
+            replay,
             search: None,
             faults: 0,
             cases: 0,

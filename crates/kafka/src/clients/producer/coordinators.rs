@@ -77,7 +77,13 @@ impl Producer {
             return CoordinatorWait::Busy(None);
         }
         if transactions.next.is_none() {
-            let Some(handler) = transactions.next_request(has_batches) else { return CoordinatorWait::Idle };
+            let before = transactions.status;
+            let handler = transactions.next_request(has_batches);
+            // An empty transaction is committed without a request.
+            if (before, transactions.status) == (TransactionStatus::Committing, TransactionStatus::Ready) {
+                out.fact(Fact::CommitConfirmed { id: transactions.id.clone() });
+            }
+            let Some(handler) = handler else { return CoordinatorWait::Idle };
             let wait = if handler.is_retry { self.config.client.retry_backoff } else { 0 };
             transactions.next = Some((now + wait, handler));
         }

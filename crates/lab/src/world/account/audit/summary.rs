@@ -257,7 +257,9 @@ impl<'a> Fates<'a> {
         }
         summary.tallies.count(partition, Some(client.clone()), |tally| tally.skipped += skipped.len());
 
-        let behind = unread.within(position..self.audit.high_watermark);
+        let mut behind = unread.within(position..self.audit.high_watermark);
+        // With acks=1, an acknowledged record can stay above the high watermark, where no group can read it.
+        behind.add_all(&unread.within(position..i64::MAX).intersection(&self.acknowledged));
         let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
         let is_up = |owner: &NodeId| world.is_up(*owner);
         let is_in_flight = progress.members.last().is_some_and(is_up) && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
