@@ -22,7 +22,7 @@ enum Client {
 
 struct Example {
     name: &'static str,
-    /// The mistake that `explore` must name.
+    /// The mistake that `explore` must name. It names up to two, and their order depends on the fault that happens to strike first.
     mistake: &'static str,
     /// The client library of the buggy form, and that of the mended form.
     clients: [Client; 2],
@@ -79,7 +79,8 @@ pub fn run(given: &[String]) -> Result<(), String> {
         rows.push(format!("| {} | {found} | {alarms} | {} | {} |", example.name, count("passed"), count("unclear")));
         println!("{}", rows[rows.len() - 1]);
         times.push(seconds);
-        if finding["cause"] != example.mistake || alarms > 0 || (passes > 0 && count("passed") == 0) {
+        if !list(&finding["mistakes"]).iter().any(|of| of["name"] == example.mistake) || alarms > 0 || (passes > 0 && count("passed") == 0)
+        {
             failed.push(example.name);
         }
     }
