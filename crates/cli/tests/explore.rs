@@ -106,7 +106,7 @@ fn only_an_application_is_killed_and_never_the_test() {
 
 #[test]
 fn a_named_application_is_restarted() {
-    // Why: the test does not know about this process, so nobody else would restart it.
+    // Why: the test command did not start the application, so the server must restart it.
     let folder = folder("restart");
     let app = ",--app,sh -c 'echo $$ >> pids; sh write app && touch done; sleep 60'";
     let said = serve(
