@@ -306,3 +306,22 @@ fn a_remedy_saves_a_record_that_the_scenario_wrote() {
     let report = search(spec("cluster brokers=3\ntopic t replicas=1\nproducer p\nproduce p t\nwait 8s\n", &[FaultKind::PowerLoss], 1));
     assert_eq!(remedy(&remedies(&report), "flush.messages=1").replay, SearchOutcome::Kept);
 }
+
+#[test]
+fn a_remedy_that_leaves_acks_1_does_not_help() {
+    // Why: such a setting only changes the timing. With slower followers, the same fault loses a record again.
+    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 acks=1 linger.ms=0\nwait 8s\n";
+    let all = remedies(&search(spec(scenario, &[FaultKind::Kill], 1)));
+    let lucky = remedy(&all, "max.in.flight.requests.per.connection=1");
+    assert_eq!((lucky.helps(), remedy(&all, "acks=all min.insync.replicas=2").helps()), (Some(false), Some(true)));
+    assert!(describe_remedy_result(Lang::En, lucky).contains("other timing can lose them"));
+}
+
+#[test]
+fn a_consumer_that_assigns_its_partitions_is_searched_like_a_member() {
+    // Why: its group was unknown until it had read something, so the runs that skip the first record gave no verdict.
+    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1\nconsumer c1 assign=orders-0 group=b\nwait 2s\n";
+    let report =
+        search(SearchSpec { promise: Promise::ReadAll, nodes: vec!["clients".to_owned().into()], ..spec(scenario, &[FaultKind::Kill], 1) });
+    assert_eq!(found_faults(&report), ["kill c1"]);
+}

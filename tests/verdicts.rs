@@ -6,11 +6,14 @@ use kafka_playground::lab::Lab;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
+use kafka_playground::search::odds::{Disruption, OddsPlan};
 use kafka_playground::sim::{MILLISECOND, SECOND};
+use kafka_playground::text::odds::describe_conditions;
 use kafka_playground::text::report::format_report;
 use kafka_playground::text::{Lang, twin};
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{self, Broken, Kept, NotTested};
+use std::collections::BTreeSet;
 
 const A: &str = "cluster brokers=3 · topic orders replicas=1,2,3 min.insync.replicas=2 · producer p1 · wait 8s";
 const GROUP: &str = "cluster brokers=3 · topic orders replicas=1,2,3 · producer p1 · consumer c1 topics=orders group=g · wait 6s";
@@ -295,6 +298,12 @@ fn the_cause_of_a_loss_names_the_power_losses() {
         "{A} · produce p1 orders value=a · power-loss 1 · power-loss 2 · power-loss 3 · start 1 · start 2 · start 3 · wait 1m"
     ));
     assert_says(&lab, &["1 record lost", "power-loss 1", "power-loss 2", "power-loss 3"]);
+    // The search finds this one. Broker 2 never has the record, so it is not to blame.
+    let found = "send p1 orders value=a · power-loss 2 · @8.071 power-loss 3 · @9.053 start 2 · @9.071 start 3 · @17.08 power-loss 1 \
+        · @18.08 start 1 · wait 10s";
+    let lab = run(&format!("{A} · {found}"));
+    assert_says(&lab, &["1 record lost", "You power-loss 1", "broker-1 loses orders-0@0"]);
+    assert!(!report(&lab).contains("broker-2 loses"), "{}", report(&lab));
 }
 
 #[test]
@@ -497,4 +506,124 @@ fn acknowledged_records_above_the_high_watermark_are_unread() {
     let scenario = "cluster brokers=3 · topic t replicas=1,2 min.insync.replicas=2 · producer p acks=1 \
         · consumer c topics=t group=g auto.offset.reset=earliest · wait 6s · produce p t · kill 2 · wait 15s · produce p t count=5 · wait 1m";
     assert_verdict(scenario, "read-all", (NotTested, Some(Finding::Unread)));
+}
+
+#[test]
+fn deleting_records_hides_no_loss_and_no_order_of_later_ones() {
+    // Why: after an unclean election, new records take offsets that another replica has deleted. The independent checker found both.
+    let deleted = "cluster brokers=2 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p acks=1 · wait 8s · stop 2 \
+        · produce p t key=k value=a count=3 · wait 1s · delete-records t-0 3 · stop 1 · start 2 · wait 30s · elect unclean t-0 \
+        · produce p t key=k value=b";
+    assert_verdict(deleted, "key-order", (Kept, None));
+    let back = format!("{deleted} · stop 2 · start 1 · wait 30s · elect unclean t-0 · wait 1s");
+    assert_eq!(assert_verdict(&back, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+}
+
+#[test]
+fn reading_an_open_transaction_does_not_test_a_group() {
+    // Why: nothing has been promised for these records yet.
+    let scenario = format!("{GROUP} · producer tx transactional.id=t · begin tx · produce tx orders value=a · wait 1s");
+    assert_verdict(&scenario, "read-all", (NotTested, None));
+}
+
+#[test]
+fn a_closed_consumer_does_not_read_what_its_last_fetch_gets() {
+    // Why: the broker answers a waiting fetch when the next record arrives, but nobody receives that response.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    server.request(1, 1, fetch(&server, 0));
+    server.run(10 * MILLISECOND);
+    server.close(1);
+    server.connect(2, "seed", 1);
+    server.request(2, 1, produce(-1, &["a"]));
+    server.run(SECOND);
+    assert_says(&server.open_recording(), &["Based on 1 record acknowledged and 0 read"]);
+}
+
+#[test]
+fn every_broken_promise_is_explained_from_its_fault_on() {
+    // Why: these three once had an empty explanation.
+    let plain = A.replace("producer p1", "producer p1 enable.idempotence=false batch.size=1");
+    let twice = format!("{plain} · on Produce lose response · produce p1 orders value=a · promise stored-once");
+    assert_says(&run(&twice), &["the response is lost", "p1 retries a batch", "broker-1 appends orders-0@1"]);
+    let reordered = format!("{plain} · on Produce error NOT_ENOUGH_REPLICAS · send p1 orders key=k value=a count=3 · wait 5s");
+    assert_says(&run(&reordered), &["broker-1 refuses p1's Produce request", "p1 retries a batch", "broker-1 appends orders-0@2"]);
+    let next = "consumer c2 topics=orders group=g auto.offset.reset=earliest · wait 1m · promise read-once";
+    let reread =
+        format!("{GROUP} · produce p1 orders · wait 100ms · kill c1 · {next}").replacen("group=g", "group=g enable.auto.commit=false", 1);
+    assert_says(&run(&reread), &["You kill c1", "its session timed out", "c2 reads orders-0@0"]);
+}
+
+#[test]
+fn an_error_takes_one_line_for_all_clients() {
+    // Why: Kafka Connect has twenty clients.
+    let scenario = format!("{A} · producer p2 · on Produce error NOT_ENOUGH_REPLICAS · produce p1 orders");
+    assert_says(
+        &run(&format!("{scenario} · on Produce error NOT_ENOUGH_REPLICAS · produce p2 orders")),
+        &["2 NOT_ENOUGH_REPLICAS (p1, p2)"],
+    );
+}
+
+#[test]
+fn the_odds_of_a_loss_name_their_conditions() {
+    // Why: the same question gave 16 %, 2 % and 0 %, because the disruption, its start and the traffic differed.
+    let conditions = |event, rate, clock| describe_conditions(Lang::En, &OddsPlan { event, rate }, "p1", clock).text();
+    let all = [
+        conditions(Disruption::RollingRestart, None, "0:08"),
+        conditions(Disruption::RollingRestart, None, "0:20"),
+        conditions(Disruption::RollingRestart, Some(10), "0:08"),
+        conditions(Disruption::RollingRestart, Some(100), "0:08"),
+        conditions(Disruption::RackOutage("a".to_owned()), None, "0:08"),
+    ];
+    assert_eq!(BTreeSet::from_iter(&all).len(), all.len(), "{all:?}");
+}
+
+#[test]
+fn a_compacted_record_is_not_lost() {
+    // Why: a replica that copies the log after compaction never sees the record, and may then become the leader.
+    let scenario = "cluster brokers=4 · topic orders replicas=1,2,3 cleanup.policy=compact segment.ms=1000 · producer p1 \
+        · produce p1 orders key=a value=1 · produce p1 orders key=a value=2 · wait 2s · produce p1 orders key=b value=1 · wait 60s \
+        · reassign orders-0 4,3,2 · wait 30s";
+    assert_verdict(scenario, "nothing-lost", (Kept, None));
+    let destroyed = format!("{scenario} · lose-disk 2 · lose-disk 3 · lose-disk 4 · wait 30s");
+    assert_verdict(&destroyed, "nothing-lost", (Broken, Some(Finding::Lost)));
+}
+
+#[test]
+fn a_topic_that_is_deleted_through_zookeeper_loses_nothing() {
+    // Why: there, the brokers delete their logs before the topic is gone.
+    let scenario = "cluster brokers=3 profile=3.9-zk · topic orders · producer p1 · produce p1 orders · delete orders · wait 5s";
+    assert_verdict(scenario, "nothing-lost", (Kept, None));
+}
+
+#[test]
+fn a_group_that_loses_its_offsets_reads_twice() {
+    // Why: this is the usual cause of mass reprocessing, and it looked like a deliberate reset.
+    let scenario = "cluster brokers=3 offsets.topic.replication.factor=1 · topic orders replicas=1,2,3 · producer p1 \
+        · consumer c1 topics=orders group=g auto.offset.reset=earliest · wait 5s · produce p1 orders count=3 · wait 6s \
+        · power-loss coordinator:g · wait 1s · start coordinator:g · wait 90s";
+    assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice))), 3);
+}
+
+#[test]
+fn a_consumer_that_assigns_its_partitions_can_read_twice() {
+    // Why: its reads counted for `read-all`, but not for `read-once`.
+    let consumer = "consumer c2 assign=orders-0 group=b auto.offset.reset=earliest";
+    let scenario = |end| format!("{A} · {consumer} · produce p1 orders · wait 1s · {end} c2 · {consumer} · wait 10s");
+    assert_verdict(&scenario("kill"), "read-once", (Broken, Some(Finding::ReadTwice)));
+    assert_verdict(&scenario("close"), "read-once", (Kept, None));
+}
+
+#[test]
+fn a_late_reader_stays_late_when_it_catches_up() {
+    // Why: the records that had waited longest were never read, so no read showed their wait.
+    let latest = "cluster brokers=3 · topic orders replicas=1/2 · producer p1 · consumer c1 topics=orders group=g · cut c1 2 · wait 15s \
+        · produce p1 orders partition=0 · produce p1 orders partition=1 · wait 1m · heal · wait 1m";
+    assert_verdict(latest, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    let consumer = "consumer c1 topics=orders group=g";
+    let compacted = format!(
+        "cluster brokers=1 · topic orders cleanup.policy=compact segment.ms=1000 · producer p1 · {consumer} · wait 6s \
+        · rate p1 orders 1/s key=a,b · wait 10s · kill c1 · wait 5m · {consumer} · wait 10s"
+    );
+    assert_verdict(&compacted, "read-within 30s", (Broken, Some(Finding::ReadDelay)));
 }

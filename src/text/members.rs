@@ -65,6 +65,14 @@ pub fn describe_reread(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<s
     let (before_at, at) = (format_clock(again.previous_read_at - EPOCH), format_clock(again.at - EPOCH));
     let (before, by) = (name(again.previous_reader), name(again.reader));
     let args = [Arg::Name(&before), Arg::Code(&records), Arg::Text(&before_at), Arg::Name(&by), Arg::Text(&at)];
+    if again.was_committed {
+        return say(
+            lang,
+            "%0 read %1 at %2, and %3 read it again at %4. The offset was committed, but the group resumed from an earlier one.",
+            "%0|이 %2에 읽은 %1|을 %3|이 %4에 다시 읽었습니다. 오프셋은 커밋되었지만 그룹이 그보다 앞에서 다시 시작했습니다.",
+            &args,
+        );
+    }
     if again.previous_reader == again.reader {
         return say(
             lang,

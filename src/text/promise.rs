@@ -3,8 +3,10 @@
 use super::facts::format_position;
 use super::members::describe_reread;
 use super::say::say;
+use super::time::format_exact_duration;
 use super::{Arg, Lang, Rich, format_duration_us};
 use crate::sim::NodeId;
+use crate::sim::SECOND;
 use crate::world::account::{ClientImpactReport, Finding, ReportedClient, WorstCase};
 use crate::world::command::Promise;
 use crate::world::promise::{Outcome, PromiseVerdict};
@@ -12,7 +14,10 @@ use std::rc::Rc;
 
 /// States a promise as a sentence.
 pub fn describe_promise(lang: Lang, promise: &Promise) -> Rich {
-    let within = |en, ko, us: i64| say(lang, en, ko, &[Arg::Text(&format_duration_us(lang, us))]);
+    let within = |en, ko, us: i64| {
+        let limit = if us % (60 * SECOND) == 0 { format_duration_us(lang, us) } else { format_exact_duration(lang, us) };
+        say(lang, en, ko, &[Arg::Text(&limit)])
+    };
     match promise {
         Promise::NothingLost => say(lang, "No acknowledged record is lost", "ack를 받은 레코드는 유실되지 않음", &[]),
         Promise::NothingReadLost => say(lang, "No record is lost after it was read", "읽은 레코드는 유실되지 않음", &[]),
@@ -223,8 +228,8 @@ fn kept_template(promise: &Promise, has_wait: bool) -> Template {
             ("%0 input record|s committed, each by one transaction.", "입력 레코드 %0개를 각각 트랜잭션 하나가 커밋했습니다.")
         }
         Promise::ReadOnce => (
-            "%0 read|s of records, none repeated except after a seek or an offset reset.",
-            "레코드를 %0번 읽었고, seek나 오프셋 초기화 뒤를 빼면 다시 읽은 적은 없습니다.",
+            "%0 read|s of records, none repeated except after a seek or a deliberate offset reset.",
+            "레코드를 %0번 읽었고, seek나 의도한 오프셋 초기화 뒤를 빼면 다시 읽은 적은 없습니다.",
         ),
         Promise::WriteWithin(_) => ("%0 record|s acknowledged, each within %2.", "레코드 %0개가 모두 %2 안에 ack를 받았습니다."),
         Promise::ReadWithin(_) => ("%0 record|s read, each within %2.", "레코드 %0개를 모두 %2 안에 읽었습니다."),

@@ -2,6 +2,7 @@
 
 use super::promise::{describe_evidence, describe_promise};
 use super::say::say;
+use super::time::format_exact_duration;
 use super::{Arg, Lang, Rich, Word, describe_line_error, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
 use crate::lab::review::RunReview;
@@ -12,7 +13,7 @@ use crate::search::fault::{FaultDuration, FaultKind, NodeClass};
 use crate::search::report::{CaseTally, FirstFaultCase, SearchLevel, SearchReport};
 use crate::search::schedule::{FaultStep, ReportedRun};
 use crate::search::trials::RemedyResult;
-use crate::sim::{Micros, SECOND};
+use crate::sim::Micros;
 use crate::world::World;
 use crate::world::command::Promise;
 use crate::world::error::ScenarioError;
@@ -235,12 +236,14 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
             ". 단, 데이터를 파괴하는 전원 꺼짐과 디스크 유실은 시험하지 않음",
         ),
     };
-    let is_race = report.evidence.has_early_acks && matches!(report.question.promise, Promise::NothingLost | Promise::ReadAll);
-    let race = lang.pick(
-        ". With acks=1, records are acknowledged before they are replicated, so other timing can lose them",
-        ". acks=1은 복제 전에 ack를 보내므로 타이밍이 다르면 유실될 수 있음",
-    );
-    format!("{found}{left_out}{}", if is_race { race } else { "" })
+    format!("{found}{left_out}{}", if report.depends_on_timing() { format!(". {}", early_acks_warning(lang)) } else { String::new() })
+}
+
+fn early_acks_warning(lang: Lang) -> &'static str {
+    lang.pick(
+        "With acks=1, records are acknowledged before they are replicated, so other timing can lose them",
+        "acks=1은 복제 전에 ack를 보내므로 타이밍이 다르면 유실될 수 있음",
+    )
 }
 
 /// Says why a search has not tested its promise. The text continues "Not tested:".
@@ -342,14 +345,9 @@ pub fn untried_brokers_label(lang: Lang, count: usize) -> String {
 /// Says how long a fault lasts: "for 15 s" or "for good".
 pub fn fault_duration_label(lang: Lang, lasts: FaultDuration) -> String {
     match lasts.finite() {
-        Some(lasts) => say(lang, "for %0", "%0 동안", &[Arg::Text(&exact_duration(lang, lasts))]).text(),
+        Some(lasts) => say(lang, "for %0", "%0 동안", &[Arg::Text(&format_exact_duration(lang, lasts))]).text(),
         None => lang.pick("for good", "영구").to_owned(),
     }
-}
-
-/// Like `format_duration_us`, but does not round 150 s down to 2 min.
-fn exact_duration(lang: Lang, duration: Micros) -> String {
-    if duration < 100 * SECOND { format_duration_us(lang, duration) } else { format!("{}{}", duration / SECOND, lang.pick(" s", "초")) }
 }
 
 /// Lists faults with their durations: "cut 1 2 for 50 s, kill 1 for good".
@@ -394,7 +392,8 @@ pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
         (Some(SearchOutcome::Broken), _) => ("A new search breaks the promise with %1.", "재탐색에서는 %1에 조건이 깨집니다."),
         (Some(SearchOutcome::NotTested(_)), _) => ("A new search tests nothing: %2.", "재탐색으로는 시험되지 않습니다: %2."),
     };
-    format!("{replay} {}", say(lang, en, ko, &[Arg::Text(&cases), Arg::Text(&faults), Arg::Text(&reason)]).text())
+    let warning = if tried.depends_on_timing { format!(" {}.", early_acks_warning(lang)) } else { String::new() };
+    format!("{replay} {}{warning}", say(lang, en, ko, &[Arg::Text(&cases), Arg::Text(&faults), Arg::Text(&reason)]).text())
 }
 
 /// Says what a remedy costs: the situations in which a steady stream of writes waited longer for an ack with the remedy than without.
@@ -407,7 +406,7 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
             Situation::LeaderDown => ("%0 instead of %1 if the leader is down for %2", "리더가 %2 동안 죽으면 %1 대신 %0"),
             Situation::FoundFaults => ("%0 instead of %1 with the faults of this run", "이 실행의 장애에서 %1 대신 %0"),
         };
-        let [with, without] = [waits.with, waits.without].map(|wait| exact_duration(lang, wait));
+        let [with, without] = [waits.with, waits.without].map(|wait| format_exact_duration(lang, wait));
         say(lang, en, ko, &[Arg::Text(&with), Arg::Text(&without), Arg::Text(&outage)]).text()
     };
     let longer: Vec<String> = tried.waits.iter().filter(|waits| waits.is_longer()).map(longer).collect();

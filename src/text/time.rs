@@ -36,6 +36,11 @@ pub fn format_duration_us(lang: Lang, us: i64) -> String {
     }
 }
 
+/// Like `format_duration_us`, but does not round 150 s down to 2 min.
+pub(super) fn format_exact_duration(lang: Lang, us: i64) -> String {
+    if us < 100_000_000 { format_duration_us(lang, us) } else { format!("{}{}", us / 1_000_000, lang.pick(" s", "초")) }
+}
+
 /// Like `format_duration_us`, but shows one decimal for durations from 1 to 10 ms (`1.8 ms`). At that scale, the decimal can show which
 /// event came first.
 pub(super) fn format_precise_duration_us(lang: Lang, us: i64) -> String {

@@ -146,7 +146,8 @@ class Scenario:
 
     def finish(self):
         partitions = self.cluster.partitions
-        for line in ["on off", *self.cluster.repair(), *(f"poll {name} on" for name in self.consumers), "wait 4s"]:
+        # A deposed leader can still serve reads for a moment after the repair, so read in short steps.
+        for line in ["on off", *self.cluster.repair(), *(f"poll {name} on" for name in self.consumers), *["wait 100ms"] * 40]:
             self.lines.append(line)
             self.read()
         self.lines += [f"elect unclean t-{partition}" for partition in partitions]

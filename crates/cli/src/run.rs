@@ -116,7 +116,9 @@ pub(crate) fn read_scenario(file: &str) -> io::Result<String> {
         return link::decode(link).map(|link| link.scenario).map_err(|error| io::Error::other(error.to_string()));
     }
     if file != "-" {
-        return std::fs::read_to_string(file);
+        // A report writes a long link to a file.
+        let text = std::fs::read_to_string(file)?;
+        return Ok(text.trim().strip_prefix('#').and_then(|link| link::decode(link).ok()).map_or(text, |link| link.scenario));
     }
     let mut text = String::new();
     io::stdin().read_to_string(&mut text)?;

@@ -184,6 +184,11 @@ impl ZooKeeper {
         }
     }
 
+    /// Whether a topic is marked for deletion. Its replicas are deleted before its metadata is.
+    pub fn is_deleting(&self, topic: &Topic) -> bool {
+        self.deletions.contains(topic)
+    }
+
     /// Ends a session, and deletes its ephemeral nodes.
     fn end_session(&mut self, session: u64, expired: bool, out: &mut Effects) {
         let silent = self.sessions.iter().find(|s| s.id == session && expired).map(|s| s.timeout);

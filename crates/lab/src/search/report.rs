@@ -174,6 +174,11 @@ pub struct SearchReport {
 }
 
 impl SearchReport {
+    /// Whether a producer with acks=1 was merely lucky if no record was lost: with slower followers, one fault is enough.
+    pub fn depends_on_timing(&self) -> bool {
+        self.evidence.has_early_acks && matches!(self.question.promise, Promise::NothingLost | Promise::ReadAll)
+    }
+
     /// Whether the promise is kept, broken or not tested. It is kept only if the search is complete and has exercised the promise.
     pub fn outcome(&self) -> SearchOutcome {
         if self.found.is_some() || self.random.broken > 0 || self.levels.iter().any(|level| level.tally.broken > 0) {

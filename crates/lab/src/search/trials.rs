@@ -32,13 +32,15 @@ pub struct RemedyResult {
     pub faults: usize,
     /// The number of cases and random runs that the repeated search has tried.
     pub cases: u64,
+    /// See [`SearchReport::depends_on_timing`].
+    pub depends_on_timing: bool,
     pub waits: Vec<AckWaits>,
 }
 
 impl RemedyResult {
     /// Whether the remedy saves the found run, and the repeated search found nothing. `None` until that is known.
     pub fn helps(&self) -> Option<bool> {
-        self.search.as_ref().map(|search| *search == SearchOutcome::Kept && self.replay != SearchOutcome::Broken)
+        self.search.as_ref().map(|search| *search == SearchOutcome::Kept && self.replay != SearchOutcome::Broken && !self.depends_on_timing)
     }
 }
 
@@ -96,6 +98,7 @@ impl RemedyTrials {
             Some(found) => found.steps.len(),
             None => level.faults.saturating_sub(usize::from(!is_broken && !level.is_done)),
         };
+        result.depends_on_timing = !is_broken && report.depends_on_timing();
         result.search = (is_broken || !goes_on).then(|| report.outcome());
         true
     }
@@ -121,6 +124,7 @@ impl RemedyTrials {
             search: None,
             faults: 0,
             cases: 0,
+            depends_on_timing: false,
             waits: availability::compare(&self.waits_without, &availability::measure(base, &search.report().question.meanwhile, &found)),
         };
         Some((result, search))

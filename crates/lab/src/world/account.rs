@@ -94,6 +94,8 @@ pub struct ClientAccounting {
     /// The groups of each consumer, most recently joined last. An external client can be in several groups if several programs share its
     /// client id.
     groups: SortedMap<NodeId, Vec<Rc<str>>>,
+    /// The group that keeps the offsets of each consumer that assigns its partitions itself.
+    offset_groups: SortedMap<NodeId, Rc<str>>,
     /// The start of each simulated consumer that has not been assigned a partition yet. Records wait for it from then on.
     starting: SortedMap<NodeId, Micros>,
     /// The groups without members. A commit for such a group resets its offsets.
@@ -150,6 +152,10 @@ impl ClientAccounting {
             }
             for (partition, position) in consumer.client.positions() {
                 account.init_reader(world, *node, partition, position.valid_offset());
+                if let (None, Some(group), Some(next)) = (group, &consumer.group, position.valid_offset()) {
+                    account.on_reads_for_group(*node, group, std::slice::from_ref(partition));
+                    account.audit.begin_group(world, group, partition, next, Some(*node));
+                }
             }
         }
         for (node, client) in world.outside_clients().filter(|(node, _)| world.is_up(**node)) {
@@ -328,6 +334,7 @@ impl ClientAccounting {
                 }
             }
             Fact::PartitionsAssigned { group, partitions, .. } => self.on_assigned(at, node, group, partitions),
+            Fact::ReadsForGroup { group, partitions } => self.on_reads_for_group(node, group, partitions),
             Fact::PartitionsRevoked { partitions, .. } => self.release(at, node, |partition| partitions.contains(partition)),
             Fact::PollOverdue { .. } => self.release(at, node, |_| true),
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {

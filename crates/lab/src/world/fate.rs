@@ -12,6 +12,7 @@ use crate::kafka::errors::Exception;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
 use crate::kafka::record::{OffsetRange, RecordId, TopicPartition};
+use crate::kafka::zookeeper::ZooKeeper;
 use crate::sim::{Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -134,6 +135,8 @@ struct PartitionLedger {
     appended: RecordSet,
     /// Like `appended`, with the transaction markers.
     written: RecordSet,
+    /// The highest offset up to which a leader has deleted records on purpose.
+    deleted_to: i64,
     acknowledged: RecordSet,
     failed: RecordSet,
     committed: RecordSet,
@@ -380,9 +383,12 @@ impl RecordLedger {
     pub(super) fn losses(&self, cluster: &Cluster, partition: &TopicPartition) -> Losses {
         let Some(of) = self.partitions.get(partition).filter(|of| !of.written.is_empty()) else { return Losses::default() };
         let mut gone = of.gone.clone();
-        if !cluster.leader(partition).is_some_and(|leader| cluster.is_up(NodeId(leader))) || leader_log(cluster, partition).is_none() {
+        let is_led =
+            cluster.leader(partition).is_some_and(|leader| cluster.is_up(NodeId(leader))) && leader_log(cluster, partition).is_some();
+        let is_deleted = |zookeeper: &ZooKeeper| zookeeper.is_deleting(&partition.topic) || cluster.partitions(&partition.topic).is_empty();
+        if !is_led && !cluster.zookeeper.as_ref().is_some_and(is_deleted) {
             let logs = cluster.brokers.values().filter_map(|broker| broker.log(partition));
-            gone.add_all(&logs.fold(of.written.clone(), |missing, log| missing.missing_in(log)));
+            gone.add_all(&logs.fold(of.written.clone(), |missing, log| of.missing_in(&missing, log)));
         }
         let mut lost = gone.clone();
         if !lost.is_empty() {
@@ -399,6 +405,11 @@ impl RecordLedger {
         let open = self.transactions.values().flat_map(|transaction| &transaction.acknowledged);
         open.filter(|(of, _)| of == partition).for_each(|(_, range)| records.add(*range));
         records
+    }
+
+    /// Whether a record was acknowledged, and its transaction, if it has one, was committed.
+    pub fn is_promised(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> bool {
+        self.fate(partition, position).acknowledged && !self.uncommitted(partition).has(position)
     }
 
     /// The losses of every existing partition that has any.
@@ -509,6 +520,15 @@ impl PartitionLedger {
         for set in [&mut self.written, &mut self.appended].into_iter().chain(self.producers.iter_mut().map(|(_, sent)| sent)) {
             *set = set.without(&removed);
         }
+        self.deleted_to = self.deleted_to.max(offset);
+    }
+
+    /// The part of `written` records that a log lacks. After an unclean election, new records can take offsets that another replica has
+    /// deleted. That replica never had them.
+    fn missing_in(&self, written: &RecordSet, log: &Log) -> RecordSet {
+        let mut missing = written.within(0..self.deleted_to.min(log.start_offset()));
+        missing.add_all(&written.missing_in(log));
+        missing
     }
 
     /// Marks a range of records as acknowledged. `leading` holds the current leader's log and high watermark, if there is a leader.
@@ -536,9 +556,9 @@ impl PartitionLedger {
         if leader_epoch < self.failover.leader_epoch {
             return;
         }
-        // An unclean election can bring records back, but not those before the start of the new leader's log.
-        self.gone = self.gone.within(0..log.start_offset());
-        self.gone.add_all(&self.written.missing_in(log));
+        // An unclean election can bring records back, but not those at offsets that the new leader has removed.
+        self.gone = self.gone.at_removed_offsets(log);
+        self.gone.add_all(&self.missing_in(&self.written, log));
         let before = std::mem::replace(&mut self.lost, self.gone.intersection(&self.appended).without(&self.aborted));
         let lucky = self.early.take().is_some_and(|position| log_has(log, position));
         let kept = self.acknowledged.without(&self.lost).last();

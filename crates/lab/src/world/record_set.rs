@@ -1,7 +1,7 @@
 //! Sets of records in a partition, stored as ranges of offsets for each leader epoch.
 
 use crate::kafka::log::Log;
-use crate::kafka::record::OffsetRange;
+use crate::kafka::record::{OffsetRange, RecordBatch};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
@@ -104,13 +104,26 @@ impl RecordSet {
         self.0.iter().map(|s| OffsetRange { from: s.from.max(offsets.start), to: s.to.min(offsets.end), ..*s }).collect()
     }
 
-    /// The records that a log lacks. Records before the log's start were deleted on purpose, so they do not count.
+    /// The records that a log lacks. Those that it has deleted or compacted do not count.
     pub(super) fn missing_in(&self, log: &Log) -> RecordSet {
         let missing = |range: &OffsetRange| {
             let (from, (had_from, had_to)) = (range.from.max(log.start_offset()), offsets_of(log, range.epoch));
             [OffsetRange { from, to: range.to.min(had_from), ..*range }, OffsetRange { from: from.max(had_to), ..*range }]
         };
-        self.0.iter().flat_map(missing).collect()
+        let missing: RecordSet = self.0.iter().flat_map(missing).collect();
+        missing.without(&missing.at_removed_offsets(log))
+    }
+
+    /// The records at offsets that a log has removed on purpose: before its start, or in a gap that compaction has left. A follower that
+    /// copies a compacted log never learns the leader epochs of the gaps.
+    pub(super) fn at_removed_offsets(&self, log: &Log) -> RecordSet {
+        let mut removed = self.within(0..log.end_offset());
+        for range in &self.0 {
+            let from = range.from.max(log.start_offset());
+            let held = |batch: &RecordBatch| OffsetRange { from: batch.base_offset.max(from), to: batch.next_offset(), ..*range };
+            log.batches(from, range.to).for_each(|batch| removed.remove(held(batch)));
+        }
+        removed
     }
 
     pub(super) fn has(&self, position: OffsetAndEpoch) -> bool {

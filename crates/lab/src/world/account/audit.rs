@@ -105,6 +105,10 @@ impl Audit {
         self.topic(partition).partitions.entry(partition.partition).or_default()
     }
 
+    pub(super) fn was_compacted(&self, partition: &TopicPartition) -> bool {
+        self.topics.get(&partition.topic).and_then(|topic| topic.partitions.get(&partition.partition)).is_some_and(|of| of.was_compacted)
+    }
+
     fn groups(&mut self, partition: &TopicPartition) -> impl Iterator<Item = &mut GroupProgress> {
         self.partition(partition).groups.iter_mut().map(|(_, progress)| progress)
     }

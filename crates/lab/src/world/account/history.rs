@@ -56,6 +56,11 @@ impl History {
         self.log.get(at).filter(|batch| batch.first <= offset).map(|batch| batch.stored)
     }
 
+    /// The first offset that was stored after the time `at`, and the fact that stored it.
+    pub(super) fn first_stored_after(&self, at: Micros) -> Option<(i64, FactAt)> {
+        self.log.get(self.log.partition_point(|batch| batch.stored.at <= at)).map(|batch| (batch.first, batch.stored))
+    }
+
     /// The fact that revealed the loss of this record, and its time.
     pub(super) fn lost_at(&self, record: OffsetAndEpoch) -> Option<FactAt> {
         let is_it = |batch: &&BatchHistory| batch.epoch == record.epoch && (batch.first..=batch.last).contains(&record.offset);

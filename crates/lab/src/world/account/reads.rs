@@ -41,6 +41,10 @@ pub(super) struct ReaderProgress {
     pub(super) was_caught_up: bool,
     /// The group's committed offset.
     pub(super) committed: i64,
+    /// Whether the reader has not read since it was given its position. A lost commit can make that position lower than `committed`.
+    is_resuming: bool,
+    /// The highest committed offset that the group has not resumed from.
+    ignored_commit: i64,
     /// The consumer that read most recently, and the time of that read.
     pub(super) last: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
@@ -88,6 +92,24 @@ impl ClientAccounting {
         }
     }
 
+    /// Lets the reads of a consumer that assigns its partitions itself count for the group that keeps its offsets. The consumer waits for
+    /// records on its own, because the group has no members that could tell when it is done.
+    pub(super) fn on_reads_for_group(&mut self, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
+        let is_new = self.offset_groups.insert(node, group.clone()).is_none();
+        for partition in partitions {
+            let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
+            let own = readers.get(&ReportedClient::Consumer(node)).filter(|_| is_new).map(|own| (own.read_to, own.last));
+            let reader = readers
+                .entry(ReportedClient::Group(group.clone()))
+                .or_insert_with(|| ReaderProgress { is_done: true, ..Default::default() });
+            if let Some((read_to, last)) = own {
+                (reader.read_to, reader.last) = (reader.read_to.max(read_to), last.or(reader.last));
+            }
+            // An external consumer reveals its group with every commit, and a simulated one when it starts.
+            reader.is_resuming |= !self.outside.contains(&node);
+        }
+    }
+
     /// Lets the records of new partitions wait for the groups that are reading the topic.
     pub(super) fn on_partitions_added(&mut self, at: Micros, topic: &Topic, indexes: Range<i32>) {
         let readers = self.partitions.get(&TopicPartition::new(topic, 0)).into_iter().flat_map(|of| &of.readers);
@@ -119,6 +141,7 @@ impl ClientAccounting {
             return;
         }
         (of.end, of.leader_epoch) = (end, leader_epoch);
+        of.readers.iter_mut().for_each(|(_, reader)| reader.read_to = reader.read_to.min(end));
         while let Some(last) = of.keyed.pop_back() {
             if last.offset < end {
                 of.keyed.push_back(last);
@@ -161,16 +184,21 @@ impl ClientAccounting {
         let Some((first, last)) = ranges.first().zip(ranges.last()).map(|(first, last)| (first.from, last.to - 1)) else { return };
         let (at, node) = (entry.at, entry.node);
         self.tallies.reads.record_event(at);
-        let readers: Vec<ReportedClient> = self.readers_of(node, partition, first).collect();
-        let is_member = readers.len() > 1;
+        let mut readers: Vec<ReportedClient> = self.readers_of(node, partition, first).collect();
+        let (is_member, was_compacted) = (readers.len() > 1, self.audit.was_compacted(partition));
+        readers.extend(self.offset_groups.get(&node).filter(|_| !is_member).cloned().map(ReportedClient::Group));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let of = self.partitions.entry(partition.clone()).or_default();
         for client in readers {
-            let is_group = matches!(client, ReportedClient::Group(_));
-            let unread = of.history.stored_at(first.max(of.readers.get(&client).map_or(first, |reader| reader.read_to)));
+            // A read counts once for its partition: for the group of a member, and otherwise for the consumer.
+            let is_primary = matches!(client, ReportedClient::Group(_)) == is_member;
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
+            // A record that was compacted before the reader came to it has waited too.
+            let compacted =
+                reader.next.filter(|_| was_compacted).and_then(|next| of.history.stored_at(next.min(first).max(reader.read_to)));
+            let unread = compacted.or_else(|| of.history.stored_at(first.max(reader.read_to)));
             let (read_to, before) = (reader.read_to, reader.last);
-            if let Some(stored) = unread.filter(|_| is_group || !is_member) {
+            if let Some(stored) = unread.filter(|_| is_primary) {
                 let from = stored.at.max(reader.since);
                 let (partition, offset, client) = (partition.clone(), read_to.max(first), Some(client.clone()));
                 self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
@@ -179,15 +207,18 @@ impl ClientAccounting {
             reader.next = reader.next.max(Some(last + 1));
             reader.last = Some((node, at));
             if let Some(since) = reader.waits_since.take() {
-                self.tallies.add_stall(&client, is_group || !is_member, ClientWait::new(Some(partition), since, at));
+                self.tallies.add_stall(&client, is_primary, ClientWait::new(Some(partition), since, at));
             }
-            let committed = reader.committed;
             let is_owner = reader.owner == Some(node);
+            if (is_owner || !is_member) && std::mem::take(&mut reader.is_resuming) && first < reader.committed {
+                (reader.ignored_commit, reader.committed) = (reader.ignored_commit.max(reader.committed), first);
+            }
+            let (committed, was_committed) = (reader.committed, first < reader.ignored_commit);
             self.tallies.clients.entry(client.clone()).or_default().read += records;
-            if is_group || !is_member {
+            if is_primary {
                 self.tallies.partition(partition).read += records;
             }
-            // A reread below the committed offset is not counted, because the offsets were reset on purpose. Share groups are skipped too,
+            // A reread below the committed offset is not counted, because the consumer has sought on purpose. Share groups are skipped too,
             // because the leader counts their redeliveries.
             let is_counted = matches!(&client, ReportedClient::Group(group) if !self.shared.contains(group));
             if let (true, Some((before, before_at))) = (is_counted && first < read_to, before)
@@ -203,7 +234,8 @@ impl ClientAccounting {
                     previous_read_at: before_at,
                     reader: node,
                     at,
-                    is_owner,
+                    is_owner: is_owner || !is_member,
+                    was_committed,
                     fact,
                 };
                 if last - first >= self.largest_reread.as_ref().map_or(0, |worst| worst.last - worst.first + 1) {
@@ -234,7 +266,7 @@ impl ClientAccounting {
                         let (case, client) =
                             (WorstCase::of_record(partition, keyed.offset, Some(FactAt { at, fact }), at), Some(client.clone()));
                         // The audit of the log finds the reordering within one partition.
-                        let is_new = *read_in != partition.partition && (is_group || !is_member);
+                        let is_new = *read_in != partition.partition && is_primary;
                         self.tallies.findings.add(Finding::OutOfOrder, u64::from(is_new), Some(WorstCase { client, ..case }));
                     }
                     Some(known) => *known = (keyed.record.number, partition.partition),
@@ -256,8 +288,18 @@ impl ClientAccounting {
         let starts_anew = reset && self.is_unassigned_external(&ReportedClient::Consumer(node));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let of = self.partitions.entry(partition.clone()).or_default();
+        if let Some(reader) = self.offset_groups.get(&node).and_then(|group| of.readers.get_mut(&ReportedClient::Group(group.clone()))) {
+            reader.is_resuming |= reset;
+        }
         for client in readers {
-            let reader = of.readers.entry(client).or_insert_with(|| ReaderProgress::new(started_at));
+            let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
+            // With `auto.offset.reset=latest`, a late first position passes over records that were written for a running consumer.
+            let passed = of.history.first_stored_after(reader.since).filter(|(offset, _)| *offset < to && reader.next.is_none());
+            if let Some((offset, stored)) = passed.filter(|_| reset && matches!(client, ReportedClient::Group(_))) {
+                let case = WorstCase { partition: partition.clone(), offset, client: Some(client), from: stored.at, to: at, fact: None };
+                self.tallies.findings.add_wait(Finding::ReadDelay, case);
+            }
+            reader.is_resuming |= reset;
             if starts_anew && reader.was_caught_up {
                 (reader.since, reader.waits_since) = (at, None);
             }
@@ -277,7 +319,7 @@ impl ClientAccounting {
             let group = ReportedClient::Group(group.clone());
             let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
             let reader = readers.entry(group).or_insert_with(|| ReaderProgress::new(started_at));
-            reader.is_done = false;
+            (reader.is_done, reader.is_resuming) = (false, true);
             let next = reader.next;
             if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
                 self.release(at, former, |other| other == partition);

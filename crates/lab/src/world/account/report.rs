@@ -63,6 +63,8 @@ pub struct Reread {
     /// Whether the consumer owned the partition when it reread the records. This can be false, because a paused member keeps reading until
     /// it learns that it lost the partition.
     pub is_owner: bool,
+    /// Whether the group had committed beyond the first record, and then resumed from an earlier offset.
+    pub was_committed: bool,
     /// The number of the fact that reports the second read.
     pub fact: u64,
 }

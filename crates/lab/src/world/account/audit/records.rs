@@ -178,7 +178,8 @@ impl Records {
         for history in self.keys.values().filter(|history| history.is_suspect) {
             let copy = |(identity, sequence, index): &(Identity, u64, usize)| (*identity, *sequence, self.records[identity].copies[*index]);
             let mut copies: Vec<_> = history.appends.iter().map(copy).filter(|(.., copy)| counts(copy)).collect();
-            copies.sort_by_cached_key(|(.., copy)| copy.position.offset);
+            // After an unclean election, new records can take the offsets of deleted ones, so the epoch comes first.
+            copies.sort_by_cached_key(|(.., copy)| copy.position);
             let (mut seen, mut latest) = (BTreeSet::new(), None::<(u64, &TrackedRecord)>);
             for (identity, sequence, copy) in copies.into_iter().filter(|(identity, ..)| seen.insert(*identity)) {
                 let record = &self.records[&identity];

@@ -270,7 +270,7 @@ impl<'a> Fates<'a> {
             let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
             summary.tallies.findings.add(Finding::FetchedBeforeRestart, 1, Some(case));
         }
-        summary.coverage.read_by_groups += progress.read.without(&self.aborted).len();
+        summary.coverage.read_by_groups += progress.read.without(&self.aborted).without(&self.open).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
         summary.coverage.transactional_inputs += expected.within(0..committed).len();
     }
