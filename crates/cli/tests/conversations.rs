@@ -112,8 +112,9 @@ fn the_conversations_cover_every_version_of_every_api() {
         schema::apis().flat_map(|(api, versions)| versions.map(move |version| (api.to_owned(), version))).collect();
     for step in conversations(&own_folder(), "").into_iter().flat_map(|(_, conversation)| conversation.steps) {
         let Action::Request { api, versions, .. } = step.action else { continue };
-        // A cluster without an authorizer rejects all requests about ACLs.
-        for (version, _) in versions.zip(&step.responses).filter(|(_, response)| !has_error(response) || api.ends_with("Acls")) {
+        // The recorded cluster has no authorizer and no SASL, so it rejects all requests about these.
+        let is_disabled = api.ends_with("Acls") || api.starts_with("Sasl");
+        for (version, _) in versions.zip(&step.responses).filter(|(_, response)| !has_error(response) || is_disabled) {
             missing.remove(&(api.clone(), version));
         }
     }

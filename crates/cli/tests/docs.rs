@@ -17,8 +17,6 @@ const GENERATED_MARKER: &str =
     "<!-- The rest of this file is generated. To update it: UPDATE_DOCS=1 cargo test -p kafka-playground-cli --test docs -->\n";
 /// The commands that exist only with the feature `dev-tools`. The generated reference must be the same with and without that feature.
 const DEV_TOOLS: [&str; 3] = ["fuzz", "storm", "generate-log"];
-/// The link to the latest release. It points to a GitHub page, not to a file in the repository.
-const RELEASES_LINK: &str = "../../releases/latest";
 
 /// The parts of a Markdown file that are checked.
 #[derive(Default)]
@@ -296,7 +294,7 @@ fn relative_links_resolve() {
     // Moving a file or renaming a heading breaks links in other files.
     let mut errors = Vec::new();
     for document in documents() {
-        for link in document.links.iter().filter(|link| !link.contains(':') && *link != RELEASES_LINK) {
+        for link in document.links.iter().filter(|link| !link.contains(':')) {
             if let Err(error) = check_link(&document, link) {
                 errors.push(format!("{}: the link {link} {error}", document.path.display()));
             }

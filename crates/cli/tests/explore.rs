@@ -137,3 +137,28 @@ fn no_process_outlives_a_timeout_or_an_interrupt() {
     assert_eq!(explore.wait().unwrap().code(), Some(2));
     assert!(!is_running(&folder, "pid"));
 }
+
+#[test]
+fn an_interrupted_exploration_is_no_all_clear() {
+    // Why: a CI job that is cancelled must not pass. This test ignores the responses, so every run passes.
+    let folder = folder("interrupted");
+    let explore = start(&folder, "explore,cluster.txt", "sh write app; echo >> runs");
+    while fs::read(folder.join("runs")).map_or(0, |runs| runs.len()) < 4 {
+        sleep(Duration::from_millis(20));
+    }
+    Command::new("sh").args(["-c", &format!("kill -INT {}", explore.id())]).status().unwrap();
+    let Output { status, stdout, .. } = explore.wait_with_output().unwrap();
+    let said = String::from_utf8(stdout).unwrap();
+    assert!(status.code() == Some(2) && said.contains("Interrupted before a finding"), "{said}");
+}
+
+#[test]
+fn a_fault_file_with_a_mistake_is_refused() {
+    // Why: otherwise it would never strike, and the exploration would pass without it.
+    let folder = folder("catalogue");
+    fs::create_dir(folder.join("own")).unwrap();
+    for text in ["# exposes: no-such-mistake\nkill 1\n", "kil 1\n"] {
+        fs::write(folder.join("own/mine.txt"), text).unwrap();
+        assert_eq!(run(&folder, "explore,cluster.txt,--catalogue,own,--time-limit,2s", "sh write app; true").0, Some(2), "{text}");
+    }
+}

@@ -42,7 +42,10 @@ pub(super) enum PlanResult {
     Found(Box<Finding>),
     /// The plan did harm with the same cause as an earlier finding. It was not repeated.
     SameCause(String),
-    Unclear(String),
+    Unclear {
+        reason: String,
+        output: String,
+    },
     NotStruck(String),
     LeftOut(String),
 }
@@ -97,21 +100,21 @@ impl<'a> Driver<'a> {
     }
 
     fn try_plan(&self, plan: &Plan) -> PlanResult {
-        let no_process = |client: &str, reason| PlanResult::LeftOut(format!("{client} can't be crashed or stopped: {reason}"));
+        let no_process = |reason| PlanResult::LeftOut(format!("the client can't be crashed or stopped: {reason}"));
         let known = lock(&self.unreachable).clone();
         let signalled = plan.signalled_clients();
-        if let Some((client, reason)) = signalled.iter().find_map(|client| known.get_key_value(client)) {
-            return no_process(client, *reason);
+        if let Some(reason) = signalled.iter().find_map(|client| known.get(client)) {
+            return no_process(*reason);
         }
         match self.runner.try_plan(plan, Some(self.deadline)) {
             Verdict::Passed => PlanResult::Passed,
             Verdict::NotStruck(reason) => PlanResult::NotStruck(reason),
-            Verdict::Unclear(reason) => PlanResult::Unclear(reason.to_owned()),
+            Verdict::Unclear { reason, output } => PlanResult::Unclear { reason: reason.to_owned(), output },
             Verdict::Cancelled if is_interrupted() => PlanResult::LeftOut("the exploration was stopped".to_owned()),
             Verdict::Cancelled => PlanResult::LeftOut("the time limit was reached".to_owned()),
-            Verdict::NoProcess { client, reason } => {
+            Verdict::NoProcess(reason) => {
                 lock(&self.unreachable).extend(signalled.into_iter().map(|client| (client, reason)));
-                no_process(&client, reason)
+                no_process(reason)
             }
             Verdict::Harm(harm) => self.investigate(plan, *harm),
         }
@@ -124,10 +127,12 @@ impl<'a> Driver<'a> {
             return PlanResult::SameCause(known.to_owned());
         }
         let mut finding = self.repeat(plan.clone(), harm);
-        if finding.harmful_runs < MIN_HARMFUL_RUNS && is_interrupted() {
-            return PlanResult::Unclear("the run failed, but the exploration was stopped before that was repeated".to_owned());
-        } else if finding.harmful_runs < MIN_HARMFUL_RUNS && finding.harm.broken.is_empty() {
-            return PlanResult::Unclear(format!("the test failed in only {} of {RUNS_PER_FINDING} runs", finding.harmful_runs));
+        if finding.harmful_runs < MIN_HARMFUL_RUNS && (is_interrupted() || finding.harm.broken.is_empty()) {
+            let reason = match is_interrupted() {
+                true => "the run failed, but the exploration was stopped before that was repeated".to_owned(),
+                false => format!("the test failed in only {} of {RUNS_PER_FINDING} runs", finding.harmful_runs),
+            };
+            return PlanResult::Unclear { reason, output: finding.harm.output };
         }
         while let Some(simpler) = self.shrink(&finding) {
             finding = simpler;

@@ -27,13 +27,13 @@ pub(super) enum Verdict {
     Passed,
     /// The fault never struck, for this reason.
     NotStruck(String),
-    /// A fault of this client's process is not possible, for this reason.
-    NoProcess {
-        client: String,
+    /// A fault of a client's process is not possible, for this reason.
+    NoProcess(&'static str),
+    /// The test failed with this output, but that shows no harm, for this reason.
+    Unclear {
         reason: &'static str,
+        output: String,
     },
-    /// The test failed, but that shows no harm, for this reason.
-    Unclear(&'static str),
     Harm(Box<Harm>),
     /// The run was stopped because the exploration ended.
     Cancelled,
@@ -70,7 +70,7 @@ impl Judge<'_> {
                 return Verdict::NotStruck(format!("The process of {client} had already ended."));
             }
             let reason = if cfg!(target_os = "linux") { "it runs in the test's own process; see --app" } else { "that needs Linux" };
-            return Verdict::NoProcess { client: client.to_string(), reason };
+            return Verdict::NoProcess(reason);
         }
         let is_required = |line: &str| self.plan.required.iter().any(|required| required.ends_with(line));
         if let Some((line, error)) = test.review.unapplied.iter().find(|(line, _)| is_required(line)) {
@@ -84,10 +84,11 @@ impl Judge<'_> {
             }
             let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
             if ended.next_back().is_some_and(|gone| !self.has_reconnected(gone)) {
-                return Verdict::Unclear("the application did not connect again after it was ended; if nothing restarts it, see --app");
+                let reason = "the application did not connect again after it was ended; if nothing restarts it, see --app";
+                return Verdict::Unclear { reason, output };
             }
             if let Some(reason) = self.excuse().or((!of_spared.is_empty()).then_some("the fault harmed the test's own clients")) {
-                return Verdict::Unclear(reason);
+                return Verdict::Unclear { reason, output };
             }
         }
         let (signs, name) = (self.signs(), |node| test.world.name(node));

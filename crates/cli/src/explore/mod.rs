@@ -9,9 +9,11 @@ mod report;
 mod runner;
 
 use crate::search::parse_shard;
+use crate::serve::ports::ListenerOptions;
+use crate::serve::security::SecurityArgs;
 use crate::serve::test::FinishedTest;
-use crate::serve::{ProcessOptions, open_for_clients, parse_app, span};
-use crate::{EXIT_ERROR, EXIT_SUCCESS, run};
+use crate::serve::{ProcessOptions, ScenarioArgs, parse_app, span};
+use crate::{EXIT_ERROR, EXIT_SUCCESS};
 use catalogue::Recipe;
 use driver::{Driver, PlanResult};
 use kafka_playground::sim::Micros;
@@ -45,8 +47,8 @@ const MAX_OUTPUT_LINES: usize = 20;
 /// Example: kafka-playground explore --client billing --jobs 6 -- pytest tests/test_orders.py
 #[derive(clap::Args)]
 pub(crate) struct ExploreArgs {
-    /// A scenario file that sets up the cluster, its topics and its promises [default: three brokers]
-    file: Option<String>,
+    #[command(flatten)]
+    scenario: ScenarioArgs,
     /// Strike only the clients with this client.id, and spare those of the test itself. `*` matches any text [default: all clients]
     #[arg(long, value_name = "NAME")]
     client: Vec<String>,
@@ -92,6 +94,8 @@ pub(crate) struct ExploreArgs {
     /// Also write the results as JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
+    #[command(flatten)]
+    security: SecurityArgs,
     /// The test command
     #[arg(last = true, required_unless_present = "list")]
     command: Vec<String>,
@@ -132,12 +136,11 @@ impl ExploreArgs {
     }
 
     fn runner(&self) -> io::Result<Runner> {
-        let file = self.file.as_deref().unwrap_or_default();
-        let scenario = if file.is_empty() { String::new() } else { run::read_scenario(file)? };
-        open_for_clients(&scenario).map_err(|error| io::Error::other(format!("{file}:{}: {}", error.line, error.cause)))?;
+        let (scenario, _) = self.scenario.open().map_err(io::Error::other)?;
         Ok(Runner {
             setup: with_quick_settings(&scenario),
             processes: ProcessOptions { test: self.command.clone(), app: self.app.clone(), folder: None },
+            listener: ListenerOptions { security: self.security.load(&[])?, ..Default::default() },
             clients: self.client.clone(),
             run_limit: duration(self.run_limit.unwrap_or(self.time_limit)),
             free_slots: (Mutex::new(self.jobs.get()), Condvar::new()),

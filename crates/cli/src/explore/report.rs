@@ -14,6 +14,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, iter};
 
+/// The subfolder that keeps the last unclear run of each fault.
+const UNCLEAR_FOLDER: &str = "unclear";
 const MAX_OUTPUT_LINES: usize = 3;
 const MAX_OUTPUT_LINE_CHARS: usize = 200;
 
@@ -34,6 +36,8 @@ impl Report<'_> {
             writeln!(out, "\nFinding {}: {text}", self.findings.len() + 1).and_then(|()| out.flush())?;
             self.save(finding, &text)?;
             self.findings.insert(finding.cause().to_owned(), (text, elapsed));
+        } else if let PlanResult::Unclear { output, .. } = &result {
+            save_files(&self.folder.join(UNCLEAR_FOLDER).join(&plan.name), &[("faults", &self.fault_file(&plan)), ("output", output)])?;
         }
         self.results.push((plan, result));
         Ok(())
@@ -82,11 +86,12 @@ impl Report<'_> {
             format!("#{}\n", encode_link(&lab, &finding.plan.name, ""))
         });
         let link = link.unwrap_or_else(|| "The run is too long for a link. Open run.txt in the lab.\n".to_owned());
-        let faults = format!("{}{}", self.runner.setup, finding.plan.to_text());
-        let files = [("faults", &*faults), ("output", &harm.output), ("run", &harm.recording), ("link", &link), ("finding", text)];
-        let write = |(name, text): (&str, &str)| fs::write(folder.join(name).with_extension("txt"), text);
-        let written = fs::create_dir_all(&folder).and_then(|()| files.into_iter().try_for_each(write));
-        written.map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", folder.display())))
+        let faults = self.fault_file(&finding.plan);
+        save_files(&folder, &[("faults", &faults), ("output", &harm.output), ("run", &harm.recording), ("link", &link), ("finding", text)])
+    }
+
+    fn fault_file(&self, plan: &Plan) -> String {
+        format!("{}{}", self.runner.setup, plan.to_text())
     }
 
     fn passed_count(&self) -> usize {
@@ -130,6 +135,9 @@ impl Report<'_> {
                 writeln!(out, "  {title}{reason}: {}", Vec::from_iter(listed).join(", "))?;
             }
         }
+        if count("unclear") > 0 {
+            writeln!(out, "The faults and the output of the unclear runs are in {}.", self.folder.join(UNCLEAR_FOLDER).display())?;
+        }
         Ok(())
     }
 
@@ -167,13 +175,20 @@ impl Report<'_> {
     }
 }
 
+/// Writes each text to `NAME.txt` in the folder.
+fn save_files(folder: &Path, files: &[(&str, &str)]) -> io::Result<()> {
+    // If the folder can't be created, writing the first file fails with its path.
+    _ = fs::create_dir_all(folder);
+    files.iter().try_for_each(|(name, text)| report::write_file(&folder.join(name).with_extension("txt"), text))
+}
+
 /// The kind of a result, and its reason or cause.
 fn label(result: &PlanResult) -> (&'static str, &str) {
     match result {
         PlanResult::Passed => ("passed", ""),
         PlanResult::Found(finding) => ("finding", finding.cause()),
         PlanResult::SameCause(cause) => ("finding", cause),
-        PlanResult::Unclear(reason) => ("unclear", reason),
+        PlanResult::Unclear { reason, .. } => ("unclear", reason),
         PlanResult::NotStruck(reason) => ("not struck", reason),
         PlanResult::LeftOut(reason) => ("left out", reason),
     }

@@ -3,6 +3,7 @@
 use super::judge::{Judge, Verdict};
 use super::plan::Plan;
 use crate::serve::live::{LiveCluster, ServerOptions};
+use crate::serve::ports::ListenerOptions;
 use crate::serve::test::FinishedTest;
 use crate::serve::{ProcessOptions, open_for_clients};
 use kafka_playground::lab::is_complete_scenario;
@@ -40,6 +41,7 @@ pub(super) struct Runner {
     /// The scenario that creates the cluster.
     pub(super) setup: String,
     pub(super) processes: ProcessOptions,
+    pub(super) listener: ListenerOptions,
     /// The patterns of `--client`.
     pub(super) clients: Vec<String>,
     /// How long one run may take.
@@ -68,8 +70,9 @@ impl Runner {
         let folder = tempfile::Builder::new().prefix("kafka-playground-").tempdir()?;
         let player =
             open_for_clients(&format!("{}{}", self.setup, lines.join("\n"))).map_err(|error| io::Error::other(error.to_string()))?;
-        let mut live = LiveCluster::start(&player.lab, &ServerOptions { page: Some(0), ..ServerOptions::PRIVATE })?;
-        let test = live.start_test(&player.lab, &ProcessOptions { folder: Some(folder.path().to_owned()), ..self.processes.clone() })?;
+        let mut live =
+            LiveCluster::start(&player.lab, &ServerOptions { listener: self.listener.clone(), page: Some(0), ..Default::default() })?;
+        let test = live.start_test(&ProcessOptions { folder: Some(folder.path().to_owned()), ..self.processes.clone() })?;
         let (limit, ids_end) = (Instant::now() + self.run_limit, player.lab.commands().len() as u64 + 1);
         test.activity.fault_ids = ids_end.saturating_sub(lines.len() as u64)..ids_end;
         test.is_overdue = Box::new(move || is_interrupted() || Instant::now() > deadline.map_or(limit, |deadline| deadline.min(limit)));

@@ -2,22 +2,24 @@
 
 use super::live::ServerInput;
 use super::release::api_name;
+use super::security::{Login, LoginReply, MAX_LOGIN_FRAME_BYTES, Security};
 use kafka_wire::{ApiKey, Bytes, Error, Request, RequestHeader, Response};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
-use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 // Kafka's defaults of `socket.request.max.bytes` and `connections.max.idle.ms`.
 const MAX_FRAME_BYTES: i32 = 100 << 20;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
+/// The default of `connection.failed.authentication.delay.ms`.
+const FAILED_LOGIN_DELAY: Duration = Duration::from_millis(100);
 /// The size of a connection's read buffer. It fits most requests, and is kept small because there can be thousands of connections.
 const READ_BUFFER_BYTES: usize = 4 << 10;
 /// The maximum number of unanswered requests per connection.
@@ -45,7 +47,12 @@ pub(crate) struct ConnectionInfo {
 }
 
 /// A permit for one in-flight request on a connection. The permit is held from reading the request until its response is written.
-pub(super) type RequestPermit = OwnedSemaphorePermit;
+pub(crate) struct RequestPermit {
+    permit: OwnedSemaphorePermit,
+    /// The reply to a step of a login, which replaces the broker's response. The simulation gets an empty request for such a step, so
+    /// that it never sees a password, and a broker that is paused or cut off does not reply.
+    login_reply: Option<LoginReply>,
+}
 
 /// A response that is ready to be encoded and written to the client.
 pub(super) struct OutgoingResponse {
@@ -68,61 +75,84 @@ impl Drop for CloseGuard {
     }
 }
 
-pub(super) async fn serve(socket: TcpStream, broker: i32, inputs: Sender<ServerInput>) {
-    let (Ok(client), Ok(own)) = (socket.peer_addr(), socket.local_addr()) else { return };
+pub(super) async fn serve(socket: TcpStream, broker: i32, security: Security, inputs: Sender<ServerInput>) {
+    let (Ok(peer), Ok(own)) = (socket.peer_addr(), socket.local_addr()) else { return };
     _ = socket.set_nodelay(true);
     let ending = CloseGuard { number: NEXT_CONNECTION_ID.fetch_add(1, Ordering::Relaxed), inputs };
-    let (from, to) = socket.into_split();
-    let (answers, answered) = unbounded_channel();
-    let requests = RequestReader { from: BufReader::with_capacity(READ_BUFFER_BYTES, from), peer: client, own, broker, ending };
-    let ended = tokio::select! {
-        ended = requests.forward_requests(answers) => ended,
-        ended = write(to, answered) => ended,
+    let requests = RequestReader { peer, own, broker, login: security.new_login(), ending };
+    let ended = match &security.tls {
+        None => requests.exchange(socket.into_split()).await,
+        Some(tls) => match timeout(IDLE_TIMEOUT, tls.accept(socket)).await {
+            Ok(Ok(stream)) => requests.exchange(tokio::io::split(stream)).await,
+            // A health check connects and leaves.
+            Ok(Err(error)) if error.kind() == std::io::ErrorKind::UnexpectedEof => Ok(()),
+            Ok(Err(error)) => Err(format!("the TLS handshake failed: {error}")),
+            Err(_) => Err("the TLS handshake took too long".to_owned()),
+        },
     };
     if let Err(why) = ended {
-        eprintln!("broker {broker} closed the connection from {client}: {why}");
+        eprintln!("broker {broker} closed the connection from {peer}: {why}");
     }
 }
 
 /// Writes responses until the cluster or the client closes the connection.
-async fn write(mut to: OwnedWriteHalf, mut answered: UnboundedReceiver<OutgoingResponse>) -> Result<(), String> {
+async fn write(mut to: impl AsyncWrite + Unpin, mut answered: UnboundedReceiver<OutgoingResponse>) -> Result<(), String> {
     while let Some(OutgoingResponse { response, version, correlation_id, place }) = answered.recv().await {
-        let frame = response.encode(version, correlation_id);
-        let written = timeout(IDLE_TIMEOUT, to.write_all(&frame)).await;
-        if written.map_err(|_| "the client does not read its responses".to_owned())?.is_err() {
-            break;
+        let LoginReply { frame, failure } =
+            place.login_reply.unwrap_or_else(|| LoginReply { frame: response.encode(version, correlation_id), failure: None });
+        if failure.is_some() {
+            sleep(FAILED_LOGIN_DELAY).await;
         }
-        drop(place);
+        let written = timeout(IDLE_TIMEOUT, async { to.write_all(&frame).await.and(to.flush().await) }).await;
+        if written.map_err(|_| "the client does not read its responses".to_owned())?.is_err() || failure.is_some() {
+            return failure.map_or(Ok(()), Err);
+        }
+        drop(place.permit);
     }
     Ok(())
 }
 
 struct RequestReader {
-    from: BufReader<OwnedReadHalf>,
     peer: SocketAddr,
     own: SocketAddr,
     broker: i32,
+    login: Option<Login>,
     ending: CloseGuard,
 }
 
 impl RequestReader {
+    /// Reads requests and writes responses until the connection ends.
+    async fn exchange(self, (from, to): (impl AsyncRead + Unpin, impl AsyncWrite + Unpin)) -> Result<(), String> {
+        let (answers, answered) = unbounded_channel();
+        tokio::select! {
+            ended = self.forward_requests(BufReader::with_capacity(READ_BUFFER_BYTES, from), answers) => ended,
+            ended = write(to, answered) => ended,
+        }
+    }
+
     /// Forwards requests to the simulation thread until the client closes the connection, times out, or sends an invalid request.
-    async fn forward_requests(mut self, answers: UnboundedSender<OutgoingResponse>) -> Result<(), String> {
+    async fn forward_requests(
+        mut self,
+        mut from: impl AsyncRead + Unpin,
+        answers: UnboundedSender<OutgoingResponse>,
+    ) -> Result<(), String> {
         let places = Arc::new(Semaphore::new(MAX_IN_FLIGHT_REQUESTS as usize));
-        let mut answers = Some(answers);
+        let (mut answers, mut is_refused) = (Some(answers), false);
         loop {
-            let Ok(mut place) = places.clone().acquire_owned().await else { return Ok(()) };
-            let frame = timeout(IDLE_TIMEOUT, self.read_frame()).await;
-            let Some(mut frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
-            let header = RequestHeader::decode(&mut frame).map_err(|error| match error {
-                Error::UnknownApi(key) => api_name(key).map_or(error.to_string(), |name| format!("the API {name} is not served")),
-                error => error.to_string(),
-            })?;
-            let request = decode(&header, frame).map_err(|error| format!("in a request of the API {:?}: {error}", header.api))?;
+            let Ok(mut permit) = places.clone().acquire_owned().await else { return Ok(()) };
+            let max_bytes = if self.login.as_ref().is_none_or(Login::is_complete) { MAX_FRAME_BYTES } else { MAX_LOGIN_FRAME_BYTES };
+            let frame = timeout(IDLE_TIMEOUT, read_frame(&mut from, max_bytes)).await;
+            let Some(frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
+            // After a failed login, the connection stays open only until the client has been told.
+            if is_refused {
+                continue;
+            }
+            let (header, request, login_reply) = self.parse(frame)?;
+            is_refused = login_reply.as_ref().is_some_and(|reply| reply.failure.is_some());
             // Fetch responses are large, so a fetch takes all permits: it waits until all earlier responses have been written.
             if matches!(request, Request::Fetch(_) | Request::ShareFetch(_)) {
                 let Ok(others) = places.clone().acquire_many_owned(MAX_IN_FLIGHT_REQUESTS - 1).await else { return Ok(()) };
-                place.merge(others);
+                permit.merge(others);
             }
             let connection = self.ending.number;
             if let Some(answers) = answers.take() {
@@ -138,26 +168,47 @@ impl RequestReader {
                 };
                 self.send_input(ServerInput::Open(opened));
             }
+            let place = RequestPermit { permit, login_reply };
             self.send_input(ServerInput::Request { connection, header, request: request.into(), place, since: Instant::now() });
         }
+    }
+
+    /// Decodes a frame. If it is a step of the login, also returns the reply.
+    fn parse(&mut self, mut frame: Bytes) -> Result<(RequestHeader, Request, Option<LoginReply>), String> {
+        if let Some((header, reply)) = self.login.as_mut().and_then(|login| login.on_bare_frame(&frame)) {
+            return Ok((header, kafka_wire::SaslHandshakeRequest::default().into(), Some(reply)));
+        }
+        let header = RequestHeader::decode(&mut frame).map_err(|error| match error {
+            Error::UnknownApi(key) => api_name(key).map_or(error.to_string(), |name| format!("the API {name} is not served")),
+            error => error.to_string(),
+        })?;
+        self.login.iter().try_for_each(|login| login.admit(header.api))?;
+        let mut request = decode(&header, frame).map_err(|error| format!("in a request of the API {:?}: {error}", header.api))?;
+        let reply = self.login.as_mut().and_then(|login| login.on_request(&header, &request));
+        if let Request::SaslAuthenticate(request) = &mut request {
+            request.auth_bytes.clear();
+        }
+        Ok((header, request, reply))
     }
 
     fn send_input(&self, input: ServerInput) {
         // Sending fails only when the program is shutting down.
         _ = self.ending.inputs.send(input);
     }
+}
 
-    /// Reads the next frame and strips its length prefix. Returns `None` if the client has closed the connection.
-    async fn read_frame(&mut self) -> Result<Option<Bytes>, String> {
-        let Ok(length) = self.from.read_i32().await else { return Ok(None) };
-        if !(0..=MAX_FRAME_BYTES).contains(&length) {
-            return Err(format!("found a frame of {length} bytes, expected a Kafka protocol request without TLS"));
-        }
-        let length = length as usize;
-        let mut frame = Vec::with_capacity(length.min(MAX_PREALLOCATED_BYTES));
-        let read = (&mut self.from).take(length as u64).read_to_end(&mut frame).await;
-        Ok(read.ok().filter(|read| *read == length).map(|_| frame.into()))
+/// Reads the next frame and strips its length prefix. Returns `None` if the client has closed the connection.
+async fn read_frame(from: &mut (impl AsyncRead + Unpin), max_bytes: i32) -> Result<Option<Bytes>, String> {
+    let Ok(length) = from.read_i32().await else { return Ok(None) };
+    if matches!(length.to_be_bytes(), [0x16, 3, ..]) {
+        return Err("found a TLS handshake, expected a Kafka protocol request without TLS; see --tls".to_owned());
+    } else if !(0..=max_bytes).contains(&length) {
+        return Err(format!("found a frame of {length} bytes, expected a Kafka protocol request of at most {max_bytes}"));
     }
+    let length = length as usize;
+    let mut frame = Vec::with_capacity(length.min(MAX_PREALLOCATED_BYTES));
+    let read = from.take(length as u64).read_to_end(&mut frame).await;
+    Ok(read.ok().filter(|read| *read == length).map(|_| frame.into()))
 }
 
 /// Decodes a request. An ApiVersions request of an unsupported version is accepted, so that the client gets the error in version 0

@@ -33,7 +33,7 @@ pub(super) struct RequestContext<'a> {
     pub(super) release: &'a Release,
     /// The broker that received the request.
     pub(super) broker: &'a Broker,
-    /// The IP address at which the client reached this broker. Responses advertise this address as the host of every broker.
+    /// The IP address at which the client reached this broker. It is the host of every broker, unless another one is advertised.
     host: IpAddr,
     pub(super) client_id: &'a str,
     /// The request's API version. Most handlers can ignore it, because encoding omits the fields that a version lacks.
@@ -104,7 +104,8 @@ impl<'a> RequestContext<'a> {
 
     /// Returns a broker's advertised address. An unknown broker has an empty host and the port -1.
     pub(super) fn endpoint(&self, node_id: i32) -> Endpoint {
-        let (host, port) = self.ports.port_of(node_id).map_or((ByteString::new(), -1), |port| (self.host.to_string().into(), port.into()));
+        let (host, port) =
+            self.ports.endpoint(node_id, self.host).map_or((ByteString::new(), -1), |(host, port)| (host.into(), port.into()));
         let rack = self.image().brokers.get(&node_id).and_then(|broker| broker.rack.as_deref()).map(Into::into);
         Endpoint { node_id, host, port, rack }
     }

@@ -1,13 +1,15 @@
 //! The simulation thread: owns the `World` and runs it in real time. Clients, the page and standard input reach it through a channel.
 
 use super::api;
+use super::checks::{PromiseChecks, RunOutcome};
 use super::connection::{ConnectionInfo, OutgoingResponse, RequestPermit};
 use super::context::RequestContext;
 use super::memory;
 use super::plan::{self, RequestPlan};
-use super::ports::{BrokerPorts, connectable_address};
+use super::ports::{BrokerPorts, ListenerOptions, connectable_host};
 use super::process::{ProcessOptions, Signal};
 use super::recording::{Bookmark, Recording, RecordingChunk, SnapshotPosition};
+use super::records;
 use super::release::Release;
 use super::test::{FinishedTest, TestCommandRun};
 use super::web;
@@ -18,7 +20,7 @@ use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::{ParsedInput, Player};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{Lang, help};
-use kafka_playground::world::apply::{CommandId, Refusal};
+use kafka_playground::world::apply::{CommandId, Refusal, Requirement};
 use kafka_playground::world::command::{Command, Library, Outside, When};
 use kafka_playground::world::error::LineError;
 use kafka_playground::world::grammar::client_name;
@@ -27,7 +29,7 @@ use kafka_playground::world::{OutsideReply, World};
 use kafka_wire::{ApiKey, Request, RequestHeader};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::rc::Rc;
@@ -72,6 +74,13 @@ pub(crate) enum ServerInput {
         with_state: bool,
         answer: oneshot::Sender<RunUpdate>,
     },
+    /// `GET /report`. The answer is `None` if the promises are not being checked.
+    Report(oneshot::Sender<Option<(RunOutcome, String)>>),
+    /// `GET /records/TOPIC`.
+    Records {
+        topic: String,
+        answer: oneshot::Sender<Result<String, String>>,
+    },
     /// A background thread has finished encoding a snapshot of the world as text.
     SnapshotEncoded {
         start: SnapshotPosition,
@@ -96,21 +105,16 @@ pub(crate) struct RunUpdate {
 }
 
 /// Where a server listens, and what it records.
+#[derive(Clone, Default)]
 pub(crate) struct ServerOptions {
-    pub(crate) listen: IpAddr,
-    /// The first broker's port, or 0 for any free ports.
-    pub(crate) port: u16,
+    pub(crate) listener: ListenerOptions,
     /// The port of the page and of `/command`, if they are served.
     pub(crate) page: Option<u16>,
+    /// The secret that HTTP requests must present.
+    pub(crate) token: Option<String>,
     pub(crate) save: Option<PathBuf>,
-    /// How much history is kept. `None` keeps all of it.
+    /// How much history is kept. `None` keeps all of it, and checks the promises.
     pub(crate) keep: Option<Micros>,
-}
-
-impl ServerOptions {
-    /// Free ports of this machine, and no page.
-    pub(crate) const PRIVATE: ServerOptions =
-        ServerOptions { listen: IpAddr::V4(Ipv4Addr::LOCALHOST), port: 0, page: None, save: None, keep: None };
 }
 
 /// Where a command came from. The command's answer is sent back there.
@@ -159,6 +163,7 @@ pub(crate) struct LiveCluster {
     /// Answer lines waiting to be printed to standard output.
     pending_output: Vec<String>,
     recording: Recording,
+    checks: Option<PromiseChecks>,
     test: Option<TestCommandRun>,
     /// The number of the first fact that has not been checked for a fault of a client's process.
     next_unsignalled_fact: u64,
@@ -166,6 +171,7 @@ pub(crate) struct LiveCluster {
     received: Receiver<ServerInput>,
     /// The URL of the page, or an empty string.
     pub(super) page: String,
+    token: Option<String>,
     last_warning_at: Option<Instant>,
     /// The warnings about ignored settings that have been printed.
     ignored_settings: BTreeSet<String>,
@@ -181,9 +187,12 @@ impl LiveCluster {
         let _ = rlimit::increase_nofile_limit(u64::MAX);
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
         let ((inputs, received), world) = (mpsc::channel(), lab.world().clone());
-        let mut ports = BrokerPorts::new(options.listen, options.port, runtime.handle().clone(), inputs.clone());
+        let mut ports = BrokerPorts::new(options.listener.clone(), runtime.handle().clone(), inputs.clone());
         ports.sync_with(&world)?;
-        let page = options.page.map(|port| web::serve(runtime.handle(), options.listen, port, inputs.clone())).transpose()?;
+        let page = options
+            .page
+            .map(|port| web::serve(runtime.handle(), &options.listener, port, options.token.clone(), inputs.clone()))
+            .transpose()?;
         Ok(LiveCluster {
             next_unsignalled_fact: world.fact_count,
             clock_offset: wall_clock() - world.now,
@@ -196,10 +205,12 @@ impl LiveCluster {
             commands: Vec::new(),
             pending_output: Vec::new(),
             recording: Recording::new(lab, options.save.as_deref(), options.keep.unwrap_or(Micros::MAX / 2))?,
+            checks: options.keep.is_none().then(|| PromiseChecks::new(lab)),
             test: None,
             inputs,
             received,
-            page: page.map(|address| format!("http://{}", connectable_address(address))).unwrap_or_default(),
+            page: page.map(|port| format!("http://{}", SocketAddr::new(connectable_host(options.listener.host), port))).unwrap_or_default(),
+            token: options.token.clone(),
             last_warning_at: None,
             ignored_settings: BTreeSet::new(),
             stats: ServerStats::default(),
@@ -207,19 +218,33 @@ impl LiveCluster {
         })
     }
 
-    /// Starts a test command. The cluster then runs until that command has exited. `lab` is the run that the cluster continues.
-    pub(crate) fn start_test(&mut self, lab: &Lab, options: &ProcessOptions) -> io::Result<&mut TestCommandRun> {
-        let variables = vec![("BOOTSTRAP_SERVERS", self.ports.all_addresses()), ("PLAYGROUND_URL", self.page.clone())];
+    /// The environment variables with which an application finds the cluster. Quarkus reads `KAFKA_BOOTSTRAP_SERVERS`.
+    pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
+        let names = ["BOOTSTRAP_SERVERS", "KAFKA_BOOTSTRAP_SERVERS", "SPRING_KAFKA_BOOTSTRAP_SERVERS"];
+        let brokers = names.into_iter().map(|name| (name, self.ports.all_addresses()));
+        brokers.chain([("PLAYGROUND_URL", self.page.clone())]).chain(self.token.clone().map(|token| ("PLAYGROUND_TOKEN", token))).collect()
+    }
+
+    /// Starts a test command. The cluster then runs until that command has exited.
+    pub(crate) fn start_test(&mut self, options: &ProcessOptions) -> io::Result<&mut TestCommandRun> {
+        let variables = self.variables();
         let (_inside, inputs) = (self.runtime.enter(), self.inputs.clone());
         // Sending fails if the cluster has already shut down.
         let on_exit = move |status| _ = inputs.send(ServerInput::TestExited(status));
-        Ok(self.test.insert(TestCommandRun::start(options, variables, lab, on_exit)?))
+        Ok(self.test.insert(TestCommandRun::start(options, variables, on_exit)?))
     }
 
     /// Ends the recording. Returns the result of the test, if there is one.
     pub(crate) fn finish(&mut self) -> io::Result<Option<FinishedTest>> {
         self.recording.end(self.world.when(), &self.test.as_ref().map(TestCommandRun::title).unwrap_or_default())?;
-        Ok(self.test.take().map(|test| test.finish(self.world.clone(), self.recording.since(None).text)))
+        let Some((test, checks)) = self.test.take().zip(self.checks.as_ref()) else { return Ok(None) };
+        Ok(Some(test.finish(checks.review(&self.world), self.world.clone(), self.recording.since(None).text)))
+    }
+
+    /// The report on the run so far, or `None` if the promises are not being checked.
+    pub(super) fn report(&self) -> Option<(RunOutcome, String)> {
+        let connections = Vec::from_iter(self.connections.keys().copied());
+        Some(self.checks.clone()?.report(self.world.clone(), self.recording.since(None).text, &connections))
     }
 
     /// Prints usage hints for interactive use.
@@ -265,9 +290,12 @@ impl LiveCluster {
                         let (brokers, begins_at) = (self.ports.addresses_by_broker(), self.recording.begins_at);
                         _ = answer.send(RunUpdate { unread, reached, state_hash: state, brokers, begins_at });
                     }
+                    ServerInput::Report(answer) => _ = answer.send(self.report()),
+                    ServerInput::Records { topic, answer } => _ = answer.send(records::list(&self.world, &topic)),
                     ServerInput::SnapshotEncoded { start, world } => self.recording.add_snapshot(start, &world),
                     ServerInput::TestExited(status) => {
-                        self.test.iter_mut().for_each(|test| test.on_exit(status, &self.world));
+                        let has_offline = self.checks.as_ref().is_some_and(|checks| checks.account.has_offline(self.world.now));
+                        self.test.iter_mut().for_each(|test| test.on_exit(status, &self.world, has_offline));
                         // A fault that strikes after the test has ended tests nothing.
                         if self.world.unapplied_commands().next().is_some() {
                             _ = self.apply(&Command::Off(None));
@@ -298,8 +326,9 @@ impl LiveCluster {
         {
             eprintln!("{error}");
         }
+        self.checks.iter_mut().for_each(|checks| checks.account.on_facts(&self.world, &facts));
         if let Some(test) = &mut self.test {
-            test.on_facts(&self.world, &facts);
+            facts.iter().for_each(|entry| test.activity.on_fact(&self.world, entry));
             test.stop_if_overdue();
         }
         for entry in facts {
@@ -322,18 +351,12 @@ impl LiveCluster {
 
     /// Whether the test command has exited and its result is final. May fast-forward the simulation to settle the promises.
     fn finish_test_if_done(&mut self) -> bool {
-        let now = self.world.now;
-        let Some((test, deadline)) = self.test.as_mut().and_then(|test| test.deadline(now).map(|at| (test, at))) else { return false };
-        // With no clients connected, the simulation need not follow real time, so fast-forward to the deadline.
-        while self.connections.is_empty() && !test.is_settled(self.world.now) && self.world.now < deadline {
-            match self.world.next_at().filter(|next| *next <= deadline) {
-                Some(_) => _ = self.world.step(),
-                None => self.world.idle_to(deadline),
-            }
-            let facts = self.world.drain_facts();
-            test.on_facts(&self.world, &facts);
+        let Some((ended_at, checks)) = self.test.as_ref().and_then(|test| test.ended_at).zip(self.checks.as_mut()) else { return false };
+        let deadline = checks.deadline(ended_at, self.world.now);
+        if self.connections.is_empty() {
+            checks.settle(&mut self.world, deadline);
         }
-        self.world.now >= deadline || (self.connections.is_empty() && test.is_settled(self.world.now))
+        self.connections.is_empty() || self.world.now >= deadline
     }
 
     /// Returns the simulation time that corresponds to the wall clock. The cluster catches up after the machine has slept, and pauses only
@@ -370,7 +393,7 @@ impl LiveCluster {
         let Some(context) = open.context(&self.world, &self.ports, &self.release, &header) else { return };
         let RequestPlan { mut requests, build_response: answer, closes } = api::plan_request(request, &context);
         // Only a report needs the digests, so plain serving does not pay for them.
-        if self.test.is_some() || self.recording.is_saved() {
+        if self.checks.is_some() || self.recording.is_saved() {
             for request in &mut requests {
                 if let protocol::Request::Produce { batches, .. } = request {
                     batches.iter_mut().for_each(|(_, batch)| batch.add_digests());
@@ -452,12 +475,22 @@ impl LiveCluster {
     fn signal_processes(&mut self) -> Vec<Rc<str>> {
         let (world, mut killed) = (&self.world, Vec::new());
         let new = world.fact_count - mem::replace(&mut self.next_unsignalled_fact, world.fact_count);
-        let Some(test) = &mut self.test else { return killed };
+        if self.checks.is_none() {
+            return killed;
+        }
         for entry in &world.facts[world.facts.len().saturating_sub(new as usize)..] {
             let Some((signal, client)) = Signal::of(&entry.fact).zip(world.outside_client(entry.node)) else { continue };
             let own = self.connections.values().filter(|open| client_name(&open.opened.client) == *client.name);
-            if test.signal(&client.name, &Vec::from_iter(own.map(|open| open.opened.ports)), signal) && signal == Signal::Kill {
-                killed.push(client.name.clone());
+            let sockets = Vec::from_iter(own.map(|open| open.opened.ports));
+            match (signal, self.test.as_mut().is_some_and(|test| test.signal(&client.name, &sockets, signal))) {
+                (Signal::Kill, true) => killed.push(client.name.clone()),
+                // Without a process, `kill` still closes the connections and `pause` still holds them, but `stop` does nothing.
+                (Signal::Terminate, false) => {
+                    let error =
+                        LineError::Refused(Refusal::Unexpected { found: client.name.to_string(), expected: Requirement::Application });
+                    self.checks.iter_mut().for_each(|checks| checks.on_refused(&format!("stop {}", client.name), &error));
+                }
+                _ => {}
             }
         }
         killed
@@ -506,7 +539,7 @@ impl LiveCluster {
                 self.commands.push((id, asker));
             }
             Err(error) => {
-                self.test.iter_mut().filter(|_| may_be_fault).for_each(|test| test.on_refused(line, &error));
+                self.checks.iter_mut().filter(|_| may_be_fault).for_each(|checks| checks.on_refused(line, &error));
                 self.send_answer(asker, Err(error.to_string()));
             }
         }
@@ -525,8 +558,8 @@ impl LiveCluster {
         let id = self.world.apply(command).map_err(LineError::Refused)?;
         self.recording.append_line(&line);
         self.forward_responses();
-        if let (Some(test), Command::Promise(promise)) = (&mut self.test, command) {
-            test.add_promise(promise);
+        if let (Some(checks), Command::Promise(promise)) = (&mut self.checks, command) {
+            checks.promises.push(promise.clone());
         }
         Ok(id)
     }

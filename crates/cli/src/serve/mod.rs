@@ -2,40 +2,49 @@
 
 pub(crate) mod activity;
 mod api;
+mod checks;
 mod connection;
+mod console;
 mod context;
 pub(crate) mod live;
 mod memory;
 mod plan;
-mod ports;
+pub(crate) mod ports;
 mod process;
 mod recording;
+mod records;
 mod release;
+pub(crate) mod security;
 pub(crate) mod server;
 pub(crate) mod test;
 mod web;
 
-use crate::{EXIT_ERROR, EXIT_SUCCESS, run};
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
+use checks::RunOutcome;
 use kafka_playground::lab::is_complete_scenario;
 use kafka_playground::lab::player::Player;
 use kafka_playground::sim::{MILLISECOND, Micros};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::error::ScenarioError;
 use live::{LiveCluster, ServerInput, ServerOptions, wall_clock};
+use ports::{Advertised, ListenerOptions};
 pub(crate) use process::{ProcessOptions, parse_app};
-use std::collections::BTreeSet;
+use security::{SecurityArgs, random_text};
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::thread;
 use web::page;
 
 /// The default network latency between brokers. A lower latency would not increase the cluster's speed.
 const DEFAULT_LATENCY: Micros = 200;
 
+const ADDRESSES: &str = "Addresses";
+
 /// Run a simulated cluster in real time, for your own applications and any Kafka client
 ///
-/// Clients connect to bootstrap.servers=127.0.0.1:9092. There is no authentication and no encryption. Records are kept in memory: the last
+/// Clients connect to bootstrap.servers=127.0.0.1:9092. Records are kept in memory: the last
 /// 256 MB of each partition, unless FILE sets log.retention.bytes.
 ///
 /// Each line that you type is a scenario command, such as `kill 2`, `cut 2 checkout-service` or `describe topic orders`; `kafka-playground help`
@@ -48,17 +57,31 @@ const DEFAULT_LATENCY: Micros = 200;
 /// 'kill 1' $PLAYGROUND_URL/command`.
 #[derive(clap::Args)]
 pub(crate) struct ServeArgs {
-    /// A scenario file or link that sets up the cluster [default: three brokers]
-    file: Option<String>,
-    /// The first broker's port; the other brokers use the following ports. 0 picks any free ports [default: 9092, or 0 with a test command]
-    #[arg(long)]
+    #[command(flatten)]
+    scenario: ScenarioArgs,
+    /// The first broker's port; the other brokers use the following ports. 0 picks any free ports [default: 9092, or 0 for a test]
+    #[arg(long, help_heading = ADDRESSES)]
     port: Option<u16>,
-    /// The address to listen on. With an address other than 127.0.0.1, anyone who can connect can read and change everything
-    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1")]
+    /// The web page's port; if it is in use, the next free port is used. 0 picks any free port [default: 8080, or 0 with --json]
+    #[arg(long, value_name = "PORT", help_heading = ADDRESSES)]
+    page: Option<u16>,
+    /// The address to listen on. Beyond 127.0.0.1, the page and all other HTTP requests need the token
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1", help_heading = ADDRESSES)]
+    #[arg(env = "PLAYGROUND_LISTEN", hide_env_values = true)]
     listen: IpAddr,
-    /// The web page's port; if it is in use, the next free port is used. 0 picks any free port
-    #[arg(long, value_name = "PORT", default_value_t = 8080)]
-    page: u16,
+    /// The address that clients are told, for a container or a forwarded port. Brokers beyond the listed ports get the following ones
+    #[arg(long, value_name = "HOST[:PORT,…]", help_heading = ADDRESSES)]
+    advertise: Option<Advertised>,
+    /// The secret that HTTP requests must present [default: a random one, if --listen needs it]
+    #[arg(long, env = "PLAYGROUND_TOKEN", hide_env_values = true, help_heading = ADDRESSES)]
+    token: Option<String>,
+    /// Check the promises. The report is served at /report, and printed on exit
+    #[arg(long, conflicts_with_all = ["command", "keep"])]
+    report: bool,
+    /// For a test that starts the cluster itself: print the addresses as one line of JSON, serve /report, and end when the parent process
+    /// ends or closes standard input
+    #[arg(long, conflicts_with_all = ["command", "keep"])]
+    json: bool,
     /// Record the run to a file, which `kafka-playground run` and the page can open
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
@@ -72,65 +95,109 @@ pub(crate) struct ServeArgs {
     /// Your application, as one quoted command. It runs beside the test command, and is restarted after `kill`, `stop` or a crash
     #[arg(long, value_name = "COMMAND", requires = "command", value_parser = parse_app)]
     app: Option<::std::vec::Vec<String>>,
+    #[command(flatten)]
+    security: SecurityArgs,
     /// A test command to run against the cluster. A report is printed after the command exits
     #[arg(last = true)]
     command: Vec<String>,
 }
 
+#[derive(clap::Args)]
+pub(crate) struct ScenarioArgs {
+    /// A scenario file or link that sets up the cluster, its topics and its promises [default: three brokers]
+    file: Option<String>,
+    /// The text of such a scenario, in place of FILE
+    #[arg(long, value_name = "TEXT", conflicts_with = "file")]
+    scenario: Option<String>,
+}
+
+impl ScenarioArgs {
+    /// Returns the scenario's text and its run. The run's start time is moved back so that it ends at the current wall-clock time.
+    pub(crate) fn open(&self) -> Result<(String, Player), String> {
+        let name = self.file.as_deref().unwrap_or("scenario");
+        let text = self.file.as_deref().map_or_else(|| Ok(self.scenario.clone().unwrap_or_default()), run::read_scenario);
+        let text = text.map_err(|error| format!("{name}: {error}"))?;
+        let player = open_for_clients(&text).map_err(|ScenarioError { line, cause }| format!("{name}:{line}: {cause}"))?;
+        Ok((text, player))
+    }
+}
+
 impl ServeArgs {
     pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
-        let player = match self.open() {
-            Ok(player) => player,
+        let player = match self.scenario.open() {
+            Ok((_, player)) => player,
             Err(error) => {
                 eprintln!("{error}");
                 return Ok(EXIT_ERROR);
             }
         };
-        let is_test = !self.command.is_empty();
-        let options = ServerOptions {
-            listen: self.listen,
-            port: self.port.unwrap_or(if is_test { 0 } else { 9092 }),
-            page: Some(self.page),
-            save: self.save.clone(),
-            // Promises are checked over the whole run, so a test run keeps all history.
-            keep: (!is_test).then_some(self.keep),
-        };
+        let options = self.options()?;
         let mut live = LiveCluster::start(&player.lab, &options)?;
-        let inputs = live.inputs.clone();
-        let end = inputs.clone();
+        let end = live.inputs.clone();
         ctrlc::set_handler(move || _ = end.send(ServerInput::Shutdown)).map_err(io::Error::other)?;
-        if is_test {
-            live.start_test(&player.lab, &ProcessOptions { test: self.command.clone(), app: self.app.clone(), folder: None })?;
+        if self.command.is_empty() {
+            console::start(live.inputs.clone(), self.json);
+            self.print_addresses(&live, &options, out)?;
         } else {
-            writeln!(out, "bootstrap.servers={}\npage={}", live.ports.bootstrap_address(), live.page)?;
-            if !page::IS_EMBEDDED {
-                writeln!(out, "{}", page::NOT_EMBEDDED_MESSAGE)?;
-            }
-            live.print_usage_hints(out)?;
+            live.start_test(&ProcessOptions { test: self.command.clone(), app: self.app.clone(), folder: None })?;
         }
-        if !self.listen.is_loopback() {
-            eprintln!(
-                "Listening on {}: there is no authentication, so anyone who can connect can read and change everything.",
-                self.listen
-            );
-        }
-        if !is_test {
-            thread::spawn(move || io::stdin().lines().map_while(Result::ok).try_for_each(|line| inputs.send(ServerInput::Line(line))));
+        if !self.listen.is_loopback() && !options.listener.security.identifies_clients {
+            eprintln!("Listening on {}: anyone who can reach the brokers can read and change their records; see --user.", self.listen);
         }
         live.run(out)?;
+        let report = self.report.then(|| live.report()).flatten();
         if let Some(test) = live.finish()? {
-            return test.print_report(self.file.as_deref().unwrap_or("playground"), self.junit.as_deref(), out);
+            return test.print_report(self.scenario.file.as_deref().unwrap_or("playground"), self.junit.as_deref(), out);
         }
-        live.print_summary(out)?;
-        Ok(EXIT_SUCCESS)
+        match report {
+            Some((RunOutcome::Passed, text)) => write!(out, "{text}").map(|()| EXIT_SUCCESS),
+            Some((_, text)) => write!(out, "{text}").map(|()| EXIT_CHECK_FAILED),
+            None if self.json => Ok(EXIT_SUCCESS),
+            None => live.print_summary(out).map(|()| EXIT_SUCCESS),
+        }
     }
 
-    /// Runs the setup scenario. Its start time is moved back so that it ends at the current wall-clock time.
-    fn open(&self) -> Result<Player, String> {
-        let file = self.file.as_deref().unwrap_or_default();
-        let text = if file.is_empty() { Ok(String::new()) } else { run::read_scenario(file) };
-        let text = text.map_err(|error| format!("{file}: {error}"))?;
-        open_for_clients(&text).map_err(|ScenarioError { line, cause }| format!("{file}:{line}: {cause}"))
+    fn options(&self) -> io::Result<ServerOptions> {
+        let is_test = self.json || !self.command.is_empty();
+        let own_address = (!self.listen.is_unspecified()).then(|| self.listen.to_string());
+        let security = self.security.load(&Vec::from_iter(self.advertise.iter().map(|of| of.host.clone()).chain(own_address)))?;
+        let first_port = self.port.unwrap_or(if is_test { 0 } else { 9092 });
+        let is_plain =
+            |token: &str| !token.is_empty() && token.chars().all(|letter| letter.is_ascii_alphanumeric() || "-._~".contains(letter));
+        let token = match &self.token {
+            Some(token) if is_plain(token) => Some(token.clone()),
+            Some(_) => return Err(io::Error::other("expected a token of letters, digits and the characters - . _ ~")),
+            None => (!self.listen.is_loopback()).then(random_text).transpose()?,
+        };
+        Ok(ServerOptions {
+            listener: ListenerOptions { host: self.listen, first_port, advertised: self.advertise.clone(), security },
+            page: Some(self.page.unwrap_or(if self.json { 0 } else { 8080 })),
+            token,
+            save: self.save.clone(),
+            // Promises are checked over the whole run, so that needs all history.
+            keep: (!is_test && !self.report).then_some(self.keep),
+        })
+    }
+
+    fn print_addresses(&self, live: &LiveCluster, options: &ServerOptions, out: &mut impl Write) -> io::Result<()> {
+        let protocol = options.listener.security.protocol();
+        if self.json {
+            let addresses = json!({
+                "bootstrap_servers": live.ports.all_addresses(), "brokers": BTreeMap::from_iter(live.ports.addresses()),
+                "security_protocol": protocol, "url": live.page, "token": options.token, "env": BTreeMap::from_iter(live.variables()),
+            });
+            return writeln!(out, "{addresses}").and_then(|()| out.flush());
+        }
+        // The user can learn a generated token in no other way. A given one is never printed.
+        let query = options.token.as_ref().filter(|_| self.token.is_none()).map(|token| format!("/?token={token}")).unwrap_or_default();
+        writeln!(out, "bootstrap.servers={}\npage={}{query}", live.ports.bootstrap_address(), live.page)?;
+        if protocol != "PLAINTEXT" {
+            writeln!(out, "security.protocol={protocol}")?;
+        }
+        if !page::IS_EMBEDDED {
+            writeln!(out, "{}", page::NOT_EMBEDDED_MESSAGE)?;
+        }
+        live.print_usage_hints(out)
     }
 }
 

@@ -3,11 +3,13 @@
 
 use super::connection;
 use super::live::ServerInput;
+use super::security::Security;
 use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::str::FromStr;
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -18,9 +20,56 @@ use tokio::time::sleep;
 /// The delay before retrying a failed `bind` or `accept`.
 const RETRY_BACKOFF: Duration = Duration::from_millis(500);
 
+/// The value of `--advertise`: the address that clients are told, if it differs from the one that the brokers listen on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Advertised {
+    /// A name or an IP address, without brackets.
+    pub(super) host: String,
+    /// The ports of the first brokers. Further brokers have the following ports. If it is empty, the real ports are advertised.
+    ports: Vec<u16>,
+}
+
+impl FromStr for Advertised {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Advertised, Self::Err> {
+        const EXPECTED: &str = "expected HOST, HOST:PORT or HOST:PORT,PORT,…, such as localhost:19092";
+        let (host, ports) = text.rsplit_once(':').filter(|_| !text.ends_with(']')).map_or((text, None), |(host, all)| (host, Some(all)));
+        let ports: Result<Vec<u16>, _> = ports.iter().flat_map(|ports| ports.split(',')).map(str::parse).collect();
+        let is_name = |host: &&str| !host.is_empty() && host.chars().all(|letter| letter.is_ascii_alphanumeric() || ".-_".contains(letter));
+        let ipv6 = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).filter(|host| host.parse::<IpAddr>().is_ok());
+        let host = ipv6.or(Some(host).filter(is_name)).ok_or(EXPECTED)?;
+        Ok(Advertised { host: host.to_owned(), ports: ports.ok().filter(|ports| !ports.contains(&0)).ok_or(EXPECTED)? })
+    }
+}
+
+impl Advertised {
+    /// The port of the broker that was the `index`-th to open one.
+    fn port(&self, index: usize) -> Option<u16> {
+        let listed = index.min(self.ports.len().checked_sub(1)?);
+        self.ports[listed].checked_add(u16::try_from(index - listed).ok()?)
+    }
+}
+
+/// Where the brokers listen, and what clients need to reach them.
+#[derive(Clone)]
+pub(crate) struct ListenerOptions {
+    pub(crate) host: IpAddr,
+    /// The first broker's port. The others get the next free ports. If it is 0, the OS picks every port.
+    pub(crate) first_port: u16,
+    pub(crate) advertised: Option<Advertised>,
+    pub(crate) security: Security,
+}
+
+impl Default for ListenerOptions {
+    /// Free ports of this machine.
+    fn default() -> ListenerOptions {
+        ListenerOptions { host: Ipv4Addr::LOCALHOST.into(), first_port: 0, advertised: None, security: Security::default() }
+    }
+}
+
 pub(super) struct BrokerPorts {
-    host: IpAddr,
-    first: u16,
+    pub(super) options: ListenerOptions,
     runtime: Handle,
     inputs: Sender<ServerInput>,
     ports: BTreeMap<i32, Port>,
@@ -28,55 +77,64 @@ pub(super) struct BrokerPorts {
 
 struct Port {
     number: u16,
+    /// The number that clients are told.
+    advertised: u16,
     /// The task that accepts connections. `None` while the broker refuses connections.
     listener: Option<AbortHandle>,
 }
 
 impl BrokerPorts {
-    /// Creates the port table. The first broker gets the port `first`, and the others get the next free ports. If `first` is 0, the OS
-    /// picks every port.
-    pub(super) fn new(host: IpAddr, first: u16, runtime: Handle, inputs: Sender<ServerInput>) -> BrokerPorts {
-        BrokerPorts { host, first, runtime, inputs, ports: BTreeMap::new() }
+    pub(super) fn new(options: ListenerOptions, runtime: Handle, inputs: Sender<ServerInput>) -> BrokerPorts {
+        BrokerPorts { options, runtime, inputs, ports: BTreeMap::new() }
     }
 
-    /// Returns a broker's port number.
-    pub(super) fn port_of(&self, broker: i32) -> Option<u16> {
-        self.ports.get(&broker).map(|port| port.number)
+    /// The host and port of a broker, for a client that has reached the server at `reached_at`.
+    pub(super) fn endpoint(&self, broker: i32, reached_at: IpAddr) -> Option<(String, u16)> {
+        let host = self.options.advertised.as_ref().map_or_else(|| reached_at.to_canonical().to_string(), |of| of.host.clone());
+        Some((host, self.ports.get(&broker)?.advertised))
+    }
+
+    /// Each broker's id and address.
+    pub(super) fn addresses(&self) -> impl Iterator<Item = (i32, String)> {
+        self.ports.keys().filter_map(|id| {
+            let (host, port) = self.endpoint(*id, connectable_host(self.options.host))?;
+            Some((*id, if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }))
+        })
     }
 
     /// The address of the first broker.
     pub(super) fn bootstrap_address(&self) -> String {
-        self.ports.values().next().map_or(String::new(), |port| connectable_address(SocketAddr::new(self.host, port.number)).to_string())
+        self.addresses().next().map(|(_, address)| address).unwrap_or_default()
     }
 
     /// The comma-separated addresses of all brokers, for clients that start while some brokers are down.
     pub(super) fn all_addresses(&self) -> String {
-        let address = |port: &Port| connectable_address(SocketAddr::new(self.host, port.number)).to_string();
-        self.ports.values().map(address).collect::<Vec<_>>().join(",")
+        Vec::from_iter(self.addresses().map(|(_, address)| address)).join(",")
     }
 
     /// Lists each broker id with its address, in the format that the page reads: `1=127.0.0.1:9092,2=127.0.0.1:9093`.
     pub(super) fn addresses_by_broker(&self) -> String {
-        let broker = |(id, port): (&i32, &Port)| format!("{id}={}", connectable_address(SocketAddr::new(self.host, port.number)));
-        self.ports.iter().map(broker).collect::<Vec<_>>().join(",")
+        Vec::from_iter(self.addresses().map(|(id, address)| format!("{id}={address}"))).join(",")
     }
 
     /// Opens and closes ports to match which brokers are running in `world`.
     pub(super) fn sync_with(&mut self, world: &World) -> io::Result<()> {
         for id in world.brokers.keys() {
             let is_open = !world.network.refuses(NodeId(*id));
+            let acceptor = || Acceptor { broker: *id, security: self.options.security.clone(), inputs: self.inputs.clone() };
             match self.ports.get_mut(id) {
                 Some(port) if port.listener.is_some() == is_open => {}
                 Some(port) if is_open => {
-                    let address = SocketAddr::new(self.host, port.number);
-                    port.listener = Some(self.runtime.spawn(reopen(address, *id, self.inputs.clone())).abort_handle());
+                    let address = SocketAddr::new(self.options.host, port.number);
+                    port.listener = Some(self.runtime.spawn(acceptor().reopen(address)).abort_handle());
                 }
                 Some(port) => port.listener.take().iter().for_each(AbortHandle::abort),
                 None => {
                     let listener = self.bind()?;
                     let number = listener.local_addr()?.port();
-                    let listener = Some(self.runtime.spawn(accept(listener, *id, self.inputs.clone())).abort_handle());
-                    self.ports.insert(*id, Port { number, listener });
+                    let listener = Some(self.runtime.spawn(acceptor().accept(listener)).abort_handle());
+                    let advertised = self.options.advertised.as_ref().and_then(|of| of.port(self.ports.len())).unwrap_or(number);
+                    self.ports.insert(*id, Port { number, advertised, listener });
                 }
             }
         }
@@ -85,39 +143,49 @@ impl BrokerPorts {
 
     /// Binds a port for a new broker.
     fn bind(&self) -> io::Result<TcpListener> {
-        let bind = |number| self.runtime.block_on(TcpListener::bind((self.host, number)));
+        let ListenerOptions { host, first_port, .. } = self.options;
+        let bind = |number| self.runtime.block_on(TcpListener::bind((host, number)));
         match self.ports.values().map(|port| port.number).max() {
-            Some(last) if self.first != 0 => (last..u16::MAX).map(|last| bind(last + 1)).find(Result::is_ok).unwrap_or_else(|| bind(0)),
-            _ => bind(self.first).map_err(|error| io::Error::new(error.kind(), format!("port {}: {error}", self.first))),
+            Some(last) if first_port != 0 => (last..u16::MAX).map(|last| bind(last + 1)).find(Result::is_ok).unwrap_or_else(|| bind(0)),
+            _ => bind(first_port).map_err(|error| io::Error::new(error.kind(), format!("port {first_port}: {error}"))),
         }
     }
 }
 
 /// Returns the address that local programs can connect to: a wildcard IP address is replaced with localhost.
-pub(super) fn connectable_address(address: SocketAddr) -> SocketAddr {
-    let host = if address.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { address.ip() };
-    SocketAddr::new(host, address.port())
+pub(super) fn connectable_host(host: IpAddr) -> IpAddr {
+    if host.is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { host }
 }
 
-/// Binds a restarted broker's port again, retrying until that succeeds, and accepts connections.
-async fn reopen(address: SocketAddr, broker: i32, inputs: Sender<ServerInput>) {
-    loop {
-        match TcpListener::bind(address).await {
-            Ok(listener) => return accept(listener, broker, inputs).await,
-            Err(error) => eprintln!("{address}: {error}"),
+/// Accepts the connections of one broker.
+struct Acceptor {
+    broker: i32,
+    security: Security,
+    inputs: Sender<ServerInput>,
+}
+
+impl Acceptor {
+    /// Binds a restarted broker's port again, retrying until that succeeds, and accepts connections.
+    async fn reopen(self, address: SocketAddr) {
+        loop {
+            match TcpListener::bind(address).await {
+                Ok(listener) => return self.accept(listener).await,
+                Err(error) => eprintln!("{address}: {error}"),
+            }
+            sleep(RETRY_BACKOFF).await;
         }
-        sleep(RETRY_BACKOFF).await;
     }
-}
 
-async fn accept(listener: TcpListener, broker: i32, inputs: Sender<ServerInput>) {
-    loop {
-        match listener.accept().await {
-            Ok((socket, _)) => _ = tokio::spawn(connection::serve(socket, broker, inputs.clone())),
-            // The cause may be too many open connections. Existing connections are unaffected, so retry later.
-            Err(error) => {
-                eprintln!("broker {broker} can't accept a connection: {error}");
-                sleep(RETRY_BACKOFF).await;
+    async fn accept(self, listener: TcpListener) {
+        let Acceptor { broker, security, inputs } = self;
+        loop {
+            match listener.accept().await {
+                Ok((socket, _)) => _ = tokio::spawn(connection::serve(socket, broker, security.clone(), inputs.clone())),
+                // The cause may be too many open connections. Existing connections are unaffected, so retry later.
+                Err(error) => {
+                    eprintln!("broker {broker} can't accept a connection: {error}");
+                    sleep(RETRY_BACKOFF).await;
+                }
             }
         }
     }

@@ -56,7 +56,7 @@ impl Server {
         // A world is not `Send`, so the thread that runs it must also create it.
         let thread = thread::spawn(move || {
             let player = open_for_clients(&scenario).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error.to_string()))?;
-            let mut live = LiveCluster::start(&player.lab, &ServerOptions { keep: Some(RECORDING_DURATION), ..ServerOptions::PRIVATE })?;
+            let mut live = LiveCluster::start(&player.lab, &ServerOptions { keep: Some(RECORDING_DURATION), ..Default::default() })?;
             _ = started.send((live.ports.all_addresses(), live.inputs.clone()));
             live.run(&mut io::sink())
         });

@@ -3,34 +3,21 @@
 use super::activity::Activity;
 use super::process::{ProcessOptions, Processes, Signal};
 use crate::{EXIT_CHECK_FAILED, EXIT_SUCCESS, report};
-use kafka_playground::lab::Lab;
-use kafka_playground::lab::review::{RunReview, promises};
-use kafka_playground::sim::{MILLISECOND, Micros};
+use kafka_playground::lab::review::RunReview;
+use kafka_playground::sim::Micros;
 use kafka_playground::world::World;
-use kafka_playground::world::account::ClientAccounting;
-use kafka_playground::world::apply::{Refusal, Requirement};
-use kafka_playground::world::command::Promise;
-use kafka_playground::world::error::LineError;
-use kafka_playground::world::trace::TraceEntry;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitStatus;
 use std::rc::Rc;
 
-/// The time allowed for the cluster to notice the closed connections after the test command exits.
-const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
-
 pub(crate) struct TestCommandRun {
     /// The command line, for display.
     command: String,
     status: Option<ExitStatus>,
-    promises: Vec<Promise>,
-    account: ClientAccounting,
-    /// The faults and unreadable lines that the test sent and the cluster refused. A test may ignore the HTTP status.
-    refused: Vec<(String, Option<LineError>)>,
     /// The time at which the test command exited, or `None` while it is running.
-    ended_at: Option<Micros>,
+    pub(super) ended_at: Option<Micros>,
     pub(super) processes: Processes,
     /// The clients whose process a `kill` or `stop` could not reach, each with whether that process is the test itself.
     unreached: BTreeMap<Rc<str>, bool>,
@@ -60,15 +47,11 @@ impl TestCommandRun {
     pub(super) fn start(
         options: &ProcessOptions,
         variables: Vec<(&'static str, String)>,
-        lab: &Lab,
         on_exit: impl FnOnce(Option<ExitStatus>) + Send + 'static,
     ) -> io::Result<TestCommandRun> {
         Ok(TestCommandRun {
             command: options.test.join(" "),
             status: None,
-            promises: promises(lab.commands()),
-            account: lab.account_since(&World::new()),
-            refused: Vec::new(),
             ended_at: None,
             processes: Processes::start(options, variables, on_exit)?,
             unreached: BTreeMap::new(),
@@ -76,11 +59,6 @@ impl TestCommandRun {
             is_overdue: Box::new(|| false),
             was_stopped: false,
         })
-    }
-
-    pub(super) fn on_facts(&mut self, world: &World, facts: &[TraceEntry]) {
-        self.account.on_facts(world, facts);
-        facts.iter().for_each(|entry| self.activity.on_fact(world, entry));
     }
 
     pub(super) fn stop_if_overdue(&mut self) {
@@ -96,54 +74,14 @@ impl TestCommandRun {
         if !is_sent && matches!(signal, Signal::Kill | Signal::Terminate) {
             self.unreached.insert(client.clone(), self.processes.is_owned_by_test(sockets));
         }
-        // Without a process, `kill` still closes the connections and `pause` still holds them, but `stop` does nothing.
-        if !is_sent && signal == Signal::Terminate {
-            let refusal = Refusal::Unexpected { found: client.to_string(), expected: Requirement::Application };
-            self.on_refused(&format!("stop {client}"), &LineError::Refused(refusal));
-        }
         is_sent
     }
 
-    /// Adds a promise that is declared while the test is running.
-    pub(super) fn add_promise(&mut self, promise: &Promise) {
-        self.promises.push(promise.clone());
-    }
-
-    /// Records a line of the test that should have injected a fault.
-    pub(super) fn on_refused(&mut self, line: &str, error: &LineError) {
-        self.refused.push((line.to_owned(), Some(error.clone())));
-    }
-
-    /// The promises that the report will check.
-    fn checked_promises(&self) -> &[Promise] {
-        if self.promises.is_empty() { &Promise::DEFAULTS } else { &self.promises }
-    }
-
-    /// Records that the command has exited.
-    pub(super) fn on_exit(&mut self, status: Option<ExitStatus>, world: &World) {
+    /// Records that the command has exited. `has_offline` says whether some partition has no leader.
+    pub(super) fn on_exit(&mut self, status: Option<ExitStatus>, world: &World, has_offline: bool) {
         (self.status, self.ended_at) = (status, Some(world.now));
-        self.activity.on_exit(world, self.account.has_offline(world.now));
+        self.activity.on_exit(world, has_offline);
         self.processes.kill_all();
-    }
-
-    fn settle_timeout(&self) -> Micros {
-        self.checked_promises().iter().map(Promise::required_wait).max().unwrap_or(0).max(DISCONNECT_DELAY)
-    }
-
-    /// The latest time at which the run ends, or `None` while the command is running.
-    pub(super) fn deadline(&self, now: Micros) -> Option<Micros> {
-        self.ended_at.map(|at| at + if self.is_settled(now) { DISCONNECT_DELAY } else { self.settle_timeout() })
-    }
-
-    /// Whether every promise's verdict is final, so that running longer cannot change it.
-    pub(super) fn is_settled(&self, now: Micros) -> bool {
-        self.checked_promises().iter().all(|promise| match promise {
-            Promise::ReadWithin(_) => !self.account.has_unread(),
-            Promise::WriteWithin(_) => !self.account.has_unacknowledged(),
-            Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.has_offline(now),
-            Promise::Answer { .. } => false,
-            _ => true,
-        })
     }
 
     /// The title of the recording: the command and its exit code.
@@ -155,10 +93,8 @@ impl TestCommandRun {
         }
     }
 
-    pub(super) fn finish(self, world: World, recording: String) -> FinishedTest {
-        let TestCommandRun { command, status, promises, account, refused, unreached, activity, was_stopped, .. } = self;
-        let mut review = RunReview::new(&promises, &account, &world);
-        review.unapplied.extend(refused);
+    pub(super) fn finish(self, review: RunReview, world: World, recording: String) -> FinishedTest {
+        let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
         let failure = match status.filter(|_| !was_stopped) {
             Some(status) if status.success() => None,
             Some(status) => Some(format!("The command failed: {status}")),

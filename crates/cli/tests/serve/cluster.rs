@@ -30,7 +30,8 @@ impl ServerProcess {
         let log = file.with_extension("log");
         let stderr = File::create(&log).expect("the log can be written");
         let mut command = Command::new(env!("CARGO_BIN_EXE_kafka-playground"));
-        command.arg("serve").arg(file).args(["--port", "0"]).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(stderr);
+        let port = ["--port", "0"].into_iter().filter(|_| !arguments.contains(&"--port"));
+        command.arg("serve").arg(file).args(port).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(stderr);
         let mut process = command.spawn().expect("the program starts");
         let mut lines = BufReader::new(process.stdout.take().expect("stdout is piped")).lines();
         let mut after = |prefix: &str| lines.next()?.ok()?.strip_prefix(prefix).map(str::to_owned);
@@ -43,6 +44,12 @@ impl ServerProcess {
     pub(crate) fn assert_prints(&self, text: &str) {
         let printed = || fs::read_to_string(&self.log).expect("the log can be read");
         wait_until(&format!("{} contains {text:?}", self.log.display()), || printed().contains(text));
+    }
+
+    /// Stops the server as Ctrl-C does, so that it finishes its recording.
+    pub(crate) fn interrupt(mut self) {
+        Command::new("sh").args(["-c", &format!("kill -INT {}", self.process.id())]).status().expect("a shell");
+        self.process.wait().expect("the server ends");
     }
 
     /// Writes a command line to the server's standard input.
@@ -78,8 +85,12 @@ pub(crate) fn send_request(address: &str, request: impl Into<Request>) -> Option
 
 /// Like [`send_request`], but uses the given API version.
 pub(crate) fn send_request_with_version(address: &str, request: Request, version: i16) -> Option<Response> {
+    exchange(&mut TcpStream::connect(address).ok()?, request, version)
+}
+
+/// Sends a request over an open connection, and returns the response.
+pub(crate) fn exchange(socket: &mut TcpStream, request: Request, version: i16) -> Option<Response> {
     let header = RequestHeader { api: request.api(), version, correlation_id: 7, client_id: Some("checkout".into()) };
-    let mut socket = TcpStream::connect(address).ok()?;
     socket.write_all(&request.encode(&header)).ok()?;
     let mut length = [0; 4];
     socket.read_exact(&mut length).ok()?;

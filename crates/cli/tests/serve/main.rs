@@ -1,8 +1,10 @@
 //! Tests `kafka-playground serve` with minimal clients that send Kafka protocol requests directly.
 
 mod cluster;
+mod fixture;
 mod hostile;
 mod notices;
+mod security;
 mod test_run;
 mod web;
 

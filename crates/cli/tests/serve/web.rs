@@ -13,7 +13,7 @@ use std::time::Duration;
 const SCENARIO: &str = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1\n";
 
 /// Sends an HTTP request. Returns the status code and a reader positioned at the response body.
-fn send(cluster: &ServerProcess, request: &str, headers: &[(&str, &str)], body: &str) -> (u16, BufReader<TcpStream>) {
+pub(crate) fn send(cluster: &ServerProcess, request: &str, headers: &[(&str, &str)], body: &str) -> (u16, BufReader<TcpStream>) {
     let mut socket = TcpStream::connect(&cluster.http_address).expect("a connection");
     let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
     // Use HTTP/1.0, in which the response body ends when the connection closes.
@@ -23,8 +23,13 @@ fn send(cluster: &ServerProcess, request: &str, headers: &[(&str, &str)], body: 
     (head[0].split(' ').nth(1).and_then(|status| status.parse().ok()).expect("a status"), answer)
 }
 
-fn command(cluster: &ServerProcess, line: &str) -> (u16, String) {
-    let (status, mut answer) = send(cluster, "POST /command", &[("Host", &cluster.http_address)], line);
+pub(crate) fn command(cluster: &ServerProcess, line: &str) -> (u16, String) {
+    request(cluster, "POST /command", line)
+}
+
+/// Returns the status code and the body of the response.
+pub(crate) fn request(cluster: &ServerProcess, request: &str, body: &str) -> (u16, String) {
+    let (status, mut answer) = send(cluster, request, &[("Host", &cluster.http_address)], body);
     let mut text = String::new();
     answer.read_to_string(&mut text).expect("a text");
     (status, text)

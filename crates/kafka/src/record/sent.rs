@@ -302,6 +302,19 @@ impl RecordBatch {
         Ok(opened.records().iter().map(read).collect())
     }
 
+    /// The offset, key and value of each record, as a consumer gets them.
+    ///
+    /// # Errors
+    /// See [`RecordBatch::decode`].
+    pub fn contents(&self) -> Result<Vec<(i64, KeyAndValue)>, RecordsUnavailable> {
+        let BatchRecords::Raw(sent) = &self.records else {
+            let bytes = |text: &Option<Rc<str>>| text.as_ref().map(|text| text.as_bytes().to_vec());
+            return Ok(self.iter().map(|(offset, record)| (offset, (bytes(&record.key), bytes(&record.value)))).collect());
+        };
+        let read = |of: &EncodedRecord| (self.base_offset + i64::from(of.offset_delta), (of.key.map(Vec::from), of.value.map(Vec::from)));
+        Ok(sent.decompress()?.records().iter().map(read).collect())
+    }
+
     /// Decodes the record at `offset`. Returns `None` if the batch has no record there.
     pub fn record_at(&self, offset: i64) -> Option<Result<Record, RecordsUnavailable>> {
         let (_, record) = self.iter().find(|(at, _)| *at == offset)?;

@@ -38,6 +38,8 @@ pub(super) fn plan_request(request: Request, at: &RequestContext) -> RequestPlan
         Request::IncrementalAlterConfigs(request) => configs::incremental_alter_configs(request, at),
         Request::AlterConfigs(request) => configs::alter_configs(request, at),
         Request::ListConfigResources(request) => configs::list_config_resources(request),
+        Request::SaslHandshake(_) => security::sasl_handshake(),
+        Request::SaslAuthenticate(_) => security::sasl_authenticate(),
         Request::DescribeAcls(request) => security::describe_acls(request),
         Request::CreateAcls(request) => security::create_acls(request),
         Request::DeleteAcls(request) => security::delete_acls(request),

@@ -1,4 +1,4 @@
-//! Handlers for ACLs, SCRAM users and quotas. They respond like a cluster that has none of these configured.
+//! Handlers for SASL, ACLs, SCRAM users and quotas. They respond like a cluster that has none of these configured.
 
 use crate::serve::plan::{RequestPlan, distinct};
 use kafka_playground::kafka::errors::ErrorCode;
@@ -12,6 +12,18 @@ const NO_AUTHORIZER: &str = "No Authorizer is configured.";
 
 /// The code of `UNKNOWN` in each of the enums that an ACL consists of. A broker cannot parse a request that has it.
 const UNKNOWN: i8 = 0;
+
+const ILLEGAL_SASL_STATE: i16 = 34;
+
+/// A client gets this response only if no login is due (`KafkaApis.handleSaslHandshakeRequest`). The connection answers a login itself.
+pub(super) fn sasl_handshake() -> RequestPlan {
+    RequestPlan::fixed(wire::SaslHandshakeResponse { error_code: ILLEGAL_SASL_STATE, ..Default::default() })
+}
+
+pub(super) fn sasl_authenticate() -> RequestPlan {
+    let error_message = Some("SaslAuthenticate request received after successful authentication".into());
+    RequestPlan::fixed(wire::SaslAuthenticateResponse { error_code: ILLEGAL_SASL_STATE, error_message, ..Default::default() })
+}
 
 pub(super) fn describe_acls(request: wire::DescribeAclsRequest) -> RequestPlan {
     if [request.resource_type_filter, request.pattern_type_filter, request.operation, request.permission_type].contains(&UNKNOWN) {

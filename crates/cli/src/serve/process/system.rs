@@ -1,7 +1,11 @@
 //! Reads processes and their sockets from Linux's `/proc`, and sends signals. On other systems, no process is found.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader};
+
+/// A socket in the state TIME_WAIT has no inode.
+const CLOSED_SOCKET: &str = "socket:[0]";
 
 pub(super) type Pid = u32;
 /// A client's end of a TCP connection: its own port and the broker's port.
@@ -80,9 +84,10 @@ pub(super) fn owners(candidates: &BTreeSet<Pid>, sockets: &[Socket]) -> BTreeSet
         let port = |at: usize| u16::from_str_radix(fields.get(at)?.rsplit_once(':')?.1, 16).ok();
         sockets.contains(&(port(1)?, port(2)?)).then_some(format!("socket:[{}]", fields.get(9)?))
     };
-    // Java connects to IPv4 addresses with IPv6 sockets.
-    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(|table| fs::read_to_string(table).unwrap_or_default());
-    let links: Vec<String> = tables.iter().flat_map(|table| table.lines()).filter_map(link_of).collect();
+    // Java connects to IPv4 addresses with IPv6 sockets. The tables are slow to read, so reading stops when all sockets are found.
+    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].into_iter().filter_map(|table| File::open(table).ok());
+    let lines = tables.flat_map(|table| BufReader::new(table).lines().map_while(Result::ok));
+    let links: Vec<String> = lines.filter_map(|line| link_of(&line)).filter(|link| link != CLOSED_SOCKET).take(sockets.len()).collect();
     let is_owner = |pid: &Pid| {
         let mut open = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
         open.any(|file| fs::read_link(file.path()).is_ok_and(|link| links.iter().any(|wanted| link.as_os_str() == &**wanted)))

@@ -1,18 +1,21 @@
-//! The HTTP server: serves the page's files, streams the run, and accepts commands.
+//! The HTTP server: serves the page's files, streams the run, accepts commands, and gives the report and the stored records.
 
 mod guard;
 pub(super) mod page;
 mod run;
 
+use super::checks::RunOutcome;
 use super::live::ServerInput;
+use super::ports::ListenerOptions;
 use axum::Router;
-use axum::extract::State;
+use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::middleware;
 use axum::routing::{get, post};
 use axum::serve::ListenerExt;
+use guard::Guard;
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::sync::mpsc::Sender;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -25,18 +28,42 @@ struct ClusterHandle {
     inputs: Sender<ServerInput>,
 }
 
-/// Starts the HTTP server on `port`, or on the next free port. Returns the bound address.
-pub(super) fn serve(runtime: &Handle, host: IpAddr, port: u16, inputs: Sender<ServerInput>) -> io::Result<SocketAddr> {
-    let listener = runtime.block_on(bind(host, port)).map_err(|error| io::Error::new(error.kind(), format!("port {port}: {error}")))?;
-    let address = listener.local_addr()?;
-    let compression = CompressionLayer::new().quality(CompressionLevel::Fastest);
-    let routes =
-        Router::new().route("/run", get(run::stream_run)).route("/command", post(command)).fallback(get(page::file).layer(compression));
-    let routes = routes.layer(middleware::from_fn(guard::check)).with_state(ClusterHandle { inputs });
+impl ClusterHandle {
+    /// Sends a question to the simulation thread, and waits for its answer.
+    async fn ask<T>(&self, question: impl FnOnce(oneshot::Sender<T>) -> ServerInput) -> Result<T, TextResponse> {
+        let (answer, answered) = oneshot::channel();
+        // If the cluster is shutting down, the send fails and drops `answer`.
+        _ = self.inputs.send(question(answer));
+        answered.await.map_err(|_| (StatusCode::SERVICE_UNAVAILABLE, "the cluster has shut down\n".to_owned()))
+    }
+}
+
+type TextResponse = (StatusCode, String);
+
+/// Starts the HTTP server on `port`, or on the next free port. Returns the bound port.
+pub(super) fn serve(
+    runtime: &Handle,
+    brokers: &ListenerOptions,
+    port: u16,
+    token: Option<String>,
+    inputs: Sender<ServerInput>,
+) -> io::Result<u16> {
+    let listener = runtime.block_on(bind(brokers.host, port));
+    let listener = listener.map_err(|error| io::Error::new(error.kind(), format!("port {port}: {error}")))?;
+    let port = listener.local_addr()?.port();
+    let guard = Guard { advertised_host: brokers.advertised.as_ref().map(|advertised| advertised.host.clone()), token };
+    let routes = Router::new()
+        .route("/run", get(run::stream_run))
+        .route("/command", post(command))
+        .route("/report", get(report))
+        .route("/records/{topic}", get(records))
+        .fallback(get(page::file).layer(CompressionLayer::new().quality(CompressionLevel::Fastest)))
+        .layer(middleware::from_fn_with_state(guard, guard::check))
+        .with_state(ClusterHandle { inputs });
     // Disable Nagle's algorithm: events are small and should be sent immediately.
     let listener = listener.tap_io(|socket| _ = socket.set_nodelay(true));
     runtime.spawn(async move { axum::serve(listener, routes).await });
-    Ok(address)
+    Ok(port)
 }
 
 async fn bind(host: IpAddr, mut port: u16) -> io::Result<TcpListener> {
@@ -49,17 +76,32 @@ async fn bind(host: IpAddr, mut port: u16) -> io::Result<TcpListener> {
 }
 
 /// Handles `POST /command`: runs one command and responds with its answer when it has finished.
-async fn command(State(cluster): State<ClusterHandle>, line: String) -> (StatusCode, String) {
-    let line = line.trim_end();
+async fn command(State(cluster): State<ClusterHandle>, line: String) -> Result<String, TextResponse> {
+    let line = line.trim_end().to_owned();
     if line.contains('\n') {
-        return (StatusCode::BAD_REQUEST, format!("found {} lines, expected one command\n", line.lines().count()));
+        return Err(bad_request(format!("found {} lines, expected one command", line.lines().count())));
     }
-    let (answer, answered) = oneshot::channel();
-    // If the cluster is shutting down, the send fails and drops `answer`, which results in a 503 below.
-    _ = cluster.inputs.send(ServerInput::Command { line: line.to_owned(), answer });
-    match answered.await {
-        Ok(Ok(lines)) => (StatusCode::OK, lines.iter().map(|line| format!("{line}\n")).collect()),
-        Ok(Err(why)) => (StatusCode::BAD_REQUEST, format!("{why}\n")),
-        Err(_) => (StatusCode::SERVICE_UNAVAILABLE, "the cluster has shut down\n".to_owned()),
-    }
+    let lines = cluster.ask(|answer| ServerInput::Command { line, answer }).await?.map_err(bad_request)?;
+    Ok(lines.iter().map(|line| format!("{line}\n")).collect())
+}
+
+/// Handles `GET /report`: responds with the report that the run would get if it ended now.
+async fn report(State(cluster): State<ClusterHandle>) -> Result<TextResponse, TextResponse> {
+    let unchecked = || bad_request("this cluster does not check promises; start it with --report".to_owned());
+    let (outcome, text) = cluster.ask(ServerInput::Report).await?.ok_or_else(unchecked)?;
+    let status = match outcome {
+        RunOutcome::Passed => StatusCode::OK,
+        RunOutcome::Failed => StatusCode::CONFLICT,
+        RunOutcome::Unused => StatusCode::UNPROCESSABLE_ENTITY,
+    };
+    Ok((status, text))
+}
+
+/// Handles `GET /records/TOPIC`.
+async fn records(State(cluster): State<ClusterHandle>, Path(topic): Path<String>) -> Result<String, TextResponse> {
+    cluster.ask(|answer| ServerInput::Records { topic, answer }).await?.map_err(bad_request)
+}
+
+fn bad_request(why: String) -> TextResponse {
+    (StatusCode::BAD_REQUEST, why + "\n")
 }

@@ -1,0 +1,118 @@
+//! Checks the promises of a served cluster: for a test command, and for `GET /report`.
+
+use crate::report;
+use kafka_playground::lab::Lab;
+use kafka_playground::lab::review::{RunReview, promises};
+use kafka_playground::sim::{MILLISECOND, Micros};
+use kafka_playground::world::World;
+use kafka_playground::world::account::ClientAccounting;
+use kafka_playground::world::command::{Command, Outside, Promise};
+use kafka_playground::world::error::LineError;
+use kafka_playground::world::promise::{Outcome, PromiseVerdict};
+use std::fmt::Write;
+
+/// The time allowed for the cluster to notice closed connections.
+const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
+
+#[derive(Clone)]
+pub(super) struct PromiseChecks {
+    /// The promises that the scenario and later commands have declared.
+    pub(super) promises: Vec<Promise>,
+    pub(super) account: ClientAccounting,
+    /// The faults and unreadable lines that the test sent and the cluster refused. A test may ignore the HTTP status.
+    refused: Vec<(String, Option<LineError>)>,
+}
+
+/// The result of a run for the test that uses it.
+#[derive(Clone, Copy)]
+pub(crate) enum RunOutcome {
+    Passed,
+    Failed,
+    /// No client connected, and nothing was promised.
+    Unused,
+}
+
+impl PromiseChecks {
+    /// Begins with the run in `lab`, which the cluster continues.
+    pub(super) fn new(lab: &Lab) -> PromiseChecks {
+        PromiseChecks { promises: promises(lab.commands()), account: lab.account_since(&World::new()), refused: Vec::new() }
+    }
+
+    /// Records a line of the test that should have injected a fault.
+    pub(super) fn on_refused(&mut self, line: &str, error: &LineError) {
+        self.refused.push((line.to_owned(), Some(error.clone())));
+    }
+
+    /// The promises that the report will check.
+    fn checked_promises(&self) -> &[Promise] {
+        if self.promises.is_empty() { &Promise::DEFAULTS } else { &self.promises }
+    }
+
+    /// The latest time at which the verdicts are due, for a test that has ended at `ended_at`.
+    pub(super) fn deadline(&self, ended_at: Micros, now: Micros) -> Micros {
+        let waits = self.checked_promises().iter().map(Promise::required_wait).filter(|_| !self.is_settled(now));
+        ended_at + waits.fold(DISCONNECT_DELAY, Micros::max)
+    }
+
+    /// Whether every promise's verdict is final, so that running longer cannot change it.
+    pub(super) fn is_settled(&self, now: Micros) -> bool {
+        self.checked_promises().iter().all(|promise| match promise {
+            Promise::ReadWithin(_) => !self.account.has_unread(),
+            Promise::WriteWithin(_) => !self.account.has_unacknowledged(),
+            Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.has_offline(now),
+            Promise::Answer { .. } => false,
+            _ => true,
+        })
+    }
+
+    /// Runs a cluster without connections ahead of real time, until the verdicts are final or the deadline is reached.
+    pub(super) fn settle(&mut self, world: &mut World, deadline: Micros) {
+        while !self.is_settled(world.now) && world.now < deadline {
+            match world.next_at().filter(|next| *next <= deadline) {
+                Some(_) => _ = world.step(),
+                None => world.idle_to(deadline),
+            }
+            self.take_facts(world);
+        }
+    }
+
+    fn take_facts(&mut self, world: &mut World) {
+        let facts = world.drain_facts();
+        self.account.on_facts(world, &facts);
+    }
+
+    pub(super) fn review(&self, world: &World) -> RunReview {
+        let mut review = RunReview::new(&self.promises, &self.account, world);
+        review.unapplied.extend(self.refused.iter().cloned());
+        review
+    }
+
+    /// Returns the report that the run would get if its test ended now. It ends a copy of the run, so the cluster itself goes on.
+    pub(super) fn report(mut self, mut world: World, mut recording: String, connections: &[u64]) -> (RunOutcome, String) {
+        let closes = connections.iter().map(|&connection| Command::Outside(Outside::Close { connection }));
+        let off = world.unapplied_commands().next().map(|_| Command::Off(None));
+        for command in off.into_iter().chain(closes) {
+            // Writing into a String cannot fail, and the world refuses neither command.
+            _ = writeln!(recording, "{} {}", world.when(), world.for_recording(&command));
+            _ = world.apply(&command);
+        }
+        let ended_at = world.now;
+        world.advance_to(ended_at + DISCONNECT_DELAY);
+        self.take_facts(&mut world);
+        let deadline = self.deadline(ended_at, world.now);
+        self.settle(&mut world, deadline);
+        _ = writeln!(recording, "{}", world.when());
+
+        let review = self.review(&world);
+        let is_idle = |verdict: &PromiseVerdict| verdict.outcome == Outcome::NotTested && verdict.finding.is_none();
+        let outcome = match review.has_passed() {
+            true => RunOutcome::Passed,
+            false if self.promises.is_empty() && review.unapplied.is_empty() && review.verdicts.iter().all(is_idle) => RunOutcome::Unused,
+            false => RunOutcome::Failed,
+        };
+        let mut lab = matches!(outcome, RunOutcome::Failed).then(|| report::replay(&recording)).flatten();
+        let mut text = Vec::new();
+        _ = report::print(&review, &world, lab.as_mut(), &recording, None, &mut text);
+        (outcome, String::from_utf8_lossy(&text).into_owned())
+    }
+}
