@@ -453,3 +453,18 @@ fn every_class_of_the_style_sheets_is_used() {
     }
     assert_none("these rules style nothing", &dead);
 }
+
+#[test]
+fn the_packages_have_the_version_of_the_program() {
+    // The npm package and the jar ask for the program of their own version.
+    let version = env!("CARGO_PKG_VERSION");
+    for (file, count) in [
+        ("python/pyproject.toml", 1),
+        ("node/package.json", 5),
+        ("java/pom.xml", 1),
+        ("java/junit/pom.xml", 1),
+        ("java/program/pom.xml", 1),
+    ] {
+        assert_eq!(read(&format!("packages/{file}")).matches(version).count(), count, "{file}");
+    }
+}

@@ -52,18 +52,18 @@ pub fn run_command(what: &str, command: &mut Command) -> Result<(), String> {
     if status.success() { Ok(()) } else { Err(format!("{what}: {command:?} failed with {status}")) }
 }
 
-/// Installs the wasm target if it is missing.
-pub fn ensure_wasm_target() -> Result<(), String> {
+/// Installs a compilation target if it is missing.
+pub fn ensure_target(target: &str) -> Result<(), String> {
     let sysroot = Command::new("rustc").args(["--print", "sysroot"]).current_dir(root()).output().map_err(|e| format!("rustc: {e}"))?;
     let sysroot = PathBuf::from(String::from_utf8_lossy(&sysroot.stdout).trim());
-    if sysroot.join("lib/rustlib").join(WASM_TARGET).exists() {
+    if sysroot.join("lib/rustlib").join(target).exists() {
         return Ok(());
     }
-    run_command("adding the wasm target to the Rust toolchain", Command::new("rustup").args(["target", "add", WASM_TARGET]))
+    run_command(&format!("adding the target {target} to the Rust toolchain"), Command::new("rustup").args(["target", "add", target]))
 }
 
 /// Adds the path to an I/O error's message.
-fn with_path<T>(path: &Path, result: io::Result<T>) -> Result<T, String> {
+pub fn with_path<T>(path: &Path, result: io::Result<T>) -> Result<T, String> {
     result.map_err(|e| format!("{}: {e}", path.display()))
 }
 
@@ -80,7 +80,7 @@ pub fn profile_dir(profile: &str) -> &str {
 /// Builds the site into the folder `site`. `generator_profile` is the Cargo profile of the native program that generates the story pages.
 /// If another native build follows, pass that build's profile, so that the libraries are compiled only once.
 pub fn build_site(site: &Path, profile: &str, generator_profile: &str) -> Result<(), String> {
-    ensure_wasm_target()?;
+    ensure_target(WASM_TARGET)?;
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "app", "--bin", "front", "--target", WASM_TARGET, "--profile", profile]);
     // Panic messages contain the paths of dependencies. Remap them so that the local user name is not published.
@@ -141,7 +141,7 @@ fn is_on_demand(file: &str) -> bool {
 }
 
 /// All files in a folder and its subfolders, as sorted paths relative to it with `/` as the separator.
-fn files_in(folder: &Path) -> Result<Vec<String>, String> {
+pub fn files_in(folder: &Path) -> Result<Vec<String>, String> {
     let mut files = Vec::new();
     for entry in with_path(folder, fs::read_dir(folder))? {
         let entry = with_path(folder, entry)?;
@@ -164,13 +164,20 @@ pub fn build_dist() -> Result<(), String> {
     sizes.map(|(page, limit)| check_size(&dist, page, limit)).into_iter().collect()
 }
 
-/// Builds the command-line binary with `site` embedded. Returns the binary's path.
-pub fn build_binary_with_page(site: &Path, profile: &str) -> Result<PathBuf, String> {
+/// Builds the command-line binary without the page. Returns its path.
+pub fn build_binary(profile: &str) -> Result<PathBuf, String> {
+    run_command("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
+    Ok(target_dir().join(profile_dir(profile)).join(format!("kafka-playground{}", std::env::consts::EXE_SUFFIX)))
+}
+
+/// Builds the command-line binary with `site` embedded, for this machine or for `target`. Returns the binary's path.
+pub fn build_binary_with_page(site: &Path, profile: &str, target: Option<&str>) -> Result<PathBuf, String> {
+    target.into_iter().try_for_each(ensure_target)?;
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "kafka-playground", "--features", "kafka-playground-cli/page", "--profile", profile]).env("PAGE", site);
-    run_command("compiling the binary with the page embedded", &mut cargo)?;
+    run_command("compiling the binary with the page embedded", cargo.args(target.map(|target| format!("--target={target}"))))?;
     let name = format!("kafka-playground{}", std::env::consts::EXE_SUFFIX);
-    let built = target_dir().join(profile_dir(profile)).join(&name);
+    let built = target_dir().join(target.unwrap_or_default()).join(profile_dir(profile)).join(&name);
     // Copy the binary, because builds without the page overwrite it. Remove the old copy first: a running binary can't be overwritten.
     let program = target_dir().join(name);
     let _ = fs::remove_file(&program);

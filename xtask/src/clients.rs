@@ -13,6 +13,7 @@ mod list;
 mod page;
 mod program;
 mod report;
+mod security;
 mod server;
 mod speed;
 mod steps;
@@ -32,7 +33,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
     let (names, options): (Vec<_>, Vec<_>) = given.iter().cloned().partition(|word| CLIENTS.iter().any(|client| client.name == word));
     let given = Arguments::read(
         &options,
-        &["--all", "--kafka", "--failures", "--page", "--speed", "--franz-tests", "--verdicts"],
+        &["--all", "--kafka", "--failures", "--page", "--security", "--speed", "--franz-tests", "--verdicts"],
         &["--bootstrap"],
     )?;
     let cluster = if given.has("--kafka") { ClusterKind::Kafka } else { ClusterKind::Playground };
@@ -42,6 +43,8 @@ pub fn run(given: &[String]) -> Result<(), String> {
         return if given.has("--all") { verdicts::run(10_000, 500) } else { verdicts::run(500, 0) };
     } else if given.has("--page") {
         return page::run();
+    } else if given.has("--security") {
+        return security::run();
     } else if given.has("--speed") {
         return speed::run();
     } else if given.has("--franz-tests") {

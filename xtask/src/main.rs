@@ -9,6 +9,7 @@ mod docs;
 mod driver;
 mod mutants;
 mod needs;
+mod package;
 mod pictures;
 #[cfg(feature = "record")]
 mod record;
@@ -26,12 +27,14 @@ const USAGE: &str = "\
 cargo xtask serve [--port N] [--no-open] [--watch] [--release]   build the page and serve it on 127.0.0.1
 cargo xtask serve --kafka [-- ARGUMENT...]                       and a cluster for real clients behind it, as `kafka-playground serve ARGUMENT...`
 cargo xtask dist [--page]                                        build the optimised static site in dist/, and a program that has it inside
+cargo xtask package [--quick] [--test]                           build the wheel, npm packages, jars and image in target/packages/
 cargo xtask test [--native]                                      run all tests; --native: only those that need no browser
 cargo xtask lint                                                 check the format, lints and API documentation
 cargo xtask clients [NAME... | --all]                            test stock clients' features, and run them through broker faults
 cargo xtask clients [NAME...] --kafka | --bootstrap HOST:PORT    test their features against a real broker, or yours
 cargo xtask clients --failures | --speed | --franz-tests         test rebalances and data loss; measure them; run franz-go's own tests
 cargo xtask clients --verdicts [--all]                           compare reports with an independent checker in random runs
+cargo xtask clients --security                                   connect with TLS and SASL, and be refused with wrong credentials
 cargo xtask clients --page                                       break the cluster on its page under two of them, and measure the page
 cargo xtask examples [NAME... | --all] [--passes N]              let `explore` find the bugs in examples/, and nothing in their mended forms
 cargo xtask mutants [NAME...]                                    remove one replication rule at a time, and check that the search finds data loss
@@ -117,7 +120,7 @@ fn run(given: &[String]) -> Result<(), String> {
             let given = Arguments::read(rest, &["--page"], &[])?;
             build::build_dist()?;
             if !given.has("--page") {
-                let program = build::build_binary_with_page(&build::root().join("dist"), "release")?;
+                let program = build::build_binary_with_page(&build::root().join("dist"), "release", None)?;
                 println!("{} has the page inside", program.display());
             }
             Ok(())
@@ -126,6 +129,7 @@ fn run(given: &[String]) -> Result<(), String> {
         "lint" => Arguments::read(rest, &[], &[]).and_then(|_| test::lint()),
         "clients" => clients::run(rest),
         "examples" => clients::examples::run(rest),
+        "package" => package::run(rest),
         "mutants" => mutants::run(rest),
         "record" => record(rest),
         "docs" => Arguments::read(rest, &[], &[]).and_then(|_| docs::run()),

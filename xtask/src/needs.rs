@@ -11,7 +11,9 @@ pub const KAFKA_VERSION: &str = "4.4.0";
 /// Takes pairs of a program and its package, and returns "program (package)" for each program that is not on the PATH.
 pub fn missing_programs(programs: &[(&str, &str)]) -> Vec<String> {
     let folders = std::env::var_os("PATH").unwrap_or_default();
-    let is_there = |program: &str| std::env::split_paths(&folders).any(|folder| folder.join(program).is_file());
+    let is_there = |program: &str| {
+        std::env::split_paths(&folders).any(|folder| ["", ".exe"].iter().any(|end| folder.join(format!("{program}{end}")).is_file()))
+    };
     programs.iter().filter(|(program, _)| !is_there(program)).map(|(program, package)| format!("{program} ({package})")).collect()
 }
 

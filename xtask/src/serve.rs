@@ -38,7 +38,7 @@ impl ServeOptions {
 pub fn serve_with_cluster(options: &ServeOptions, arguments: &[String]) -> Result<(), String> {
     options.build(build::TEST_PROFILE)?;
     let program =
-        build::build_binary_with_page(&build::quick_site_dir(), if options.is_release { "release" } else { build::TEST_PROFILE })?;
+        build::build_binary_with_page(&build::quick_site_dir(), if options.is_release { "release" } else { build::TEST_PROFILE }, None)?;
     let mut serve = Command::new(&program);
     serve.args(["serve", "--page", &options.port.to_string()]).args(arguments).stdout(Stdio::piped());
     let mut cluster = serve.spawn().map_err(|e| format!("{}: {e}", program.display()))?;

@@ -133,7 +133,7 @@ fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
 fn page(times: &Times) -> Vec<Check> {
     let site = check("the site", || {
         build::build_site(&build::quick_site_dir(), QUICK_PROFILE, build::TEST_PROFILE)?;
-        build::build_binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE).map(|_| ())
+        build::build_binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE, None).map(|_| ())
     });
     // Skip the tests if the build failed, because they would check an old site.
     let tests = site.result.is_ok().then(|| tests("the page in a headless browser", &["--test", "browser"], times));
@@ -142,7 +142,7 @@ fn page(times: &Times) -> Vec<Check> {
 
 /// Checks the formatting, Clippy's lints for the native and wasm targets, and the links in the API documentation.
 pub fn lint() -> Result<(), String> {
-    build::ensure_wasm_target()?;
+    build::ensure_target(build::WASM_TARGET)?;
     provide_linters()?;
     let for_the_pages = [
         "clippy",

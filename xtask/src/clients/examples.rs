@@ -1,7 +1,6 @@
 //! `cargo xtask examples`: lets `kafka-playground explore` find the bug of each application in `examples`, and prints a table.
 
 use super::languages::{Language, fetch_jars, install_dir, install_if_changed};
-use super::server;
 use crate::{Arguments, build};
 use serde_json::Value;
 use std::fs::{self, File};
@@ -66,7 +65,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
         true => given.has("--all") || *at < DEFAULT_COUNT,
         false => names.iter().any(|name| name == example.name),
     };
-    let program = server::compile(build::TEST_PROFILE)?;
+    let program = build::build_binary(build::TEST_PROFILE)?;
     let (mut rows, mut failed, mut times) = (Vec::new(), Vec::new(), Vec::new());
     for (_, example) in EXAMPLES.iter().enumerate().filter(is_selected) {
         let buggy = example.explore(&program, "buggy", 0)?;

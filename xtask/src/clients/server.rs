@@ -74,12 +74,6 @@ pub(super) fn stdout_lines(process: &mut Child) -> Receiver<String> {
     lines
 }
 
-/// Compiles `kafka-playground` with a Cargo profile, and returns its path.
-pub(super) fn compile(profile: &str) -> Result<PathBuf, String> {
-    build::run_command("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
-    Ok(build::target_dir().join(build::profile_dir(profile)).join("kafka-playground"))
-}
-
 impl ClusterProcess {
     fn new(command: &mut Command) -> Result<ClusterProcess, String> {
         let mut process = command.spawn().map_err(|e| format!("{:?}: {e}", command.get_program()))?;
@@ -98,7 +92,7 @@ impl ClusterProcess {
 
     /// Compiles the simulated cluster with a Cargo profile, and starts it with the extra arguments.
     pub(super) fn start_simulated(profile: &str, arguments: &[&str]) -> Result<ClusterProcess, String> {
-        ClusterProcess::serve(&compile(profile)?, arguments)
+        ClusterProcess::serve(&build::build_binary(profile)?, arguments)
     }
 
     /// Starts the simulated cluster with a scenario. `name` names the scenario's file.
@@ -111,7 +105,7 @@ impl ClusterProcess {
     /// Builds the binary with the page embedded, and starts it with a scenario. Returns the process and the page's URL.
     pub(super) fn start_with_page(scenario: &Path) -> Result<(ClusterProcess, String), String> {
         build::build_site(&build::quick_site_dir(), build::QUICK_PROFILE, build::TEST_PROFILE)?;
-        let program = build::build_binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE)?;
+        let program = build::build_binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE, None)?;
         let server = ClusterProcess::serve(&program, &[&scenario.display().to_string()])?;
         let page = format!("http://{}", server.page_address);
         Ok((server, page))

@@ -1,8 +1,8 @@
 //! Compares the verdicts of reports with those of the independent checker in `tests/checker`, in random runs.
 
+use super::languages;
 use super::languages::Language::{Go, Java, Node, Python};
 use super::list::NEWEST_JAVA_CLIENT;
-use super::{languages, server};
 use crate::build;
 use std::iter;
 use std::process::Command;
@@ -15,7 +15,7 @@ pub(super) fn run(simulated_runs: u32, stock_runs: u32) -> Result<(), String> {
         ("sarama", Go, "workload"),
         ("kafkajs", Node, "workload.js"),
     ];
-    let program = server::compile(build::TEST_PROFILE)?;
+    let program = build::build_binary(build::TEST_PROFILE)?;
     let checker = |script: &str, runs: u32| {
         let mut python = Command::new("python3");
         python.arg("-B").arg(build::root().join("tests/checker").join(script)).arg(&program).arg(runs.to_string());

@@ -1,0 +1,80 @@
+package kafkaplayground;
+
+import java.util.List;
+import java.util.Map;
+import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.test.annotation.DirtiesContext.HierarchyMode;
+import org.springframework.test.context.ContextConfigurationAttributes;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.ContextCustomizerFactory;
+import org.springframework.test.context.MergedContextConfiguration;
+import org.springframework.test.context.TestContext;
+import org.springframework.test.context.TestContextAnnotationUtils;
+import org.springframework.test.context.TestExecutionListener;
+import org.springframework.test.context.support.DependencyInjectionTestExecutionListener;
+
+/** Starts a cluster with the application context of a Spring test, and replaces both after each test. Only Spring loads this class. */
+final class SpringSupport implements ContextCustomizerFactory, TestExecutionListener {
+    private static final String NAME = "kafkaPlayground";
+
+    /** Spring reuses a context for equal customizers, so the class keeps the cluster of one test class away from the others. */
+    private record Customizer(Class<?> testClass) implements ContextCustomizer {
+        @Override
+        public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
+            var settings = annotation(testClass);
+            var cluster = KafkaCluster.launch(settings.value(), settings.options());
+            KafkaPlaygroundExtension.OF_SPRING.put(testClass, cluster);
+            var address = Map.<String, Object>of("spring.kafka.bootstrap-servers", cluster.bootstrapServers());
+            context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(NAME, address));
+            // Beans are destroyed in reverse order, so the cluster outlives its clients.
+            var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
+            beans.registerSingleton(NAME, cluster);
+            beans.registerDisposableBean(NAME, () -> {
+                KafkaPlaygroundExtension.OF_SPRING.remove(testClass, cluster);
+                cluster.close();
+            });
+        }
+    }
+
+    @Override
+    public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
+        return annotation(testClass) == null ? null : new Customizer(testClass);
+    }
+
+    @Override
+    public void beforeTestClass(TestContext test) {
+        var settings = annotation(test.getTestClass());
+        if (settings != null && settings.shared()) {
+            test.getApplicationContext(); // `@BeforeAll` must get this context's cluster.
+        }
+    }
+
+    @Override
+    public void afterTestMethod(TestContext test) {
+        var settings = annotation(test.getTestClass());
+        if (settings != null && !settings.shared()) {
+            test.markApplicationContextDirty(HierarchyMode.CURRENT_LEVEL);
+            test.setAttribute(DependencyInjectionTestExecutionListener.REINJECT_DEPENDENCIES_ATTRIBUTE, true);
+        }
+    }
+
+    @Override
+    public void afterTestClass(TestContext test) {
+        var cluster = KafkaPlaygroundExtension.OF_SPRING.get(test.getTestClass());
+        if (cluster != null) {
+            try {
+                if (annotation(test.getTestClass()).shared()) {
+                    cluster.verify();
+                }
+            } finally {
+                test.markApplicationContextDirty(HierarchyMode.CURRENT_LEVEL);
+            }
+        }
+    }
+
+    private static KafkaPlayground annotation(Class<?> testClass) {
+        return TestContextAnnotationUtils.findMergedAnnotation(testClass, KafkaPlayground.class);
+    }
+}
