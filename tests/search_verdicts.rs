@@ -325,3 +325,18 @@ fn a_consumer_that_assigns_its_partitions_is_searched_like_a_member() {
         search(SearchSpec { promise: Promise::ReadAll, nodes: vec!["clients".to_owned().into()], ..spec(scenario, &[FaultKind::Kill], 1) });
     assert_eq!(found_faults(&report), ["kill c1"]);
 }
+
+#[test]
+fn a_new_producer_without_idempotence_can_reorder() {
+    // Why: it put all its records into one batch while it connected, so the best-known risk to the order got an all-clear.
+    let scenario = SAFE.replace("producer p1", "producer p1 enable.idempotence=false");
+    assert_eq!(found_faults(&search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Pause], 1) })), ["pause 1"]);
+}
+
+#[test]
+fn a_run_goes_on_until_a_group_has_a_coordinator_again() {
+    // Why: the group reads everything again five minutes after its offsets were lost.
+    let scenario = SAFE.replace("brokers=3", "brokers=3 offsets.topic.replication.factor=1")
+        + "consumer c topics=orders group=g auto.offset.reset=earliest\nwait 8s\n";
+    assert_eq!(found_faults(&search(SearchSpec { promise: Promise::ReadOnce, ..spec(&scenario, &[FaultKind::LoseDisk], 1) })).len(), 1);
+}

@@ -620,10 +620,24 @@ fn a_late_reader_stays_late_when_it_catches_up() {
     let latest = "cluster brokers=3 · topic orders replicas=1/2 · producer p1 · consumer c1 topics=orders group=g · cut c1 2 · wait 15s \
         · produce p1 orders partition=0 · produce p1 orders partition=1 · wait 1m · heal · wait 1m";
     assert_verdict(latest, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    let alone = "consumer c assign=orders-0";
+    let restarted = format!("{A} · {alone} · wait 1s · produce p1 orders · kill c · produce p1 orders · wait 150s · {alone} · wait 1s");
+    assert_verdict(&restarted, "read-within 30s", (Broken, Some(Finding::ReadDelay)));
     let consumer = "consumer c1 topics=orders group=g";
     let compacted = format!(
         "cluster brokers=1 · topic orders cleanup.policy=compact segment.ms=1000 · producer p1 · {consumer} · wait 6s \
         · rate p1 orders 1/s key=a,b · wait 10s · kill c1 · wait 5m · {consumer} · wait 10s"
     );
     assert_verdict(&compacted, "read-within 30s", (Broken, Some(Finding::ReadDelay)));
+}
+
+#[test]
+fn a_fault_of_a_misspelt_client_fails_the_run() {
+    // Why: the name is accepted because such a client could still connect, and the run counted it as a fault that struck.
+    let mut server = TestServer::new();
+    ["cut 2 app", "cut 1 biling"].into_iter().for_each(|line| server.apply_line(line));
+    server.connect(1, "app", 1);
+    server.request(1, 1, produce(-1, &["a"]));
+    server.run(SECOND);
+    assert_says(&server.open_recording(), &["1 command had no effect", "cut 1 biling was never triggered."]);
 }

@@ -25,7 +25,8 @@ export interface Report {
 
 /** A running cluster. It stops when it is closed, and when this process ends. A method rejects if the cluster refuses the request. */
 export class KafkaCluster {
-  static start(settings?: Settings): Promise<KafkaCluster>;
+  /** A string is the scenario. */
+  static start(settings?: string | Settings): Promise<KafkaCluster>;
   private constructor();
 
   /** The value of a client's `bootstrap.servers`. */
@@ -55,6 +56,8 @@ export class KafkaCluster {
   records(topic: string): Promise<StoredRecord[]>;
   /** The report that the run would get if it ended now. */
   report(): Promise<Report>;
+  /** Rejects with the report if the run has failed. */
+  verify(): Promise<void>;
   /** Stops the cluster. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

@@ -4,12 +4,16 @@ const { once } = require("node:events");
 const { createInterface } = require("node:readline");
 const findProgram = require("./program.js");
 
+// A test may replace the global function with a mock.
+const { fetch } = globalThis;
+
 class KafkaCluster {
   #child;
   #exited;
   #token;
 
-  static async start({ scenario = "", options = [] } = {}) {
+  static async start(settings = {}) {
+    const { scenario = "", options = [] } = typeof settings === "string" ? { scenario: settings } : settings;
     const child = spawn(findProgram(), ["serve", "--json", `--scenario=${scenario}`, ...options]);
     const exited = once(child, "close");
     let errors = "";
@@ -52,6 +56,11 @@ class KafkaCluster {
     return { failed: status === 409, text };
   }
 
+  async verify() {
+    const { failed, text } = await this.report();
+    if (failed) throw new Error(text);
+  }
+
   async close() {
     for (const handle of [this.#child, this.#child.stdout, this.#child.stderr]) handle.ref();
     this.#child.stdin.destroy();
@@ -74,7 +83,7 @@ class KafkaCluster {
 function withKafka(settings, test) {
   if (!test) [settings, test] = [{}, settings];
   return async (...context) => {
-    const kafka = await KafkaCluster.start(typeof settings === "string" ? { scenario: settings } : settings);
+    const kafka = await KafkaCluster.start(settings);
     try {
       try {
         await test(kafka, ...context);
@@ -82,8 +91,7 @@ function withKafka(settings, test) {
         await kafka.report().then(({ text }) => console.error(`Kafka report:\n${text}`), () => {});
         throw error;
       }
-      const { failed, text } = await kafka.report();
-      if (failed) throw new Error(text);
+      await kafka.verify();
     } finally {
       await kafka.close();
     }

@@ -52,6 +52,14 @@ pub fn run_command(what: &str, command: &mut Command) -> Result<(), String> {
     if status.success() { Ok(()) } else { Err(format!("{what}: {command:?} failed with {status}")) }
 }
 
+/// Cargo, without the variables that describe xtask's own package. ring's build script would run again whenever they come or go.
+pub fn cargo() -> Command {
+    let mut cargo = Command::new("cargo");
+    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+    names.filter(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")).for_each(|name| _ = cargo.env_remove(name));
+    cargo
+}
+
 /// Installs a compilation target if it is missing.
 pub fn ensure_target(target: &str) -> Result<(), String> {
     let sysroot = Command::new("rustc").args(["--print", "sysroot"]).current_dir(root()).output().map_err(|e| format!("rustc: {e}"))?;
@@ -81,7 +89,7 @@ pub fn profile_dir(profile: &str) -> &str {
 /// If another native build follows, pass that build's profile, so that the libraries are compiled only once.
 pub fn build_site(site: &Path, profile: &str, generator_profile: &str) -> Result<(), String> {
     ensure_target(WASM_TARGET)?;
-    let mut cargo = Command::new("cargo");
+    let mut cargo = cargo();
     cargo.args(["build", "--bin", "app", "--bin", "front", "--target", WASM_TARGET, "--profile", profile]);
     // Panic messages contain the paths of dependencies. Remap them so that the local user name is not published.
     let home = std::env::var_os("CARGO_HOME").map(PathBuf::from).or_else(|| Some(std::env::home_dir()?.join(".cargo")));
@@ -91,10 +99,7 @@ pub fn build_site(site: &Path, profile: &str, generator_profile: &str) -> Result
     // Run both builds in parallel: each leaves cores idle at times, and they use separate output folders.
     std::thread::scope(|scope| {
         let writer = scope.spawn(|| {
-            run_command(
-                "compiling the story generator",
-                Command::new("cargo").args(["build", "--bin", "front", "--profile", generator_profile]),
-            )
+            run_command("compiling the story generator", self::cargo().args(["build", "--bin", "front", "--profile", generator_profile]))
         });
         let pages = run_command("compiling the pages to WebAssembly (the first time takes a few minutes)", &mut cargo);
         pages.and(writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
@@ -166,14 +171,14 @@ pub fn build_dist() -> Result<(), String> {
 
 /// Builds the command-line binary without the page. Returns its path.
 pub fn build_binary(profile: &str) -> Result<PathBuf, String> {
-    run_command("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
+    run_command("compiling the server", cargo().args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
     Ok(target_dir().join(profile_dir(profile)).join(format!("kafka-playground{}", std::env::consts::EXE_SUFFIX)))
 }
 
 /// Builds the command-line binary with `site` embedded, for this machine or for `target`. Returns the binary's path.
 pub fn build_binary_with_page(site: &Path, profile: &str, target: Option<&str>) -> Result<PathBuf, String> {
     target.into_iter().try_for_each(ensure_target)?;
-    let mut cargo = Command::new("cargo");
+    let mut cargo = cargo();
     cargo.args(["build", "--bin", "kafka-playground", "--features", "kafka-playground-cli/page", "--profile", profile]).env("PAGE", site);
     run_command("compiling the binary with the page embedded", cargo.args(target.map(|target| format!("--target={target}"))))?;
     let name = format!("kafka-playground{}", std::env::consts::EXE_SUFFIX);

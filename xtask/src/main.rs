@@ -87,7 +87,7 @@ fn record(files: &[String]) -> Result<(), String> {
 #[cfg(not(feature = "record"))]
 fn record(files: &[String]) -> Result<(), String> {
     let arguments = ["run", "--package", "xtask", "--features", "record", "--", "record"];
-    let status = std::process::Command::new("cargo").args(arguments).args(files).status().map_err(|e| format!("cargo: {e}"))?;
+    let status = build::cargo().args(arguments).args(files).status().map_err(|e| format!("cargo: {e}"))?;
     if status.success() { Ok(()) } else { Err("the recorder failed".into()) }
 }
 
@@ -97,7 +97,7 @@ fn run(given: &[String]) -> Result<(), String> {
         // Each rebuild runs wasm-bindgen, which takes 15 s in an unoptimised xtask. Optimising xtask pays off only for repeated builds.
         "serve" if cfg!(debug_assertions) && rest.iter().any(|word| word == "--watch") => {
             let arguments = ["run", "--package", "xtask", "--profile", build::QUICK_PROFILE, "--"];
-            build::run_command("optimising xtask for repeated builds", std::process::Command::new("cargo").args(arguments).args(given))
+            build::run_command("optimising xtask for repeated builds", build::cargo().args(arguments).args(given))
         }
         "serve" => {
             let (rest, more) = rest.split_at(rest.iter().position(|word| word == "--").unwrap_or(rest.len()));

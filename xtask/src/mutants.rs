@@ -74,7 +74,7 @@ impl SourceCopy {
     }
 
     fn compile(&self) -> Result<(), String> {
-        let mut cargo = Command::new("cargo");
+        let mut cargo = build::cargo();
         cargo
             .args(["build", "--quiet", "--profile", build::TEST_PROFILE, "--package", "kafka-playground-cli"])
             .env("CARGO_TARGET_DIR", self.0.join("target"));

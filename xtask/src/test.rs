@@ -29,7 +29,7 @@ fn ensure_tool(what: &str, is_there: bool, install: &[&str]) -> Result<(), Strin
 }
 
 fn provide_linters() -> Result<(), String> {
-    let has = |args: &[&str]| Command::new("cargo").args(args).output().is_ok_and(|o| o.status.success());
+    let has = |args: &[&str]| build::cargo().args(args).output().is_ok_and(|o| o.status.success());
     ensure_tool("rustfmt", has(&["fmt", "--version"]), &["rustup", "component", "add", "rustfmt"])?;
     ensure_tool("clippy", has(&["clippy", "--version"]), &["rustup", "component", "add", "clippy"])
 }
@@ -98,7 +98,7 @@ fn check(what: &'static str, run: impl FnOnce() -> Result<(), String>) -> Check 
 }
 
 fn cargo(what: &'static str, arguments: &[&str]) -> Check {
-    check(what, || step(what, Command::new("cargo").args(arguments)))
+    check(what, || step(what, build::cargo().args(arguments)))
 }
 
 /// Each test's duration in seconds, and its name.
@@ -111,7 +111,7 @@ fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
     const RUNNER: &str = r#"target."cfg(unix)".runner = ["env", "RUSTC_BOOTSTRAP=1"]"#;
     check(what, || {
         println!("· {what}");
-        let mut cargo = Command::new("cargo");
+        let mut cargo = build::cargo();
         cargo.args(["--config", RUNNER, "test", "--no-fail-fast"]).args(arguments).args(["--", "-Zunstable-options", "--report-time"]);
         let mut running = cargo.current_dir(build::root()).stdout(Stdio::piped()).spawn().map_err(|e| format!("cargo: {e}"))?;
         for line in running.stdout.take().into_iter().flat_map(|out| BufReader::new(out).lines().map_while(Result::ok)) {
@@ -159,7 +159,7 @@ pub fn lint() -> Result<(), String> {
         "-D",
         "warnings",
     ];
-    let mut doc = Command::new("cargo");
+    let mut doc = build::cargo();
     doc.args(["doc", "--quiet", "--no-deps", "--lib"]).env("RUSTDOCFLAGS", "-D warnings");
     let checks = thread::scope(|scope| {
         let pages = scope.spawn(|| cargo("lints for the browser", &for_the_pages));

@@ -112,6 +112,13 @@ class KafkaCluster:
         status, text = self._request("GET", "/report", accepted=(200, 409, 422))
         return Report(status == 409, text)
 
+    def verify(self) -> None:
+        """Raises an `AssertionError` with the report if the run has failed."""
+        __tracebackhide__ = True
+        failed, text = self.report()
+        if failed:
+            raise AssertionError(text)
+
     def close(self) -> None:
         """Stops the cluster."""
         process, self._process = self._process, None

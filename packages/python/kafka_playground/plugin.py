@@ -10,6 +10,7 @@ import pytest
 from . import PROGRAM, KafkaCluster, Report
 
 CLUSTER = pytest.StashKey[KafkaCluster]()
+HAS_PASSED = pytest.StashKey[bool]()
 
 
 def pytest_addoption(parser):
@@ -29,7 +30,8 @@ def _settings(item):
     def arguments(scenario="", options=()):
         return scenario, options
 
-    marker = item.get_closest_marker("kafka")
+    of_parameter = [marker for marker in getattr(getattr(item, "callspec", None), "marks", ()) if marker.name == "kafka"]
+    marker = of_parameter[0] if of_parameter else item.get_closest_marker("kafka")
     return arguments(*marker.args, **marker.kwargs) if marker else arguments()
 
 
@@ -42,13 +44,18 @@ def kafka(request):
     with KafkaCluster(*_settings(request.node)) as cluster:
         request.node.stash[CLUSTER] = cluster
         yield cluster
+        # An application flushes and commits when its fixture closes it.
+        if request.node.stash.get(HAS_PASSED, False) and (report := cluster.report()).failed:
+            pytest.fail(report.text, pytrace=False)
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_call(item):
-    # A check in the fixture's teardown would count as an error beside a test that has passed.
+    # A check only in the fixture's teardown would count as an error beside a test that has passed.
     outcome = yield
     cluster = item.stash.get(CLUSTER, None)
+    if not outcome.excinfo and any(marker.name == "kafka" for marker in item.own_markers) and "kafka" not in item.fixturenames and not cluster:
+        outcome.force_exception(pytest.fail.Exception("The test has the marker `kafka`, but does not use the fixture.", pytrace=False))
     if not cluster or (outcome.excinfo and issubclass(outcome.excinfo[0], (KeyboardInterrupt, pytest.skip.Exception))):
         return
     try:
@@ -59,6 +66,8 @@ def pytest_runtest_call(item):
         item.add_report_section("call", "Kafka report", report.text)
     elif report.failed:
         outcome.force_exception(pytest.fail.Exception(report.text, pytrace=False))
+    else:
+        item.stash[HAS_PASSED] = True
 
 
 class Exploration(pytest.Item):
@@ -73,8 +82,10 @@ class Exploration(pytest.Item):
         _, name = self.test.nodeid.split("::", 1)
         findings = "kafka-findings/" + re.sub(r"[^\w.-]+", "-", self.test.nodeid)
         explore = [PROGRAM, "explore", f"--scenario={scenario}", "--out", findings, *options]
-        pytest_ = [sys.executable, "-m", "pytest", f"{self.test.path}::{name}", "--kafka-attach", "--quiet", "--tb=short", "-p", "no:cacheprovider"]
+        pytest_ = [sys.executable, "-m", "pytest", f"{self.test.path}::{name}", "--kafka-attach", "--runxfail", "--quiet", "--tb=short", "-p", "no:cacheprovider"]
         result = subprocess.run([*explore, *shlex.split(self.config.option.kafka_explore_options), "--", *pytest_], stdout=subprocess.PIPE, text=True)
+        if result.stdout.startswith("Nothing was tested") and re.search(r"^1 skipped\b", result.stdout, re.MULTILINE):
+            pytest.skip("the test skips itself")
         if result.returncode:
             pytest.fail(result.stdout or "The exploration did not start.", pytrace=False)
         self.user_properties.append(("kafka_exploration", result.stdout))
@@ -91,7 +102,7 @@ def pytest_collection_modifyitems(config, items):
     config.hook.pytest_deselected(items=[item for item in items if item not in explored])
     items[:] = [Exploration.from_parent(test.parent, name=test.name, test=test) for test in explored]
     for item in items:
-        item.own_markers.extend(marker for marker in item.test.own_markers if marker.name in ("skip", "skipif"))
+        item.own_markers.extend(marker for marker in item.test.own_markers if marker.name in ("skip", "skipif", "xfail"))
 
 
 def pytest_terminal_summary(terminalreporter):

@@ -33,7 +33,7 @@ def start(tmp_path):
         return subprocess.Popen(arguments, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, text=True)
 
     yield start
-    assert [file for file in temporary.iterdir() if "link" not in file.name] == []
+    assert list(temporary.iterdir()) == []
 
 
 def test_a_hundred_clusters_are_quick(start):
@@ -76,9 +76,20 @@ def test_misspelt(kafka): pass
 def test_invalid(kafka): pass
 
 def test_own_failure(kafka): assert False
+
+@pytest.mark.kafka("promise nothing-lost")
+def test_without_fixture(): pass
+
+@pytest.fixture
+def app(kafka):
+    yield
+    kafka.command("lose-disk 1")
+
+@pytest.mark.kafka("cluster brokers=1\\ntopic t\\nproducer p\\nproduce p t")
+def test_loss_in_teardown(app): pass
 """
     said, _ = start(source).communicate()
-    for part in ["2 failed, 1 passed, 1 error", "on Produce order kill 1 was never triggered", "scenario:1:", "Captured Kafka report"]:
+    for part in ["3 failed, 2 passed, 2 errors", "1 record lost", "on Produce order kill 1 was never triggered", "scenario:1:", "Captured Kafka report"]:
         assert part in said, said
 
 
@@ -90,6 +101,8 @@ from confluent_kafka import Producer
 
 def test_other(): assert False
 
+def test_skipped(kafka): pytest.skip()
+
 @pytest.mark.kafka("topic orders")
 def test_orders(kafka):
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "retries": 0, "message.timeout.ms": 3000})
@@ -99,4 +112,4 @@ def test_orders(kafka):
     assert len(kafka.records("orders")) == 3
 """
     said, _ = start(source, "--kafka-explore", "--kafka-explore-options=--fail-fast --jobs 4").communicate()
-    assert "Finding 1" in said and "1 failed, 1 deselected" in said, said
+    assert "Finding 1" in said and "1 failed, 1 skipped, 1 deselected" in said, said

@@ -99,6 +99,6 @@ fn try_java(packager: &Packager) -> Result<(), String> {
     }
     let mut mvn = tool("mvn");
     mvn.args(["--batch-mode", "test", &format!("-Dpackages=file:{}", packager.out.display())]);
-    let summary = ["Tests run: 4, Failures: 1, Errors: 0", "ShopTest.oneReplicaLosesAnOrder"];
+    let summary = ["Tests run: 5, Failures: 1, Errors: 0", "ShopTest.oneReplicaLosesAnOrder"];
     project.run_tests("running the Spring Boot example", &mut mvn, &summary)
 }

@@ -169,6 +169,8 @@ impl Judge<'_> {
         if exit.was_down || ((exit.had_deferred_commands || facts.iter().any(is_delayed)) && !has_checked && !self.has_stopped_consuming())
         {
             Some("the test gave up before the fault had ended")
+        } else if !self.test.activity.read_too_early.is_empty() {
+            Some("the test read a partition before its new leader had made the last acknowledged records readable")
         } else if facts.iter().any(is_stalled) {
             Some("the test gave up while the group waited for a member's session timeout")
         } else {

@@ -44,6 +44,10 @@ pub(crate) struct Activity {
     /// The latest offset that each group has committed, and one past the highest offset that has been read.
     pub(crate) committed: BTreeMap<(Rc<str>, TopicPartition), i64>,
     pub(crate) read_to: BTreeMap<TopicPartition, i64>,
+    /// One past the highest offset that has been acknowledged with acks=all.
+    acknowledged_to: BTreeMap<TopicPartition, i64>,
+    /// The partitions whose latest read came before a new leader's high watermark had reached `acknowledged_to` (KIP-207).
+    pub(crate) read_too_early: BTreeSet<TopicPartition>,
     /// `read_to` when the first fault struck.
     pub(crate) read_before_fault: BTreeMap<TopicPartition, i64>,
     /// The clients that write with acks=0 or acks=1, each with that value.
@@ -89,6 +93,11 @@ impl Activity {
                 self.count(&world.name(entry.node), name, partition_subjects([partition].into_iter()));
                 let read_to = self.read_to.entry(partition.clone()).or_default();
                 *read_to = (last_offset + 1).max(*read_to);
+                self.on_read(world, partition);
+            }
+            Fact::PositionReset { partition, .. } => self.on_read(world, partition),
+            Fact::BatchAcknowledged { partition, last_offset, acks: -1, .. } => {
+                self.acknowledged_to.insert(partition.clone(), last_offset + 1);
             }
             Fact::OffsetsCommitted { group, offsets, .. } => {
                 self.committed.extend(offsets.iter().map(|(partition, offset)| ((group.clone(), partition.clone()), *offset)));
@@ -110,6 +119,16 @@ impl Activity {
                 self.read_before_fault = self.read_to.clone();
             }
             self.since_fault.push(entry.clone());
+        }
+    }
+
+    fn on_read(&mut self, world: &World, partition: &TopicPartition) {
+        let leader = world.leader(partition).and_then(|leader| world.brokers.get(&leader)?.replicas.get(partition));
+        let acknowledged_to = self.acknowledged_to.get(partition).copied().unwrap_or(0);
+        if leader.is_some_and(|leader| leader.high_watermark < acknowledged_to && acknowledged_to <= leader.log.end_offset()) {
+            self.read_too_early.insert(partition.clone());
+        } else {
+            self.read_too_early.remove(partition);
         }
     }
 

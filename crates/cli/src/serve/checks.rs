@@ -4,6 +4,8 @@ use crate::report;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::review::{RunReview, promises};
 use kafka_playground::sim::{MILLISECOND, Micros};
+use kafka_playground::text::Lang;
+use kafka_playground::text::report::format_report;
 use kafka_playground::world::World;
 use kafka_playground::world::account::ClientAccounting;
 use kafka_playground::world::command::{Command, Outside, Promise};
@@ -13,6 +15,7 @@ use std::fmt::Write;
 
 /// The time allowed for the cluster to notice closed connections.
 const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
+const REPLAY_HINT: &str = "To replay it, give the server the option --save FILE, and open that file in the lab.\n";
 
 #[derive(Clone)]
 pub(super) struct PromiseChecks {
@@ -110,9 +113,9 @@ impl PromiseChecks {
             false if self.promises.is_empty() && review.unapplied.is_empty() && review.verdicts.iter().all(is_idle) => RunOutcome::Unused,
             false => RunOutcome::Failed,
         };
-        let mut lab = matches!(outcome, RunOutcome::Failed).then(|| report::replay(&recording)).flatten();
-        let mut text = Vec::new();
-        _ = report::print(&review, &world, lab.as_mut(), &recording, None, &mut text);
-        (outcome, String::from_utf8_lossy(&text).into_owned())
+        let lab = matches!(outcome, RunOutcome::Failed).then(|| report::replay(&recording)).flatten();
+        let text = format_report(Lang::En, &review, &world, &lab.map(|lab| review.causes(&lab)).unwrap_or_default(), None);
+        // A link would need a file, and a test must leave none behind.
+        (outcome, if review.count(Outcome::Broken) > 0 { text + REPLAY_HINT } else { text })
     }
 }

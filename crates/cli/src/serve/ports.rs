@@ -6,7 +6,7 @@ use super::live::ServerInput;
 use super::security::Security;
 use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::str::FromStr;
@@ -38,8 +38,9 @@ impl FromStr for Advertised {
         let ports: Result<Vec<u16>, _> = ports.iter().flat_map(|ports| ports.split(',')).map(str::parse).collect();
         let is_name = |host: &&str| !host.is_empty() && host.chars().all(|letter| letter.is_ascii_alphanumeric() || ".-_".contains(letter));
         let ipv6 = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).filter(|host| host.parse::<IpAddr>().is_ok());
+        let are_distinct = |ports: &Vec<u16>| !ports.contains(&0) && BTreeSet::from_iter(ports).len() == ports.len();
         let host = ipv6.or(Some(host).filter(is_name)).ok_or(EXPECTED)?;
-        Ok(Advertised { host: host.to_owned(), ports: ports.ok().filter(|ports| !ports.contains(&0)).ok_or(EXPECTED)? })
+        Ok(Advertised { host: host.to_owned(), ports: ports.ok().filter(are_distinct).ok_or(EXPECTED)? })
     }
 }
 

@@ -111,11 +111,15 @@ fn no_secret_is_recorded_or_logged() {
 
 #[test]
 fn a_generated_authority_is_kept_and_overwrites_nothing() {
-    // Why: clients that trust it must still connect after a restart, and the folder may hold the user's own certificates.
+    // Why: parallel tests create it at once, clients must still trust it after a restart, and the folder may hold the user's own files.
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("authority");
     _ = fs::remove_dir_all(&folder);
     let (path, root) = (|name: &str| folder.join(name).display().to_string(), || fs::read(folder.join("ca.pem")).expect("the root"));
-    drop(ServerProcess::start_with("authority", "", &["--page", "0", "--tls", &path("")]));
+    std::thread::scope(|scope| {
+        for name in ["authority-1", "authority-2", "authority-3", "authority-4"] {
+            scope.spawn(|| ServerProcess::start_with(name, "", &["--page", "0", "--tls", &path("")]));
+        }
+    });
     let before = root();
     let cluster =
         ServerProcess::start_with("authority", "", &["--page", "0", "--tls", &path(""), "--tls-client-ca", &path("truststore.p12")]);

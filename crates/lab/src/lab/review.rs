@@ -41,7 +41,8 @@ impl RunReview {
         let mut other_harm: Vec<_> = others.filter(|other| !promises.contains(other)).map(|other| other.evaluate(&report, world)).collect();
         let is_new = |other: &PromiseVerdict| verdicts.iter().all(|verdict| verdict.finding != other.finding);
         other_harm.retain(|other| (other.outcome == Outcome::Broken && is_new(other)) || other.missing_without_ack > 0);
-        let unapplied = world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused))).collect();
+        let unapplied = world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused)));
+        let unapplied = unapplied.chain(account.faults_without_client(world).map(|line| (line, None))).collect();
         RunReview { verdicts, other_harm, report, unapplied, has_own_promises }
     }
 

@@ -27,6 +27,7 @@ pub mod schedule;
 mod scope;
 pub mod traffic;
 pub mod trials;
+mod trouble;
 
 use crate::lab::runner;
 use crate::sim::EPOCH;

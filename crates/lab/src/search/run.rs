@@ -3,22 +3,26 @@
 
 use super::durations;
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
+use super::trouble::Trouble;
 use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise, When};
 use crate::world::promise::PromiseVerdict;
 use crate::world::trace::TraceEntry;
-use crate::world::{ConsumerNode, World};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// The shortest time that a run waits for a cluster that does not recover.
 const MIN_RECOVERY_TIMEOUT: Micros = 30 * SECOND;
+/// How much longer a run waits for a group that has no coordinator. The coordinator's partition may get a leader only in the periodic
+/// unclean election (`unclean.leader.election.interval.ms`), and the group then starts without its offsets.
+const COORDINATOR_RECOVERY_DURATION: Micros = 300 * SECOND;
 /// An ack within this time shows that the faults did not affect the record. A stream that sends at least this often would soon be affected.
 const PROMPT_DURATION: Micros = SECOND;
 
@@ -77,8 +81,8 @@ pub(super) struct SearchRun {
     /// How long the run continues after `calm_at`, at least and at most.
     min_duration: Micros,
     recovery_timeout: Micros,
-    /// The `trouble` before the first fault.
-    initial_trouble: [usize; 7],
+    /// The trouble before the first fault.
+    initial_trouble: Trouble,
     checked_at: Micros,
     /// The records that had no outcome at the last check, if the cluster was healthy then.
     awaited: Option<Vec<RecordId>>,
@@ -106,7 +110,7 @@ impl SearchRun {
             calm_at: world.deferred_times().max().unwrap_or(world.now),
             min_duration,
             recovery_timeout: durations::outlasting(longest).max(MIN_RECOVERY_TIMEOUT),
-            initial_trouble: trouble(&world, follows_readers),
+            initial_trouble: Trouble::count(&world, follows_readers),
             checked_at: world.now,
             awaited: None,
             world,
@@ -276,11 +280,14 @@ impl SearchRun {
         if since_calm < self.min_duration || !self.active.is_empty() {
             return since_calm >= self.recovery_timeout;
         }
-        let is_healthy = trouble(&self.world, self.follows_readers).iter().zip(self.initial_trouble).all(|(now, before)| *now <= before);
+        let trouble = Trouble::count(&self.world, self.follows_readers);
+        let is_healthy = !trouble.exceeds(&self.initial_trouble);
+        let has_lost_members = trouble.removed_members > self.initial_trouble.removed_members;
+        let timeout = self.recovery_timeout + if has_lost_members { COORDINATOR_RECOVERY_DURATION } else { 0 };
         let open = unanswered(&self.world);
         let is_answered = self.awaited.as_ref().is_some_and(|awaited| !awaited.iter().any(|record| open.contains(record)));
         self.awaited = is_healthy.then_some(open);
-        (is_healthy && is_answered && !(self.follows_readers && self.account.has_unread())) || since_calm >= self.recovery_timeout
+        (is_healthy && is_answered && !(self.follows_readers && self.account.has_unread())) || since_calm >= timeout
     }
 
     /// What the clients have experienced since the search began.
@@ -313,26 +320,6 @@ fn is_group_milestone(fact: &Fact) -> bool {
     };
     matches!(fact, MemberJoined { .. } | MemberLeft { .. } | GroupStable { .. } | PartitionsAssigned { .. } | PartitionsRevoked { .. })
         || matches!(fact, PositionReset { .. } | ConsumerFailed { .. } | RecordsShared { .. })
-}
-
-/// Counts the signs that a fault still has effects. A cluster has recovered if none of the counts is higher than before the fault.
-fn trouble(world: &World, follows_readers: bool) -> [usize; 7] {
-    // After a quick restart, the controller still has the registration of the broker's previous process.
-    let registered_epoch = |id: &i32| Some(world.metadata()?.brokers.get(id)?.epoch);
-    let unregistered = world.brokers.iter().filter(|(id, broker)| registered_epoch(id) != Some(broker.epoch)).count();
-    let held = world.messages().filter(|(flight, ..)| flight.held && !world.network.link(flight.from, flight.to).cut).count();
-    // A restarted consumer has no position until it rejoins its group, and may then read records again.
-    let consumers = world.consumers().filter(|_| follows_readers);
-    let idle = consumers.filter(|(_, consumer)| consumer.client.positions().all(|(_, position)| position.valid_offset().is_none())).count();
-    // A consumer that its coordinator has removed keeps its positions until it notices.
-    let is_member = |consumer: &ConsumerNode| {
-        let Some((group, member_id)) = consumer.group.as_ref().zip(consumer.client.member_id()) else { return true };
-        let known = world.coordinator(group).and_then(|id| world.brokers.get(&id)?.groups.describe(group));
-        known.is_some_and(|known| known.members.iter().any(|member| member.member_id == member_id))
-    };
-    let removed = world.consumers().filter(|(node, consumer)| follows_readers && world.is_up(**node) && !is_member(consumer)).count();
-    let blocked = world.producers().filter(|(node, of)| world.is_up(**node) && of.client.blocked_since().is_some()).count();
-    [world.degradation(), unregistered, held, idle, removed, blocked, world.pending_command_count()]
 }
 
 fn unanswered(world: &World) -> Vec<RecordId> {

@@ -49,7 +49,7 @@ impl Scope {
         let classifier = Classifier::new(world, &faults, follows_readers);
         let mut unwritten = BTreeSet::new();
         if spec.meanwhile.is_empty() {
-            let traffic = traffic::default_traffic(world, &classifier, spec.topic.as_deref());
+            let traffic = traffic::default_traffic(world, &classifier, spec.topic.as_deref(), &spec.promise);
             (spec.meanwhile, unwritten) = (traffic.commands, traffic.left_out);
         }
         let mut with_traffic = base.clone();

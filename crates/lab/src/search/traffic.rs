@@ -4,7 +4,7 @@ pub use super::partitions::user_topics;
 use super::partitions::{Classifier, PartitionClass};
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use crate::world::command::{Command, Rate, SendSpec};
+use crate::world::command::{Command, Promise, Rate, SendSpec};
 use crate::world::{ProducerNode, World};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -12,6 +12,8 @@ use std::rc::Rc;
 /// The delay between the records that a producer sends by default. It is long enough to make a batch of each, and short enough for two
 /// batches to be in flight at once.
 const RECORD_INTERVAL: Micros = 10 * MILLISECOND;
+/// How long a new producer needs to connect. It puts the records that it gets meanwhile into one batch, where they cannot be reordered.
+const CONNECT_DURATION: Micros = 100 * MILLISECOND;
 const RECORDS_PER_PARTITION: Micros = 2;
 /// With acks=1, each record is a race between its ack and its replication, so two records often show only one order.
 const RECORDS_PER_PARTITION_WITH_ACKS_1: Micros = 6;
@@ -58,7 +60,7 @@ pub(super) struct DefaultTraffic {
 
 /// Returns the default traffic: each running producer sends a few records to one partition of each class, in a transaction if it is
 /// transactional. Of several producers with the same configuration, only one writes to a class.
-pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>) -> DefaultTraffic {
+pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> DefaultTraffic {
     let mut traffic = DefaultTraffic::default();
     let mut written = BTreeSet::new();
     for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
@@ -81,11 +83,16 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         let in_transaction = is_transactional && !partitions.is_empty();
         traffic.commands.extend(in_transaction.then(|| Command::Begin { producer: name() }));
         let count = if producer.client.config().acks == 1 { RECORDS_PER_PARTITION_WITH_ACKS_1 } else { RECORDS_PER_PARTITION };
+        let connects_first = *promise == Promise::KeyOrder && world.ledger.recent_sends(*node).next().is_none();
+        let (start, first) = if connects_first { (CONNECT_DURATION, 0) } else { (0, 1) };
         for partition in &partitions {
             traffic.commands.push(send(partition, "record-1"));
-            traffic.commands.extend((1..count).map(|at| after(at * RECORD_INTERVAL, send(partition, &format!("record-{}", at + 1)))));
+            let later = (first..count).zip(2..);
+            traffic
+                .commands
+                .extend(later.map(|(at, number)| after(start + at * RECORD_INTERVAL, send(partition, &format!("record-{number}")))));
         }
-        traffic.commands.extend(in_transaction.then(|| after(count * RECORD_INTERVAL, Command::Commit { client: name() })));
+        traffic.commands.extend(in_transaction.then(|| after(start + count * RECORD_INTERVAL, Command::Commit { client: name() })));
     }
     traffic
 }

@@ -118,6 +118,8 @@ pub struct ClientAccounting {
     /// The first fact of each fault, and the origin of the latest one.
     faults: Vec<FactAt>,
     last_fault_origin: Option<Origin>,
+    /// A fault of a link, by the end with the higher id: the command's name, and the other end.
+    link_faults: SortedMap<NodeId, (&'static str, NodeId)>,
     expired: Vec<i32>,
     has_silent_failure: bool,
     /// What was already lost when accounting began.
@@ -355,10 +357,23 @@ impl ClientAccounting {
     fn count_fault(&mut self, when: FactAt, entry: &TraceEntry) {
         let is_fault = entry.fact.kind() == FactKind::Fault || (entry.fact == Fact::Stopped && entry.node.0 < FIRST_CLIENT);
         let is_same = self.last_fault_origin == Some(entry.origin) && self.faults.last().is_some_and(|last| last.at == when.at);
+        if let Fact::LinkCut { from, to, .. } | Fact::LinkSlowed { from, to, .. } = entry.fact {
+            let verb = if matches!(entry.fact, Fact::LinkCut { .. }) { "cut" } else { "slow" };
+            self.link_faults.insert(from.max(to), (verb, from.min(to)));
+        }
         if is_fault && !is_same {
             self.faults.push(when);
             self.last_fault_origin = Some(entry.origin);
         }
+    }
+
+    /// The faults of links to clients that never came. Such a name is accepted, because the client could have connected later.
+    pub fn faults_without_client<'a>(&'a self, world: &'a World) -> impl Iterator<Item = String> {
+        let absent = self
+            .link_faults
+            .iter()
+            .filter(|(node, _)| node.0 >= FIRST_CLIENT && !world.clients.contains_key(node) && !self.outside.contains(node));
+        absent.map(|(client, (verb, other))| format!("{verb} {} {}", other.0, world.name(*client)))
     }
 
     /// Whether any group, or any consumer without a group, has unread records.

@@ -1,77 +1,91 @@
 //! Generates a certificate authority for tests, the files that clients need to trust it, and the server's certificate.
 
 use super::tls::{Identity, file_error};
-use p12_keystore::{KeyStore, KeyStoreEntry, PrivateKey, PrivateKeyChain};
+use p12_keystore::{KeyStore, KeyStoreEntry, Pkcs12ImportPolicy, PrivateKey, PrivateKeyChain};
 use rcgen::{BasicConstraints, Certificate, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use std::error::Error;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;
-use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
+use tempfile::{Builder, NamedTempFile};
+use tokio_rustls::rustls::pki_types::pem::PemObject;
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
+const AUTHORITY_NAME: &str = "Kafka Playground test authority";
 const LOCAL_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
 const AUTHORITY_KEY_FILE: &str = "ca.key";
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
-/// Issues a certificate for localhost and `hosts`. The authority in `folder` is created if there is none.
+/// Issues a certificate for localhost and `hosts`. Creates the files that `folder` lacks, and overwrites none.
 pub(super) fn generate(folder: &Path, hosts: &[String], password: &str) -> io::Result<Identity> {
     let issue_for_server = || -> Result<Identity> {
-        if !folder.join(AUTHORITY_KEY_FILE).exists() {
-            create_authority(folder, password)?;
-        }
-        let authority = Issuer::new(authority_parameters(), KeyPair::from_pem(&fs::read_to_string(folder.join(AUTHORITY_KEY_FILE))?)?);
+        let (authority, key) = (prepare_folder(folder, password)?, KeyPair::generate()?);
         let names = LOCAL_HOSTS.map(str::to_owned).into_iter().chain(hosts.iter().cloned()).collect();
-        let (certificate, key) = issue(&authority, "broker", names, ExtendedKeyUsagePurpose::ServerAuth)?;
+        let certificate = issue(&authority, &key, "broker", names, ExtendedKeyUsagePurpose::ServerAuth)?;
         Ok(Identity { chain: vec![certificate.into()], key: PrivatePkcs8KeyDer::from(key.serialize_der()).into() })
     };
     issue_for_server().map_err(|error| file_error(folder, error))
 }
 
-fn authority_parameters() -> CertificateParams {
+/// Each file is made from those before it, so servers that start at the same time end up with files that fit together.
+fn prepare_folder(folder: &Path, password: &str) -> Result<Issuer<'static, KeyPair>> {
+    let parse = |pem: Vec<u8>| -> Result<_> { Ok(p12_keystore::Certificate::from_der(&CertificateDer::from_pem_slice(&pem)?)?) };
+    if let Ok(root) = fs::read(folder.join("ca.pem"))
+        && !(folder.join(AUTHORITY_KEY_FILE).exists() && parse(root)?.subject().contains(AUTHORITY_NAME))
+    {
+        return Err("found another authority's ca.pem, expected a new folder. For your own certificate, use --tls-cert".into());
+    }
+    fs::create_dir_all(folder)?;
+    let key = |name| -> Result<KeyPair> {
+        Ok(KeyPair::from_pem(str::from_utf8(&read_or_create(folder, name, || Ok(KeyPair::generate()?.serialize_pem().into()))?)?)?)
+    };
     let mut parameters = CertificateParams::default();
-    parameters.distinguished_name.push(DnType::CommonName, "Kafka Playground test authority");
+    parameters.distinguished_name.push(DnType::CommonName, AUTHORITY_NAME);
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    parameters
+    let (authority_key, client_key) = (key(AUTHORITY_KEY_FILE)?, key("client.key")?);
+    let root = parse(read_or_create(folder, "ca.pem", || Ok(parameters.self_signed(&authority_key)?.pem().into()))?)?;
+    let authority = Issuer::new(parameters, authority_key);
+    let issue_for_client = || Ok(issue(&authority, &client_key, "client", Vec::new(), ExtendedKeyUsagePurpose::ClientAuth)?.pem().into());
+    let client = parse(read_or_create(folder, "client.pem", issue_for_client)?)?;
+
+    let chain = PrivateKeyChain::new("client", PrivateKey::from_der(client_key.serialized_der())?, [client, root.clone()]);
+    read_or_create(folder, "client.p12", || key_store("client", KeyStoreEntry::PrivateKeyChain(chain), password))?;
+    let trust_store = read_or_create(folder, "truststore.p12", || key_store("ca", KeyStoreEntry::Certificate(root), password))?;
+    KeyStore::from_pkcs12(&trust_store, password, Pkcs12ImportPolicy::Relaxed)
+        .map_err(|_| "found PKCS#12 files with another password than that of --tls-password. Delete them to get new ones")?;
+    Ok(authority)
 }
 
-fn issue(authority: &Issuer<KeyPair>, name: &str, hosts: Vec<String>, usage: ExtendedKeyUsagePurpose) -> Result<(Certificate, KeyPair)> {
-    let (mut parameters, key) = (CertificateParams::new(hosts)?, KeyPair::generate()?);
+/// Returns a file's content. A missing file is created atomically; if another server is quicker, its file is used.
+fn read_or_create(folder: &Path, name: &str, content: impl FnOnce() -> Result<Vec<u8>>) -> Result<Vec<u8>> {
+    let path = folder.join(name);
+    if !path.exists() {
+        // Only its owner can read an ordinary temporary file. A client in a container may run as another user.
+        let mut file = match name {
+            AUTHORITY_KEY_FILE => NamedTempFile::new_in(folder)?,
+            _ => Builder::new().make_in(folder, |path| File::create_new(path))?,
+        };
+        file.write_all(&content()?)?;
+        _ = file.persist_noclobber(&path);
+    }
+    Ok(fs::read(path)?)
+}
+
+fn issue(
+    authority: &Issuer<KeyPair>,
+    key: &KeyPair,
+    name: &str,
+    hosts: Vec<String>,
+    usage: ExtendedKeyUsagePurpose,
+) -> Result<Certificate> {
+    let mut parameters = CertificateParams::new(hosts)?;
     parameters.distinguished_name.push(DnType::CommonName, name);
     parameters.extended_key_usages = vec![usage];
     // Python 3.13 rejects a certificate without these extensions.
     (parameters.use_authority_key_identifier_extension, parameters.is_ca) = (true, IsCa::ExplicitNoCa);
-    Ok((parameters.signed_by(&key, authority)?, key))
-}
-
-fn create_authority(folder: &Path, password: &str) -> Result<()> {
-    let authority_key = KeyPair::generate()?;
-    let (root, authority_pem) = (authority_parameters().self_signed(&authority_key)?, authority_key.serialize_pem());
-    let authority = Issuer::new(authority_parameters(), authority_key);
-    let (client, key) = issue(&authority, "client", Vec::new(), ExtendedKeyUsagePurpose::ClientAuth)?;
-
-    let stored = |certificate: &Certificate| p12_keystore::Certificate::from_der(certificate.der());
-    let chain = PrivateKeyChain::new("client", PrivateKey::from_der(key.serialized_der())?, [stored(&client)?, stored(&root)?]);
-    let files = [
-        ("ca.pem", root.pem().into_bytes()),
-        ("truststore.p12", key_store("ca", KeyStoreEntry::Certificate(stored(&root)?), password)?),
-        ("client.pem", client.pem().into_bytes()),
-        ("client.key", key.serialize_pem().into_bytes()),
-        ("client.p12", key_store("client", KeyStoreEntry::PrivateKeyChain(chain), password)?),
-    ];
-    if let Some((name, _)) = files.iter().find(|(name, _)| folder.join(name).exists()) {
-        return Err(
-            format!("found {name} without {AUTHORITY_KEY_FILE}, expected a new folder. For your own certificate, use --tls-cert").into()
-        );
-    }
-    fs::create_dir_all(folder)?;
-    files.iter().try_for_each(|(name, bytes)| File::create_new(folder.join(name))?.write_all(bytes))?;
-    // Only its owner can read a temporary file. It appears last, so a folder that has it is complete.
-    let mut private = tempfile::NamedTempFile::new_in(folder)?;
-    private.write_all(authority_pem.as_bytes())?;
-    private.persist(folder.join(AUTHORITY_KEY_FILE))?;
-    Ok(())
+    Ok(parameters.signed_by(key, authority)?)
 }
 
 /// Encodes a PKCS#12 file with one entry.

@@ -12,6 +12,8 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 
+const SUPPORTED: &str = "Expected X.509 version 3, with a key of RSA-2048 or more, P-256, P-384 or Ed25519.";
+
 /// The server's certificate chain, beginning with its own certificate, and its private key.
 pub(super) struct Identity {
     pub(super) chain: Vec<CertificateDer<'static>>,
@@ -72,6 +74,6 @@ pub(super) fn acceptor(identity: Identity, client_authority: Option<&Path>, pass
     };
     let builder = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions().map_err(io::Error::other)?;
     let config = builder.with_client_cert_verifier(verifier).with_single_cert(identity.chain, identity.key);
-    let config = config.map_err(|error| io::Error::other(format!("the certificate and its key can't be used: {error}")))?;
+    let config = config.map_err(|error| io::Error::other(format!("the certificate and its key can't be used: {error}. {SUPPORTED}")))?;
     Ok(Arc::new(config).into())
 }

@@ -42,7 +42,9 @@ fn demand_token(token: &str, request: &Request) -> Option<Response> {
         return Some((StatusCode::SEE_OTHER, headers).into_response());
     }
     let cookies = values(COOKIE).flat_map(|all| all.split("; ")).filter_map(|one| one.strip_prefix(&cookie));
-    let has_token = values(AUTHORIZATION).filter_map(|value| value.strip_prefix("Bearer ")).chain(cookies).any(is_token);
+    let bearers =
+        values(AUTHORIZATION).filter_map(|value| value.split_once(' ')).filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
+    let has_token = bearers.map(|(_, token)| token).chain(cookies).any(is_token);
     (!has_token).then(|| (StatusCode::UNAUTHORIZED, [(WWW_AUTHENTICATE, "Bearer")], TOKEN_EXPECTED).into_response())
 }
 

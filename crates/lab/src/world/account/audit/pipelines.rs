@@ -56,12 +56,13 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
             }
         }
     }
-    // A group that goes back after a crash may only repeat what it had fetched ahead. But if a transaction has committed no new offset, or
-    // if outputs are equal, its input may have been processed again.
+    // A group that goes back after a crash may only repeat what it had fetched ahead, unless a transaction then commits no new offset.
+    // Equal outputs are suspect even without that, because an application can repeat a batch from memory when its commit times out.
     for input in inputs {
-        let is_suspect =
-            |commit: &&TransactionalCommit| !advancing.contains(&commit.when.fact) || duplicating.contains(&commit.producer_id);
-        if let Some(commit) = input.2.transactional_commits.iter().find(is_suspect).filter(|_| !input.2.rewinds.is_empty()) {
+        let is_suspect = |commit: &&TransactionalCommit| {
+            duplicating.contains(&commit.producer_id) || !(advancing.contains(&commit.when.fact) || input.2.rewinds.is_empty())
+        };
+        if let Some(commit) = input.2.transactional_commits.iter().find(is_suspect) {
             report(Finding::UncertainEffect, input, commit.offsets.start..commit.offsets.start + 1, commit);
         }
     }

@@ -1,12 +1,12 @@
 package kafkaplayground;
 
+import java.lang.reflect.Modifier;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
-import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -15,8 +15,8 @@ import org.junit.platform.commons.support.AnnotationSupport;
 import org.opentest4j.TestAbortedException;
 
 /** Starts a cluster when a test first asks for it, checks it after the test, and stops it. */
-final class KafkaPlaygroundExtension implements ParameterResolver, AfterTestExecutionCallback, AfterEachCallback, AfterAllCallback {
-    /** The clusters that belong to the application contexts of Spring tests, by test class. */
+final class KafkaPlaygroundExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
+    /** The clusters that belong to the application contexts of Spring tests, by {@link #annotatedClass}. */
     static final Map<Class<?>, KafkaCluster> OF_SPRING = new ConcurrentHashMap<>();
     private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(KafkaPlaygroundExtension.class);
 
@@ -29,10 +29,8 @@ final class KafkaPlaygroundExtension implements ParameterResolver, AfterTestExec
     public KafkaCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
         var annotated = annotatedContext(context);
         var settings = annotation(annotated).orElseThrow();
-        var ofSpring = OF_SPRING.get(context.getRequiredTestClass());
-        if (ofSpring != null && annotated.getTestMethod().isPresent()) {
-            throw new ExtensionConfigurationException("In a Spring test, put @KafkaPlayground only on the class.");
-        } else if (ofSpring != null) {
+        var ofSpring = OF_SPRING.get(annotatedClass(context.getRequiredTestClass()));
+        if (ofSpring != null) {
             return ofSpring;
         } else if (context.getTestMethod().isEmpty() && !settings.shared()) {
             throw new ExtensionConfigurationException(
@@ -44,20 +42,12 @@ final class KafkaPlaygroundExtension implements ParameterResolver, AfterTestExec
     }
 
     @Override
-    public void afterTestExecution(ExtensionContext context) {
-        var isShared = annotation(annotatedContext(context)).orElseThrow().shared();
-        var cluster = ownCluster(context).or(() -> Optional.ofNullable(isShared ? null : OF_SPRING.get(context.getRequiredTestClass())));
-        var failure = context.getExecutionException().orElse(null);
-        if (failure == null) {
-            cluster.ifPresent(KafkaCluster::verify);
-        } else if (!(failure instanceof TestAbortedException)) {
-            cluster.ifPresent(running -> System.err.println("Kafka report:\n" + running.report().text()));
-        }
-    }
-
-    @Override
     public void afterEach(ExtensionContext context) {
-        ownCluster(context).ifPresent(KafkaCluster::close);
+        ownCluster(context).ifPresent(cluster -> {
+            try (cluster) {
+                check(cluster, context.getExecutionException().orElse(null));
+            }
+        });
     }
 
     @Override
@@ -67,6 +57,21 @@ final class KafkaPlaygroundExtension implements ParameterResolver, AfterTestExec
                 cluster.verify();
             }
         });
+    }
+
+    /** Fails a test that has passed if its run has not. For a test that has failed itself, prints the report. */
+    static void check(KafkaCluster cluster, Throwable failure) {
+        if (failure == null) {
+            cluster.verify();
+        } else if (!(failure instanceof TestAbortedException)) {
+            System.err.println("Kafka report:\n" + cluster.report().text());
+        }
+    }
+
+    /** The test class itself, or the enclosing class whose annotation a nested test uses. */
+    static Class<?> annotatedClass(Class<?> testClass) {
+        var isNested = testClass.isMemberClass() && !Modifier.isStatic(testClass.getModifiers());
+        return isNested && !AnnotationSupport.isAnnotated(testClass, KafkaPlayground.class) ? annotatedClass(testClass.getEnclosingClass()) : testClass;
     }
 
     private static Optional<KafkaCluster> ownCluster(ExtensionContext context) {

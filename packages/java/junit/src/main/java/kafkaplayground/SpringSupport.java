@@ -1,9 +1,14 @@
 package kafkaplayground;
 
+import static kafkaplayground.KafkaPlaygroundExtension.OF_SPRING;
+import static kafkaplayground.KafkaPlaygroundExtension.annotatedClass;
+
 import java.util.List;
 import java.util.Map;
+import org.junit.platform.commons.support.AnnotationSupport;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.Ordered;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.test.annotation.DirtiesContext.HierarchyMode;
 import org.springframework.test.context.ContextConfigurationAttributes;
@@ -11,12 +16,11 @@ import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.test.context.TestContext;
-import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.TestExecutionListener;
 import org.springframework.test.context.support.DependencyInjectionTestExecutionListener;
 
 /** Starts a cluster with the application context of a Spring test, and replaces both after each test. Only Spring loads this class. */
-final class SpringSupport implements ContextCustomizerFactory, TestExecutionListener {
+final class SpringSupport implements ContextCustomizerFactory, TestExecutionListener, Ordered {
     private static final String NAME = "kafkaPlayground";
 
     /** Spring reuses a context for equal customizers, so the class keeps the cluster of one test class away from the others. */
@@ -25,22 +29,28 @@ final class SpringSupport implements ContextCustomizerFactory, TestExecutionList
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
             var settings = annotation(testClass);
             var cluster = KafkaCluster.launch(settings.value(), settings.options());
-            KafkaPlaygroundExtension.OF_SPRING.put(testClass, cluster);
+            OF_SPRING.put(testClass, cluster);
             var address = Map.<String, Object>of("spring.kafka.bootstrap-servers", cluster.bootstrapServers());
             context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(NAME, address));
             // Beans are destroyed in reverse order, so the cluster outlives its clients.
             var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
             beans.registerSingleton(NAME, cluster);
             beans.registerDisposableBean(NAME, () -> {
-                KafkaPlaygroundExtension.OF_SPRING.remove(testClass, cluster);
+                OF_SPRING.remove(testClass, cluster);
                 cluster.close();
             });
         }
     }
 
+    /** After a test, listeners run in reverse order. The cluster must be checked before {@code @DirtiesContext} stops it. */
+    @Override
+    public int getOrder() {
+        return 3500;
+    }
+
     @Override
     public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
-        return annotation(testClass) == null ? null : new Customizer(testClass);
+        return annotation(testClass) == null ? null : new Customizer(annotatedClass(testClass));
     }
 
     @Override
@@ -52,17 +62,28 @@ final class SpringSupport implements ContextCustomizerFactory, TestExecutionList
     }
 
     @Override
+    public void beforeTestMethod(TestContext test) {
+        if (AnnotationSupport.isAnnotated(test.getTestMethod(), KafkaPlayground.class)) {
+            throw new IllegalStateException("In a Spring test, put @KafkaPlayground on the class. The context starts before the method is known.");
+        }
+    }
+
+    @Override
     public void afterTestMethod(TestContext test) {
-        var settings = annotation(test.getTestClass());
-        if (settings != null && !settings.shared()) {
-            test.markApplicationContextDirty(HierarchyMode.CURRENT_LEVEL);
-            test.setAttribute(DependencyInjectionTestExecutionListener.REINJECT_DEPENDENCIES_ATTRIBUTE, true);
+        var cluster = OF_SPRING.get(annotatedClass(test.getTestClass()));
+        if (cluster != null && !annotation(test.getTestClass()).shared()) {
+            try {
+                KafkaPlaygroundExtension.check(cluster, test.getTestException());
+            } finally {
+                test.markApplicationContextDirty(HierarchyMode.CURRENT_LEVEL);
+                test.setAttribute(DependencyInjectionTestExecutionListener.REINJECT_DEPENDENCIES_ATTRIBUTE, true);
+            }
         }
     }
 
     @Override
     public void afterTestClass(TestContext test) {
-        var cluster = KafkaPlaygroundExtension.OF_SPRING.get(test.getTestClass());
+        var cluster = OF_SPRING.get(test.getTestClass());
         if (cluster != null) {
             try {
                 if (annotation(test.getTestClass()).shared()) {
@@ -75,6 +96,6 @@ final class SpringSupport implements ContextCustomizerFactory, TestExecutionList
     }
 
     private static KafkaPlayground annotation(Class<?> testClass) {
-        return TestContextAnnotationUtils.findMergedAnnotation(testClass, KafkaPlayground.class);
+        return AnnotationSupport.findAnnotation(annotatedClass(testClass), KafkaPlayground.class).orElse(null);
     }
 }
