@@ -207,15 +207,18 @@ fn idempotence_and_more_replicas_are_among_the_remedies() {
     let all = remedies(&search(spec(ONE_REPLICA, &[FaultKind::LoseDisk], 1)));
     assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(true));
 
-    // The group's offsets are on one broker. Once its disk is lost, the group has no coordinator, and never reads the second record.
+    // The group's offsets are on one broker. Once its disk is lost, the group starts anew at the end, and skips the second record.
     let offsets = "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\ntopic orders replicas=1,2,3\n\
                    producer p1\nconsumer c topics=orders group=g\nwait 8s\n";
     let meanwhile = ["send p1 orders", "after 7s close c", "after 8s send p1 orders", "after 30s consumer c topics=orders group=g"];
     let meanwhile = meanwhile.iter().map(|line| Command::parse(line).expect("a command")).collect();
     let lasts = vec![FaultDuration::For(SECOND)];
     let read_all = SearchSpec { promise: Promise::ReadAll, meanwhile, lasts, ..spec(offsets, &[FaultKind::LoseDisk], 1) };
-    let faults = vec!["lose-disk 1".to_owned()];
-    assert_eq!(search(read_all.clone()).outcome(), SearchOutcome::NotTested(NotTestedReason::Undecided { faults }));
+    assert_eq!(found_faults(&search(read_all.clone())), ["lose-disk 1"]);
+    // Without the periodic election, it never gets a coordinator again.
+    let scenario = offsets.replace("brokers=3", "brokers=3 unclean.leader.election.interval.ms=3600000");
+    let undecided = NotTestedReason::Undecided { faults: vec!["lose-disk 1".to_owned()] };
+    assert_eq!(search(SearchSpec { scenario, ..read_all.clone() }).outcome(), SearchOutcome::NotTested(undecided));
     let all = remedies(&search(SearchSpec { promise: Promise::ReadWithin(60 * SECOND), ..read_all }));
     assert_eq!(remedy(&all, "offsets.topic.replication.factor=3").replay, SearchOutcome::Kept);
 }

@@ -126,6 +126,7 @@ impl<'a> Driver<'a> {
         if let Some(known) = own.find(|own| causes.iter().any(|known| known == own)) {
             return PlanResult::SameCause(known.to_owned());
         }
+        eprintln!("The run with the fault {} did harm. Repeating it to confirm that", plan.name);
         let mut finding = self.repeat(plan.clone(), harm);
         if finding.harmful_runs < MIN_HARMFUL_RUNS && (is_interrupted() || finding.harm.broken.is_empty()) {
             let reason = match is_interrupted() {

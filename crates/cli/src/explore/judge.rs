@@ -131,7 +131,9 @@ impl Judge<'_> {
     }
 
     fn has_reconnected(&self, gone: &TraceEntry) -> bool {
-        self.has_after(gone.at, |entry| entry.fact == Fact::Connected && self.is_application(entry.node))
+        // There is no `Connected` if the new process connects before the cluster has closed the old one's last connection.
+        let is_active = |fact: &Fact| matches!(fact, Fact::Connected | Fact::PartitionsAssigned { .. });
+        self.has_after(gone.at, |entry| is_active(&entry.fact) && self.is_application(entry.node))
     }
 
     fn harms_only_spared(&self, verdict: &PromiseVerdict) -> bool {

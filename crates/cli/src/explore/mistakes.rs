@@ -68,7 +68,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "no-rewind",
         title: "the consumer does not go back after an aborted transaction",
         fix: "After abortTransaction, seek every assigned partition to its committed offset.",
-        fit: |signs| fit(signs.passed_aborted_input, signs.aborted),
+        fit: |signs| fit(signs.passed_aborted_input, signs.aborted && !signs.reread),
     },
     Mistake {
         name: "offset-reset",
@@ -143,7 +143,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "repeated-work",
         title: "work is repeated when records are delivered again",
         fix: "Make the work idempotent: store the record's id or offset together with its effect, and skip what is known. For output to Kafka, \
-              use a transaction.",
+              use a transaction, and when it aborts, also undo the changes to state in memory or in a database.",
         fit: |signs| fit(false, signs.reread || signs.stored_twice),
     },
     Mistake {

@@ -118,7 +118,8 @@ impl Report<'_> {
             (findings, _) => format!("{findings} findings"),
         };
         let struck = count("passed") + count("finding") + count("unclear");
-        writeln!(out, "\n{headline}. Faults struck in {struck} runs, which took {} s.", elapsed.as_secs())?;
+        let runs = if struck == 1 { "run" } else { "runs" };
+        writeln!(out, "\n{headline}. Faults struck in {struck} {runs}, which took {} s.", elapsed.as_secs())?;
         let titles =
             [("finding", "Harm"), ("unclear", "Unclear"), ("passed", "Passed"), ("not struck", "Never struck"), ("left out", "Left out")];
         for (status, title) in titles {
