@@ -13,6 +13,7 @@ unshare --map-root-user --net --pid --fork --kill-child bash -c '
   PLAYGROUND_TOKEN=secret unshare --root "$0/root" /kafka-playground serve --listen 0.0.0.0 --advertise localhost:29092 \
     --scenario "cluster brokers=3 broker.session.timeout.ms=1000 broker.heartbeat.interval.ms=200" </dev/null' "$folder" &
 namespace=$!
+disown
 trap 'kill -KILL $namespace; kill $(jobs -p) 2>/dev/null; rm -r "$folder"' EXIT
 for port in 8080 9092 9093 9094; do socat "TCP-LISTEN:2$port,fork,reuseaddr,bind=127.0.0.1" "UNIX-CONNECT:$folder/$port" 2>/dev/null & done
 

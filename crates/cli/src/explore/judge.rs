@@ -20,6 +20,8 @@ use std::collections::BTreeSet;
 const MAX_TIMELINE_LINES: usize = 9;
 /// A rebalance that has taken this long is waiting for a member that is gone.
 const STALLED_REBALANCE_DURATION: Micros = 2 * SECOND;
+/// A read this shortly before the test ended is part of its final check. A consumer that is stuck keeps the test waiting for longer.
+const FINAL_CHECK_DURATION: Micros = 2 * SECOND;
 
 /// The result of one run.
 #[derive(Clone)]
@@ -171,7 +173,7 @@ impl Judge<'_> {
         if exit.was_down || ((exit.had_deferred_commands || facts.iter().any(is_delayed)) && !has_checked && !self.has_stopped_consuming())
         {
             Some("the test gave up before the fault had ended")
-        } else if !self.test.activity.read_too_early.is_empty() {
+        } else if self.test.activity.read_too_early.values().any(|at| exit.at - at < FINAL_CHECK_DURATION) {
             Some("the test read a partition before its new leader had made the last acknowledged records readable")
         } else if facts.iter().any(is_stalled) {
             Some("the test gave up while the group waited for a member's session timeout")

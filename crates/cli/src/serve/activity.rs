@@ -46,8 +46,8 @@ pub(crate) struct Activity {
     pub(crate) read_to: BTreeMap<TopicPartition, i64>,
     /// One past the highest offset that has been acknowledged with acks=all.
     acknowledged_to: BTreeMap<TopicPartition, i64>,
-    /// The partitions whose latest read came before a new leader's high watermark had reached `acknowledged_to` (KIP-207).
-    pub(crate) read_too_early: BTreeSet<TopicPartition>,
+    /// The time of each partition's latest read, if a new leader's high watermark had not reached `acknowledged_to` yet (KIP-207).
+    pub(crate) read_too_early: BTreeMap<TopicPartition, Micros>,
     /// `read_to` when the first fault struck.
     pub(crate) read_before_fault: BTreeMap<TopicPartition, i64>,
     /// The clients that write with acks=0 or acks=1, each with that value.
@@ -126,7 +126,7 @@ impl Activity {
         let leader = world.leader(partition).and_then(|leader| world.brokers.get(&leader)?.replicas.get(partition));
         let acknowledged_to = self.acknowledged_to.get(partition).copied().unwrap_or(0);
         if leader.is_some_and(|leader| leader.high_watermark < acknowledged_to && acknowledged_to <= leader.log.end_offset()) {
-            self.read_too_early.insert(partition.clone());
+            self.read_too_early.insert(partition.clone(), world.now);
         } else {
             self.read_too_early.remove(partition);
         }
