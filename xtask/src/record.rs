@@ -114,7 +114,7 @@ fn compare_random_requests(paths: &Paths, arguments: &[String]) -> Result<(), St
     let seeds = [seed, seed + requests.div_ceil(random::REQUESTS as u64)].map(|seed| seed.to_string());
     println!("recording {requests} random requests in {}", folder.display());
     run_checked(namespaced_command()?.args(seeds).arg(&folder).stderr(log_file(&folder)?))?;
-    let mut replay = build::cargo();
+    let mut replay = crate::build::cargo();
     run_checked(replay.args(["test", "--test", "conversations", "every_response", "--", "--nocapture"]).env("CONVERSATION_DIR", &folder))
 }
 

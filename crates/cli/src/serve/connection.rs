@@ -51,7 +51,7 @@ pub(crate) struct RequestPermit {
     permit: OwnedSemaphorePermit,
     /// The reply to a step of a login, which replaces the broker's response. The simulation gets an empty request for such a step, so
     /// that it never sees a password, and a broker that is paused or cut off does not reply.
-    login_reply: Option<LoginReply>,
+    login_reply: Option<Box<LoginReply>>,
 }
 
 /// A response that is ready to be encoded and written to the client.
@@ -99,7 +99,7 @@ pub(super) async fn serve(socket: TcpStream, broker: i32, security: Security, in
 async fn write(mut to: impl AsyncWrite + Unpin, mut answered: UnboundedReceiver<OutgoingResponse>) -> Result<(), String> {
     while let Some(OutgoingResponse { response, version, correlation_id, place }) = answered.recv().await {
         let LoginReply { frame, failure } =
-            place.login_reply.unwrap_or_else(|| LoginReply { frame: response.encode(version, correlation_id), failure: None });
+            place.login_reply.map_or_else(|| LoginReply { frame: response.encode(version, correlation_id), failure: None }, |reply| *reply);
         if failure.is_some() {
             sleep(FAILED_LOGIN_DELAY).await;
         }
@@ -168,7 +168,7 @@ impl RequestReader {
                 };
                 self.send_input(ServerInput::Open(opened));
             }
-            let place = RequestPermit { permit, login_reply };
+            let place = RequestPermit { permit, login_reply: login_reply.map(Box::new) };
             self.send_input(ServerInput::Request { connection, header, request: request.into(), place, since: Instant::now() });
         }
     }

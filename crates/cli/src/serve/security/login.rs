@@ -37,7 +37,11 @@ impl Users {
             let [sha_256, sha_512] = [Hash::Sha256, Hash::Sha512].map(|hash| Credential::new(hash, password, &salt));
             Ok((name.to_owned(), User { password: password.to_owned(), sha_256, sha_512 }))
         };
-        Ok(Users { by_name: entries.iter().map(user).collect::<io::Result<_>>()?, session_lifetime })
+        let by_name: BTreeMap<_, _> = entries.iter().map(user).collect::<io::Result<_>>()?;
+        if by_name.len() < entries.len() {
+            return Err(io::Error::other("found a name twice after --user, expected one password for each user"));
+        }
+        Ok(Users { by_name, session_lifetime })
     }
 }
 

@@ -43,6 +43,9 @@ final class KafkaPlaygroundExtension implements ParameterResolver, AfterEachCall
 
     @Override
     public void afterEach(ExtensionContext context) {
+        if (annotation(context).isPresent() && ownCluster(context).isEmpty() && context.getExecutionException().isEmpty()) {
+            throw new ExtensionConfigurationException("The test has @KafkaPlayground, but no parameter of the type KafkaCluster.");
+        }
         ownCluster(context).ifPresent(cluster -> {
             try (cluster) {
                 check(cluster, context.getExecutionException().orElse(null));
