@@ -95,3 +95,15 @@ fn the_page_is_sent_compressed() -> TestResult {
     let is_compressed = sizes[0].as_u64().zip(sizes[1].as_u64()).is_some_and(|(sent, whole)| sent < whole / 2);
     ensure(is_compressed, || format!("the sent and the whole size are {sizes}"))
 }
+
+#[test]
+fn the_page_of_a_container_opens_with_its_token_and_shows_the_advertised_address() -> TestResult {
+    // Why: the token must not stay in the URL, which people share. The page once took only IP addresses, and showed none for a name.
+    let cluster = ServedCluster::start_with(&["--page", "0", "--listen", "0.0.0.0", "--advertise", "kafka:19092"])?;
+    let browser = Browser::start(&Options::default())?;
+    browser.navigate(&cluster.page)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
+    browser.wait_for("return section('Connect your application')?.textContent.includes('kafka:19092')")?;
+    let url = browser.js("return location.href")?;
+    ensure(cluster.page.contains("token") && !url.to_string().contains("token"), || format!("the URL is {url}"))
+}

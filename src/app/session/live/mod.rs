@@ -10,7 +10,6 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::sim::SortedMap;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
-use std::net::SocketAddr;
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
@@ -35,7 +34,7 @@ pub(crate) enum ServerEvent {
 #[derive(Default)]
 struct Inbox {
     /// The address at which applications reach each broker.
-    brokers: RefCell<BTreeMap<i32, SocketAddr>>,
+    brokers: RefCell<BTreeMap<i32, (String, u16)>>,
     events: RefCell<VecDeque<ServerEvent>>,
     on_event: RefCell<Callback<()>>,
 }
@@ -91,11 +90,12 @@ impl ServerConnection {
     }
 }
 
-/// Parses `1=127.0.0.1:9092,2=127.0.0.1:9093`.
-fn addresses(text: &str) -> BTreeMap<i32, SocketAddr> {
+/// Parses `1=127.0.0.1:9092,2=127.0.0.1:9093` into hosts and ports. With `--advertise`, a host can be a name.
+fn addresses(text: &str) -> BTreeMap<i32, (String, u16)> {
     let address = |broker: &str| {
         let (id, address) = broker.split_once('=')?;
-        Some((id.parse().ok()?, address.parse().ok()?))
+        let (host, port) = address.rsplit_once(':')?;
+        Some((id.parse().ok()?, (host.to_owned(), port.parse().ok()?)))
     };
     text.split(',').filter_map(address).collect()
 }
@@ -117,12 +117,12 @@ impl RemoteCluster {
     /// The `bootstrap.servers` value for the cluster.
     pub(crate) fn address(&self) -> Rc<str> {
         let brokers = self.connection.inbox.brokers.borrow();
-        brokers.values().next().map(SocketAddr::to_string).unwrap_or_default().into()
+        brokers.values().next().map(|(host, port)| format!("{host}:{port}")).unwrap_or_default().into()
     }
 
     /// The port of each broker.
     pub(super) fn ports(&self) -> SortedMap<i32, u16> {
-        self.connection.inbox.brokers.borrow().iter().map(|(id, address)| (*id, address.port())).collect()
+        self.connection.inbox.brokers.borrow().iter().map(|(id, (_, port))| (*id, *port)).collect()
     }
 
     /// Takes the events received since the last call.
