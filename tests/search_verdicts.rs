@@ -215,8 +215,8 @@ fn idempotence_and_more_replicas_are_among_the_remedies() {
     let lasts = vec![FaultDuration::For(SECOND)];
     let read_all = SearchSpec { promise: Promise::ReadAll, meanwhile, lasts, ..spec(offsets, &[FaultKind::LoseDisk], 1) };
     assert_eq!(found_faults(&search(read_all.clone())), ["lose-disk 1"]);
-    // Without the periodic election, it never gets a coordinator again.
-    let scenario = offsets.replace("brokers=3", "brokers=3 unclean.leader.election.interval.ms=3600000");
+    // Without the periodic elections, it never gets a coordinator again.
+    let scenario = offsets.replace("brokers=3", "brokers=3 unclean.leader.election.interval.ms=3600000 auto.leader.rebalance.enable=false");
     let undecided = NotTestedReason::Undecided { faults: vec!["lose-disk 1".to_owned()] };
     assert_eq!(search(SearchSpec { scenario, ..read_all.clone() }).outcome(), SearchOutcome::NotTested(undecided));
     let all = remedies(&search(SearchSpec { promise: Promise::ReadWithin(60 * SECOND), ..read_all }));

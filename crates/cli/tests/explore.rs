@@ -96,7 +96,8 @@ fn a_finding_can_be_reproduced_and_is_tried_first_next_time() {
 fn only_an_application_is_killed_and_never_the_test() {
     // Why: a wrapper such as `mvn` or `go test` runs the test itself as a child process.
     let (folder, kill) = (folder("kill"), "on Produce from=app delay response 1s\non Produce from=app after 300ms kill app");
-    let said = serve(&folder, kill, "", "sh write seed; sh write app; echo exit $?");
+    // The server looks up a connection's process in the background, so on a busy machine the first one must stay open for a while.
+    let said = serve(&folder, kill, "", "sh write $(yes seed | head -20); sh write app; echo exit $?");
     assert!(said.contains("exit 137") && !said.contains("only closed"), "{said}");
     for script in ["sh write app; echo exit $?", "exec sh write app"] {
         let said = serve(&folder, kill, "", script);
