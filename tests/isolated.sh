@@ -3,14 +3,14 @@
 # ports. Usage: isolated.sh PROGRAM PYTHON, where PYTHON has confluent-kafka. It needs unshare, ip and socat.
 set -euo pipefail
 program=$1 python=$2 folder=$(mktemp -d)
-mkdir "$folder/root"
-cp "$program" "$folder/root/kafka-playground"
+mkdir "$folder/empty"
+cp "$program" "$folder/empty/kafka-playground"
 
 # shellcheck disable=SC2016
 unshare --map-root-user --net --pid --fork --kill-child bash -c '
   ip link set lo up
   for port in 8080 9092 9093 9094; do socat "UNIX-LISTEN:$0/$port,fork" "TCP:127.0.0.1:$port" 2>/dev/null & done
-  PLAYGROUND_TOKEN=secret unshare --root "$0/root" /kafka-playground serve --listen 0.0.0.0 --advertise localhost:29092 \
+  PLAYGROUND_TOKEN=secret unshare --root "$0/empty" /kafka-playground serve --listen 0.0.0.0 --advertise localhost:29092 \
     --scenario "cluster brokers=3 broker.session.timeout.ms=1000 broker.heartbeat.interval.ms=200" </dev/null' "$folder" &
 namespace=$!
 disown

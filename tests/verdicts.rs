@@ -528,7 +528,7 @@ fn reading_an_open_transaction_does_not_test_a_group() {
 
 #[test]
 fn a_closed_consumer_does_not_read_what_its_last_fetch_gets() {
-    // Why: the broker answers a waiting fetch when the next record arrives, but nobody receives that response.
+    // Why: the broker answers a waiting fetch when the next record arrives, but the consumer never gets that response.
     let mut server = TestServer::new();
     server.connect(1, "app", 1);
     server.request(1, 1, fetch(&server, 0));
