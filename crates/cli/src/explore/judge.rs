@@ -209,6 +209,7 @@ impl Judge<'_> {
             reused_sequence: has(Finding::Discarded),
             reordered: has(Finding::OutOfOrder),
             stored_twice: has(Finding::StoredTwice),
+            has_equal_records: has(Finding::EqualContents),
             never_stored: has(Finding::NeverStored),
             skipped: has(Finding::Skipped) && !has(Finding::Lost),
             reread: has(Finding::ReadTwice) || self.rereads().is_some(),

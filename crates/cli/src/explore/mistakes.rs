@@ -8,6 +8,8 @@ pub(super) struct Signs {
     pub(super) reused_sequence: bool,
     pub(super) reordered: bool,
     pub(super) stored_twice: bool,
+    /// Whether equal records were stored, of which the cluster can't tell whether they are duplicates.
+    pub(super) has_equal_records: bool,
     pub(super) never_stored: bool,
     pub(super) skipped: bool,
     pub(super) reread: bool,
@@ -118,7 +120,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         title: "a record is sent again although its first copy was stored",
         fix: "Set enable.idempotence=true, and leave the retries to the producer: it can't recognize a record that you send again. Otherwise \
               let consumers drop duplicates by an id.",
-        fit: |signs| fit(signs.stored_twice && !signs.reread && !signs.was_restarted, false),
+        fit: |signs| fit(signs.stored_twice && !signs.reread && !signs.was_restarted, signs.has_equal_records),
     },
     Mistake {
         name: "stuck-client",

@@ -20,8 +20,8 @@ use std::rc::Rc;
 
 /// The shortest time that a run waits for a cluster that does not recover.
 const MIN_RECOVERY_TIMEOUT: Micros = 30 * SECOND;
-/// How much longer a run waits for a group that has no coordinator. The coordinator's partition may get a leader only in the periodic
-/// unclean election (`unclean.leader.election.interval.ms`), and the group then starts without its offsets.
+/// How much longer a run waits for a group that has no coordinator. The coordinator's partition may get a leader only in a periodic
+/// election (`leader.imbalance.check.interval.seconds`), and the group then starts without its offsets.
 const COORDINATOR_RECOVERY_DURATION: Micros = 300 * SECOND;
 /// An ack within this time shows that the faults did not affect the record. A stream that sends at least this often would soon be affected.
 const PROMPT_DURATION: Micros = SECOND;
