@@ -641,3 +641,12 @@ fn a_fault_of_a_misspelt_client_fails_the_run() {
     server.run(SECOND);
     assert_says(&server.open_recording(), &["1 command had no effect", "cut 1 biling was never triggered."]);
 }
+
+#[test]
+fn a_producer_closes_after_its_commit_has_timed_out() {
+    // Why: its abort is refused then, and it asked again until the stack overflowed.
+    let scenario = "cluster brokers=1 · topic t · producer p transactional.id=x max.block.ms=2000 · wait 5s · begin p · produce p t \
+        · pause 1 · send p t · commit p · wait 3m · close p · wait 1s";
+    let lab = run(scenario);
+    assert!(lab.world().client("p").is_some_and(|producer| !lab.world().is_up(producer)));
+}

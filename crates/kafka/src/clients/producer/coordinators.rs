@@ -261,7 +261,13 @@ impl Producer {
             return false;
         }
         if !transactions.is_completing() && transactions.calls.is_empty() {
-            self.start_transaction_call(now, TransactionCall::End { commit: false }, out);
+            transactions.enqueue_call(TransactionCall::End { commit: false });
+            self.begin_calls(out);
+            // The abort is refused while an earlier call is unfinished. The producer then closes without it (`Sender.run`).
+            if !self.transactions.as_ref().is_some_and(TransactionManager::is_completing) {
+                return false;
+            }
+            self.poll(now, out);
         }
         true
     }
