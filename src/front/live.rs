@@ -92,7 +92,8 @@ impl Component for LiveFigure {
 
     fn update(&mut self, context: &Context<Self>, message: Message) -> bool {
         let Props { root, start } = context.props();
-        self.had_focus = has_focus(root);
+        // Yew may yield to the browser between a render and `rendered`, so this update can come after the focused button was removed.
+        let had_focus = self.had_focus || has_focus(root);
         let wants_link = matches!(message, Message::Input(FigureInput::NeedLink));
         match message {
             Message::Input(FigureInput::Press(press)) => {
@@ -117,6 +118,7 @@ impl Component for LiveFigure {
             self.run_link = self.playback.url_fragment(&start.1.title);
         }
         self.schedule();
+        self.had_focus = had_focus;
         true
     }
 

@@ -112,8 +112,10 @@ fn whole_story(lang: Lang, options: &Options) -> TestResult {
         for control in presses {
             press(&browser, name, control)?;
             for _ in 0..30 {
+                // On a slow machine Yew continues its work in a timer, so the last press may not be rendered yet.
                 let offered = format!(
-                    "{FIGURE_HELPERS} return figure('{name}').querySelector('[data-answer]') ? 'answer' : control('{name}', 'step') ? 'step' : ''"
+                    "{FIGURE_HELPERS} await new Promise((done) => setTimeout(done));
+                     return figure('{name}').querySelector('[data-answer]') ? 'answer' : control('{name}', 'step') ? 'step' : ''"
                 );
                 match browser.js(&offered)?.as_str() {
                     Some("answer") => {
@@ -142,6 +144,27 @@ fn the_whole_story_in_english_by_keyboard() -> TestResult {
 #[test]
 fn the_whole_story_in_korean_on_a_dark_phone() -> TestResult {
     whole_story(Lang::Ko, &Options { size: (360, 780), dark: true, ..options(Lang::Ko) })
+}
+
+#[test]
+fn the_focus_moves_to_a_quiz_on_a_slow_machine() -> TestResult {
+    // Why: after 16 ms of work Yew yields to the browser, even between a render and `rendered`. A message that arrived in that gap made
+    // the figure forget that it had the focus, and a keyboard user was sent back to the top of the page.
+    const SLOW_MACHINE: &str = "
+        const now = Date.now;
+        let delay = 0;
+        Date.now = () => now() + (delay += 20);
+        const sendMessage = () => figure('acks').querySelector('.to-lab').dispatchEvent(new Event('pointerdown', { bubbles: true }));
+        new MutationObserver(sendMessage).observe(figure('acks'), { childList: true, subtree: true });
+        for (let presses = 0; presses < 30 && control('acks', 'step'); presses++) {
+            control('acks', 'step').focus();
+            control('acks', 'step').click();
+            await new Promise((done) => setTimeout(done, 50));
+        }";
+    let (browser, _site) = open(&Options { reduced_motion: true, ..Options::default() })?;
+    press(&browser, "acks", "step")?;
+    browser.js(&format!("{FIGURE_HELPERS} {SLOW_MACHINE}"))?;
+    wait(&browser, "document.activeElement.hasAttribute('data-answer')")
 }
 
 #[test]
