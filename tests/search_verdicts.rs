@@ -343,3 +343,13 @@ fn a_run_goes_on_until_a_group_has_a_coordinator_again() {
         + "consumer c topics=orders group=g auto.offset.reset=earliest\nwait 8s\n";
     assert_eq!(found_faults(&search(SearchSpec { promise: Promise::ReadOnce, ..spec(&scenario, &[FaultKind::LoseDisk], 1) })).len(), 1);
 }
+
+#[test]
+fn refusing_the_writes_does_not_put_them_in_order() {
+    // Why: with this setting the found run writes nothing at all, which looked like a cure for its duplicate.
+    let scenario = "cluster brokers=2\ntopic orders replicas=1,2\nproducer p1 enable.idempotence=false\nwait 8s\n";
+    let lasts = vec![FaultDuration::Forever];
+    let all = remedies(&search(SearchSpec { promise: Promise::StoredOnce, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
+    let refusal = remedy(&all, "min.insync.replicas=2");
+    assert!(refusal.helps() == Some(false) && describe_remedy_result(Lang::En, refusal).starts_with("Does not help"), "{refusal:?}");
+}

@@ -4,6 +4,7 @@ use crate::stock_clients::{TestServer, batch, fetch, produce, produce_to, seal};
 use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::change::Change;
+use kafka_playground::lab::comparison::DifferenceKind;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
 use kafka_playground::search::odds::{Disruption, OddsPlan};
@@ -71,6 +72,17 @@ fn records_that_acks_0_loses_are_reported() {
         Twin::simulate_to_playhead(&lab, acks).expect("a twin").compare(&lab).metrics.map(|metrics| metrics.missing_without_ack),
         [1, 0]
     );
+}
+
+#[test]
+fn an_ack_is_early_also_if_its_record_is_never_committed() {
+    // Why: the comparison said that only the run without the crash gets its ack before the commit.
+    let lab =
+        run(&(A.replace("producer p1", "producer p1 acks=1")
+            + " · cut 1 2 · cut 1 3 · produce p1 orders value=a · kill 1 · heal · wait 1m"));
+    let change = Change::parse("without kill 1", lab.commands()).expect("a change");
+    let comparison = Twin::simulate_to_playhead(&lab, change).expect("a twin").compare(&lab);
+    assert!(comparison.differences.iter().all(|difference| difference.kind != DifferenceKind::EarlyAck), "{comparison:?}");
 }
 
 #[test]
@@ -268,6 +280,16 @@ fn a_loss_counts_without_an_election_and_after_a_deletion() {
 }
 
 #[test]
+fn a_loss_is_explained_although_its_topic_is_created_again() {
+    // Why: the new topic has another record at the same position, and the report told that record's history.
+    let lab =
+        run("cluster brokers=2 · topic t replicas=1 · producer p · produce p t value=a · lose-disk 1 · start 1 · wait 10s · delete t \
+        · wait 5s · topic t replicas=2 · producer q · produce q t value=b");
+    assert_says(&lab, &["produce p t value=a", "broker-1 loses t-0@0"]);
+    assert!(!report(&lab).contains("value=b"), "{}", report(&lab));
+}
+
+#[test]
 fn only_a_promised_record_without_another_copy_is_lost() {
     // Why: an application relies neither on an uncommitted transaction nor on the offset at which a retry put its record.
     let open =
@@ -322,6 +344,10 @@ fn a_pipeline_must_read_or_send_again_after_an_abort() {
     let repeats =
         format!("{PIPELINE} · offsets tx c1 · commit tx · wait 1s · seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A · {next}");
     assert_verdict(&repeats, "effect-once", (Broken, Some(Finding::EffectTwice)));
+    // An application can also repeat a batch from memory, without reading it again.
+    let from_memory =
+        format!("{PIPELINE} · offsets tx c1 · commit tx · begin tx · produce tx out value=A · offsets tx c1 · commit tx · wait 2s");
+    assert_verdict(&from_memory, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }
 
 #[test]

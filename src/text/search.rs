@@ -374,6 +374,9 @@ pub fn describe_interim_violation(lang: Lang, promised: &Promise) -> &'static st
 /// Describes what a remedy does to the found run, and then the result of repeating the search with it.
 pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
     let replay = match tried.replay {
+        _ if tried.only_refuses_writes => {
+            lang.pick("Does not help: it makes the writes of this run fail.", "도움이 되지 않습니다. 이 실행의 쓰기를 실패시킬 뿐입니다.")
+        }
         SearchOutcome::Kept => lang.pick("Saves this run.", "이 실행은 막습니다."),
         SearchOutcome::Broken => lang.pick("Does not save this run.", "이 실행을 막지 못합니다."),
         SearchOutcome::NotTested(_) => lang.pick(
@@ -388,6 +391,10 @@ pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
         (None, _) => {
             ("The new search found nothing with %1, and has not finished.", "재탐색은 %1까지 발견된 것이 없고, 아직 끝나지 않았습니다.")
         }
+        (Some(SearchOutcome::Broken), 0) => {
+            ("A new search breaks the promise without a fault.", "재탐색에서는 장애 없이도 조건이 깨집니다.")
+        }
+        (Some(SearchOutcome::Kept), 0) => ("A new search finds nothing in %0.", "재탐색에서 발견된 것이 없습니다(%0)."),
         (Some(SearchOutcome::Kept), _) => ("A new search finds nothing with up to %1 (%0).", "재탐색에서 %1까지 발견된 것이 없습니다(%0)."),
         (Some(SearchOutcome::Broken), _) => ("A new search breaks the promise with %1.", "재탐색에서는 %1에 조건이 깨집니다."),
         (Some(SearchOutcome::NotTested(_)), _) => ("A new search tests nothing: %2.", "재탐색으로는 시험되지 않습니다: %2."),

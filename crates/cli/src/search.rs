@@ -4,7 +4,8 @@ mod threads;
 
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::runner;
+use kafka_playground::lab::review::RunReview;
+use kafka_playground::lab::{Lab, runner};
 use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::evidence::{Evidence, NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
@@ -14,13 +15,15 @@ use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::search::{self, FaultSearch, SearchError};
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run};
+use kafka_playground::text::report::format_cause_step;
 use kafka_playground::text::search::{
     describe_durations, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost, describe_remedy_result,
-    describe_search_evidence, fault_duration_label, time_left_label, untried_brokers_label,
+    describe_search_evidence, describe_violation_evidence, fault_duration_label, time_left_label, untried_brokers_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
+use kafka_playground::world::World;
 use kafka_playground::world::account::{ClientAccounting, ReportedClient};
-use kafka_playground::world::command::Command as Line;
+use kafka_playground::world::command::{Command as Line, Promise};
 use kafka_playground::world::error::{LineError, ScenarioError};
 use kafka_playground::world::script::Script;
 use std::io::{self, Write};
@@ -468,12 +471,20 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     writeln!(out, "Not tried: {}", left_out.join("; "))?;
     if let Some(found) = &report.found {
         writeln!(out)?;
-        if let Ok(player) = Player::open(&found.scenario) {
-            lost::print_lost_records(&player.lab, &player.lab.review(), out)?;
-        }
+        Player::open(&found.scenario).map_or(Ok(()), |player| print_harm(&player.lab, &question.promise, out))?;
         writeln!(out, "\nThe scenario that replays it:\n{}", found.scenario)?;
     }
     Ok(code)
+}
+
+/// Prints how the found run breaks the promise, and the events that led to it.
+fn print_harm(lab: &Lab, promise: &Promise, out: &mut impl Write) -> io::Result<()> {
+    let review = RunReview::new(std::slice::from_ref(promise), &lab.account_since(&World::new()), lab.world());
+    if *promise == Promise::NothingLost {
+        return lost::print_lost_records(lab, &review, out);
+    }
+    writeln!(out, "{}", describe_violation_evidence(Lang::En, promise, &review, lab.world()).text())?;
+    review.causes(lab).iter().try_for_each(|step| writeln!(out, "  {}", format_cause_step(Lang::En, lab.world(), step)))
 }
 
 fn print_remedies(results: &[RemedyResult], out: &mut impl Write) -> io::Result<()> {

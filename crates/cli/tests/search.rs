@@ -93,3 +93,11 @@ fn only_a_complete_search_with_records_at_risk_exits_with_0() {
     std::fs::write(folder.join("own.txt"), format!("{safe}promise online-within 1s\n")).expect("a scenario");
     check("own.txt --faults 1 --kinds kill --lasts 15s", 1, "`promise online-within 1s` is broken");
 }
+
+#[test]
+fn every_broken_promise_is_explained() {
+    // Why: only a loss came with its events. For the other promises, the user had to replay the run to learn what had happened.
+    let arguments = ["scenario.txt", "--faults", "1", "--kinds", "kill", "--lasts", "15s", "--promise", "online-within 2s"];
+    let (code, said) = playground(&folder("explained"), &arguments);
+    assert!(code == Some(1) && said.contains("could not reach a leader of t-0") && said.contains("You kill 1"), "{said}");
+}

@@ -181,8 +181,6 @@ pub struct RunDigest {
     /// The occurrences of each fact, keyed by the fact's text without times and counters.
     occurrences: BTreeMap<String, Vec<Occurrence>>,
     records: RecordIndex,
-    /// For each partition, the acknowledgements that arrived since its high watermark last advanced, as (offset, fact number, fact).
-    acks: BTreeMap<TopicPartition, Vec<(i64, u64, Rc<TraceEntry>)>>,
     /// The highest high watermark that each partition has had. The maximum is needed because a new leader's high watermark starts lower and
     /// advances over committed records again.
     committed: BTreeMap<TopicPartition, i64>,
@@ -232,17 +230,15 @@ impl RunDigest {
         }
         match &entry.fact {
             Fact::RecordAcknowledged { partition, offset: Some(offset), .. }
-            | Fact::BatchAcknowledged { partition, last_offset: offset, .. } => {
-                self.acks.entry(partition.clone()).or_default().push((*offset, number, entry.clone()));
+            | Fact::BatchAcknowledged { partition, last_offset: offset, .. }
+                if self.committed.get(partition).is_none_or(|committed| offset >= committed) =>
+            {
+                let early = Occurrence { number, entry: entry.clone(), offsets: 0..1, kind: DifferenceKind::EarlyAck };
+                self.add(format!("early {}", world.name(entry.node)), early, true);
             }
-            Fact::HighWatermarkAdvanced { partition, from, to } => {
+            Fact::HighWatermarkAdvanced { partition, to, .. } => {
                 let committed = self.committed.entry(partition.clone()).or_default();
-                let new = (*from).max(*committed)..*to;
                 *committed = (*to).max(*committed);
-                for (_, number, ack) in self.acks.remove(partition).into_iter().flatten().filter(|(ack, ..)| new.contains(ack)) {
-                    let early = Occurrence { number, entry: ack.clone(), offsets: 0..1, kind: DifferenceKind::EarlyAck };
-                    self.add(format!("early {}", world.name(ack.node)), early, true);
-                }
             }
             // Compare appends record by record, because a retried record can end up in a different batch.
             Fact::Appended { partition, records, client: None, .. } => {

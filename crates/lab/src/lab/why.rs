@@ -512,9 +512,11 @@ impl<'a> CauseSearch<'a> {
     }
 
     /// Finds the fact that reports the leader's append of this record.
-    fn appended(&self, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<NumberedFact<'a>> {
-        let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if *leader_epoch == epoch);
-        self.latest_of(partition, self.facts.next_number(), |fact| is_it(fact) && fact.is_about_record(partition, offset))
+    fn appended(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<NumberedFact<'a>> {
+        // A topic that is created again has the same positions. The record that needs an explanation is the lost one.
+        let until = self.lab.world().ledger.deletion_after_loss(partition, position).unwrap_or(Micros::MAX);
+        let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if *leader_epoch == position.epoch);
+        self.latest(self.facts.next_number(), |e| e.at <= until && is_it(&e.fact) && e.fact.is_about_record(partition, position.offset))
     }
 
     /// Finds the election of a leader that lacks the record. This election can precede the append, because a deposed leader keeps appending
@@ -553,7 +555,8 @@ impl<'a> CauseSearch<'a> {
         }));
         let world = self.lab.world();
         let fate = world.ledger.fate(partition, position);
-        if !fate.lost && !world.lost_records().contains(&(partition.clone(), position)) {
+        let was_lost = fate.lost || world.ledger.deletion_after_loss(partition, position).is_some();
+        if !was_lost && !world.lost_records().contains(&(partition.clone(), position)) {
             let is_committed = |e: &TraceEntry| matches!(e.fact, Fact::HighWatermarkAdvanced { to, .. } if to > offset);
             asked.extend(self.next_of(partition, appended, is_committed));
             return asked;

@@ -8,7 +8,7 @@ use crate::lab::change::Change;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::{Command, Promise};
-use crate::world::script::Script;
+use crate::world::script::{Script, ScriptStep};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::rc::Rc;
@@ -161,7 +161,10 @@ fn with_safer_quorum(script: &Script, world: &World, has_rack_failed: bool) -> O
         }
         command
     });
-    Some(Remedy { setting: format!("controllers={USUAL_QUORUM_SIZE} controller-racks={}", racks.join(",")), can_compare: false, scenario })
+    let is_combined = |step: &ScriptStep| matches!(&step.command, Command::Cluster(cluster) if !cluster.combined.is_empty());
+    let replaces = if script.steps.iter().any(is_combined) { " (no combined=)" } else { "" };
+    let setting = format!("controllers={USUAL_QUORUM_SIZE} controller-racks={}{replaces}", racks.join(","));
+    Some(Remedy { setting, can_compare: false, scenario })
 }
 
 /// The smallest number of replicas of a topic's partitions, or `None` if the topic does not exist.

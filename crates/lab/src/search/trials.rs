@@ -5,10 +5,12 @@ use super::availability::{self, AckWaits, Measurement};
 use super::evidence::SearchOutcome;
 use super::remedy::{Remedy, remedies};
 use super::report::{SearchReport, SearchSpec, Shard};
+use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
 use super::traffic::send_of;
 use super::{FaultSearch, SearchError};
+use crate::world::command::Promise;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
@@ -26,6 +28,8 @@ pub struct RemedyResult {
     pub can_compare: bool,
     /// The result of the found run with this remedy. It is "not tested" if, for example, the remedy makes all writes of that run fail.
     pub replay: SearchOutcome,
+    /// Whether that run keeps the promise only by giving up more records. That prevents a loss, but is no cure for anything else.
+    pub only_refuses_writes: bool,
     /// The result of the repeated search, or `None` while it is running.
     pub search: Option<SearchOutcome>,
     /// The number of faults that broke the promise in the repeated search, or else the number up to which all cases were tried.
@@ -40,7 +44,8 @@ pub struct RemedyResult {
 impl RemedyResult {
     /// Whether the remedy saves the found run, and the repeated search found nothing. `None` until that is known.
     pub fn helps(&self) -> Option<bool> {
-        self.search.as_ref().map(|search| *search == SearchOutcome::Kept && self.replay != SearchOutcome::Broken && !self.depends_on_timing)
+        let saves_run = self.replay != SearchOutcome::Broken && !self.only_refuses_writes;
+        self.search.as_ref().map(|search| *search == SearchOutcome::Kept && saves_run && !self.depends_on_timing)
     }
 }
 
@@ -50,6 +55,8 @@ pub struct RemedyTrials {
     spec: SearchSpec,
     found: Schedule,
     waits_without: Vec<Measurement>,
+    /// The number of records that producers give up in the found run.
+    given_up_without: u64,
     /// The remedies that have not been tried on the found run yet, with their indices.
     waiting: VecDeque<(usize, Remedy)>,
     trials: Vec<(RemedyResult, FaultSearch)>,
@@ -65,14 +72,15 @@ impl RemedyTrials {
         let random = if report.random.broken > 0 { report.question.random.min(MAX_RANDOM_RUNS) } else { 0 };
         let spec = SearchSpec { random, ..report.question.clone() };
         let found = report.found.as_ref().map(|found| found.schedule.clone());
-        let (mut waiting, mut waits_without) = (VecDeque::new(), Vec::new());
+        let (mut waiting, mut waits_without, mut given_up_without) = (VecDeque::new(), Vec::new(), 0);
         if let Some(found) = &found {
             let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
             let all = remedies(&spec.scenario, &scope.base.world, &spec.promise, found).into_iter().enumerate();
             waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
             waits_without = availability::measure(&scope.base, &spec.meanwhile, found);
+            given_up_without = found.run(&scope.base).as_ref().map_or(0, given_up);
         }
-        Ok(RemedyTrials { spec, found: found.unwrap_or_default(), waits_without, waiting, trials: Vec::new() })
+        Ok(RemedyTrials { spec, found: found.unwrap_or_default(), waits_without, given_up_without, waiting, trials: Vec::new() })
     }
 
     /// The results so far.
@@ -109,17 +117,20 @@ impl RemedyTrials {
         let search = FaultSearch::new(SearchSpec { scenario: remedy.scenario.clone(), meanwhile, ..self.spec.clone() }, Shard::ALL).ok()?;
         let found = self.found.for_scope(&search.scope, |command| remedy.apply_to(command));
         let Scope { base, promise, .. } = &*search.scope;
-        let outcome = |schedule: &Schedule| Some(SearchOutcome::of(&schedule.run(base)?.verdict(promise)));
-        let mut replay = outcome(&found)?;
+        let outcome = |run: &SearchRun| SearchOutcome::of(&run.verdict(promise));
+        let run = found.run(base)?;
+        let mut replay = outcome(&run);
         // If the harmed record was written before the search began, the found run has no traffic left, and nothing would be counted.
         if matches!(replay, SearchOutcome::NotTested(_)) && found.meanwhile.iter().all(|command| send_of(command).is_none()) {
             let with_traffic = Schedule { meanwhile: search.report().question.meanwhile.clone(), ..found.clone() };
-            replay = outcome(&with_traffic).filter(|outcome| *outcome == SearchOutcome::Kept).unwrap_or(replay);
+            replay = with_traffic.run(base).as_ref().map(outcome).filter(|outcome| *outcome == SearchOutcome::Kept).unwrap_or(replay);
         }
+        let is_about_loss = matches!(promise, Promise::NothingLost | Promise::NothingReadLost | Promise::ReadAll | Promise::EffectOnce);
         let result = RemedyResult {
             index,
             setting: remedy.setting,
             can_compare: remedy.can_compare,
+            only_refuses_writes: !is_about_loss && replay != SearchOutcome::Broken && given_up(&run) > self.given_up_without,
             replay,
             search: None,
             faults: 0,
@@ -129,4 +140,8 @@ impl RemedyTrials {
         };
         Some((result, search))
     }
+}
+
+fn given_up(run: &SearchRun) -> u64 {
+    run.report().total(|tally| tally.given_up)
 }

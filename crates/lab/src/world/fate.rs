@@ -423,6 +423,11 @@ impl RecordLedger {
         deleted.map(|(.., losses)| losses.clone()).unwrap_or_default()
     }
 
+    /// The time at which a topic was deleted that had lost this acknowledged record.
+    pub fn deletion_after_loss(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
+        self.deleted.iter().find(|(_, of, losses)| of == partition && losses.acknowledged.has(position)).map(|(at, ..)| *at)
+    }
+
     /// The acknowledged records of a partition that are not lost, but that some replica lacks.
     pub(super) fn unreplicated(&self, cluster: &Cluster, partition: &TopicPartition) -> RecordSet {
         let Some(of) = self.partitions.get(partition) else { return RecordSet::default() };
