@@ -353,3 +353,18 @@ fn refusing_the_writes_does_not_put_them_in_order() {
     let refusal = remedy(&all, "min.insync.replicas=2");
     assert!(refusal.helps() == Some(false) && describe_remedy_result(Lang::En, refusal).starts_with("Does not help"), "{refusal:?}");
 }
+
+#[test]
+fn a_remedy_cannot_hide_the_weak_point_from_the_faults() {
+    // Why: new controllers were in no rack, and a new broker was not among the named nodes, so neither could fail.
+    let sites = "cluster brokers=4 racks=a,a,b,b combined=1\ntopic t replicas=1,3/3,1\nproducer p\nwait 8s\n";
+    let (promise, lasts) = (Promise::OnlineWithin(30 * SECOND), vec![FaultDuration::For(40 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(sites, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "controllers=3 controller-racks=a,b,new-1 (no combined=)").helps(), Some(true));
+
+    let offsets = "cluster brokers=3 offsets.topic.replication.factor=1\ntopic t replicas=1,2,3\nproducer p\n\
+                   consumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
+    let nodes = ["1", "2", "3"].map(|name| NodeSelector::from(name.to_owned())).into();
+    let all = remedies(&search(SearchSpec { promise: Promise::ReadOnce, nodes, ..spec(offsets, &[FaultKind::LoseDisk], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=4 brokers=4").helps(), Some(false));
+}

@@ -341,6 +341,11 @@ fn a_pipeline_must_read_or_send_again_after_an_abort() {
         assert_eq!(assert_verdict(&mended, "nothing-lost", (Kept, None)), 4, "the aborted record does not count");
         assert!(run(&mended).review().has_passed(), "{}", report(&run(&mended)));
     }
+    let too_far = format!("{PIPELINE} · produce seed in value=b · wait 1s · abort tx · seek c1 in-0 1 · wait 1s · begin tx · {next}");
+    assert_verdict(&too_far, "effect-once", (Broken, Some(Finding::NoEffect)));
+    // The output of a retry from memory may differ, for example in a timestamp.
+    let differs = format!("{PIPELINE} · abort tx · begin tx · produce tx out value=A2 · {next}");
+    assert_verdict(&differs, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     let repeats =
         format!("{PIPELINE} · offsets tx c1 · commit tx · wait 1s · seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A · {next}");
     assert_verdict(&repeats, "effect-once", (Broken, Some(Finding::EffectTwice)));
@@ -675,4 +680,46 @@ fn a_producer_closes_after_its_commit_has_timed_out() {
         · pause 1 · send p t · commit p · wait 3m · close p · wait 1s";
     let lab = run(scenario);
     assert!(lab.world().client("p").is_some_and(|producer| !lab.world().is_up(producer)));
+}
+
+#[test]
+fn a_former_owner_reads_again_what_its_successor_has_committed() {
+    // Why: a read below the committed offset was taken for a deliberate seek.
+    let zombie =
+        "consumer c2 topics=orders group=g · wait 8s · freeze c1 · produce p1 orders value=v count=3 · wait 55s · thaw c1 · wait 10s";
+    assert_eq!(assert_verdict(&format!("{GROUP} · {zombie}"), "read-once", (Broken, Some(Finding::ReadTwice))), 3);
+    assert_says(&run(&format!("{GROUP} · {zombie} · promise read-once")), &["c2 read orders-0@", "not knowing yet"]);
+}
+
+#[test]
+fn a_record_below_a_truncated_position_is_unread() {
+    // Why: the group's old position was beyond the new record, so the record seemed to have been read.
+    let scenario = "cluster brokers=3 · topic t replicas=1 · producer p · consumer c topics=t group=g auto.offset.reset=earliest \
+        · produce p t value=v count=3 · wait 10s · kill c · power-loss 1 · start 1 · wait 15s · produce p t value=new · wait 100s";
+    assert_verdict(scenario, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+}
+
+#[test]
+fn a_leader_goes_on_until_a_broker_learns_that_it_is_revoked() {
+    // Why: a controller that is cut off fences every broker, while the clients notice nothing.
+    assert_verdict(&format!("{A} · isolate 3001 · wait 60s"), "online-within 30s", (Kept, None));
+    let alone = "cluster brokers=2 · topic t replicas=1 · producer p · isolate 3001 · wait 20s · heal 2 3001 · wait 60s";
+    assert_verdict(alone, "online-within 30s", (Broken, Some(Finding::Offline)));
+}
+
+#[test]
+fn an_equal_record_does_not_make_up_for_a_lost_one() {
+    // Why: two increments of a counter have equal contents, and the second one hid the loss of the first.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    ["cut 1 2", "cut 1 3"].into_iter().for_each(|line| server.apply_line(line));
+    server.request(1, 1, produce(1, &["counter=+1"]));
+    server.run(SECOND);
+    server.apply_line("kill 1");
+    server.run(20 * SECOND);
+    server.connect(2, "app", 2);
+    server.request(2, 1, produce(-1, &["counter=+1"]));
+    server.run(SECOND);
+    assert_says(&server.open_recording(), &["NOT TESTED  No acknowledged record is lost", "orders-0@0 was acknowledged and is gone"]);
+    assert!(!server.open_recording().review().has_passed());
 }

@@ -76,8 +76,8 @@ pub fn describe_reread(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<s
     if again.previous_reader == again.reader {
         return say(
             lang,
-            "%0 read %1 at %2 and again at %4. The offset was not committed in between.",
-            "%0|이 %2에 읽은 %1|을 %4에 다시 읽었습니다. 그사이에 오프셋이 커밋되지 않았습니다.",
+            "%0 read %1 at %2 and again at %4. No commit had covered that read.",
+            "%0|이 %2에 읽은 %1|을 %4에 다시 읽었습니다. 그 위치까지 커밋된 적이 없습니다.",
             &args,
         );
     }

@@ -161,6 +161,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The run ended while the leader of %1 was down or cut off, and some replica lacks %0 acknowledged record|s. Let it run until that is over.",
             "%1의 리더가 멈추거나 단절된 채로 실행이 끝났고, ack를 받은 레코드 %0개가 일부 복제본에 없습니다. 장애가 끝날 때까지 실행해 보세요.",
         ),
+        Finding::UncertainLoss => (
+            "%1 was acknowledged and is gone, but an equal record is stored. Unless both are the same record, it is lost. Give each record a unique value.",
+            "%1|은 ack를 받았지만 사라졌고, 내용이 같은 레코드가 저장돼 있습니다. 둘이 같은 레코드가 아니라면 유실입니다. 레코드마다 값을 다르게 하세요.",
+        ),
         Finding::EqualContents => (
             "The key and value of %0 record|s equal those of an earlier one, such as %1. The clients also repeat records without any failure, so these need not be duplicates. Give each record a unique value.",
             "레코드 %0개의 키와 값이 앞선 레코드와 같습니다(예: %1). 클라이언트가 장애 없이도 같은 레코드를 보내므로 중복인지 알 수 없습니다. 레코드마다 고유한 값을 주세요.",

@@ -422,7 +422,7 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
             "Cost: writes waited no longer in the %1 situation|s measured.",
             "대가: 측정한 %1가지 상황에서 쓰기 대기 시간이 늘지 않았습니다.",
         ),
-        _ => ("Cost: writes wait up to %0.", "대가: 쓰기의 최대 대기 시간이 %0."),
+        _ => ("Cost: a producer gets no ack for up to %0.", "대가: ack를 받지 못하는 최대 시간이 %0."),
     };
     say(lang, en, ko, &[Arg::Text(&longer.join("; ")), Arg::Text(&tried.waits.len())]).text()
 }

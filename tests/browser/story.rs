@@ -154,15 +154,15 @@ fn the_focus_moves_to_a_quiz_on_a_slow_machine() -> TestResult {
         const now = Date.now;
         let delay = 0;
         Date.now = () => now() + (delay += 20);
-        const sendMessage = () => figure('acks').querySelector('.to-lab').dispatchEvent(new Event('pointerdown', { bubbles: true }));
-        new MutationObserver(sendMessage).observe(figure('acks'), { childList: true, subtree: true });
-        for (let presses = 0; presses < 30 && control('acks', 'step'); presses++) {
-            control('acks', 'step').focus();
-            control('acks', 'step').click();
+        const sendMessage = () => figure('failover').querySelector('.to-lab').dispatchEvent(new Event('pointerdown', { bubbles: true }));
+        new MutationObserver(sendMessage).observe(figure('failover'), { childList: true, subtree: true });
+        for (let presses = 0; presses < 30 && control('failover', 'step'); presses++) {
+            control('failover', 'step').focus();
+            control('failover', 'step').click();
             await new Promise((done) => setTimeout(done, 50));
         }";
     let (browser, _site) = open(&Options { reduced_motion: true, ..Options::default() })?;
-    press(&browser, "acks", "step")?;
+    wait(&browser, "control('failover', 'step')")?;
     browser.js(&format!("{FIGURE_HELPERS} {SLOW_MACHINE}"))?;
     wait(&browser, "document.activeElement.hasAttribute('data-answer')")
 }

@@ -61,7 +61,7 @@ impl RunReview {
     pub fn fails_run(&self, verdict: &PromiseVerdict) -> bool {
         match verdict.outcome {
             Outcome::Broken => true,
-            Outcome::NotTested if matches!(verdict.finding, Some(Finding::Unreplicated | Finding::HangingTransaction)) => true,
+            Outcome::NotTested if verdict.finding.is_some_and(Finding::may_be_loss) => true,
             Outcome::NotTested => self.has_own_promises || (self.count(Outcome::Kept) == 0 && !self.report.coverage.has_external_clients),
             Outcome::Kept => false,
         }

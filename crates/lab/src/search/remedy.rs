@@ -8,7 +8,7 @@ use crate::lab::change::Change;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::{Command, Promise};
-use crate::world::script::{Script, ScriptStep};
+use crate::world::script::Script;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::rc::Rc;
@@ -52,8 +52,10 @@ impl Remedy {
 pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: &Schedule) -> Vec<Remedy> {
     let Ok(script) = Script::parse(scenario) else { return Vec::new() };
     let settings = if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise) };
-    let mut failed = found.injections.iter().flat_map(|injection| &injection.fault.nodes);
-    let hits_controller = world.zookeeper.is_none() && failed.any(|node| controller_role(world, *node).is_some());
+    let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
+    // Against a fault of a client, more replicas could help only by chance, because they change the timing.
+    let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
+    let hits_controller = world.zookeeper.is_none() && failed().any(|node| controller_role(world, *node).is_some());
     let quorum = hits_controller.then(|| with_safer_quorum(&script, world, found.fails_a_rack())).flatten();
     let internal = INTERNAL_TOPICS.iter().filter_map(|(topic, name)| {
         let count = replication_factor(world, topic).filter(|count| *count < USUAL_REPLICATION_FACTOR).map(|_| USUAL_REPLICATION_FACTOR)?;
@@ -63,8 +65,7 @@ pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: 
     let all = settings
         .into_iter()
         .map(|setting| with_settings(&script, setting))
-        .chain(with_more_replicas(&script, world))
-        .chain(internal)
+        .chain(with_more_replicas(&script, world).into_iter().chain(internal).filter(|_| hits_server))
         .chain(quorum);
     all.filter(|remedy| remedy.scenario != unchanged).collect()
 }
@@ -149,22 +150,28 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
     settings
 }
 
-/// Gives the cluster three controllers. If a rack has failed, they get a rack each.
+/// Gives the cluster three dedicated controllers. If it has racks, they get a rack each, because a controller in no rack never fails with one.
 fn with_safer_quorum(script: &Script, world: &World, has_rack_failed: bool) -> Option<Remedy> {
-    if !has_rack_failed {
-        return (world.controllers.len() < USUAL_QUORUM_SIZE).then(|| with_settings(script, format!("controllers={USUAL_QUORUM_SIZE}")));
+    if !has_rack_failed && world.controllers.len() >= USUAL_QUORUM_SIZE {
+        return None;
     }
-    let racks: Vec<Rc<str>> = world.racks().into_iter().chain(["new-1".into(), "new-2".into()]).take(USUAL_QUORUM_SIZE).collect();
+    let mut racks: Vec<Rc<str>> = world.racks().into_iter().collect();
+    let mut setting = format!("controllers={USUAL_QUORUM_SIZE}");
+    if !racks.is_empty() {
+        racks.extend(["new-1".into(), "new-2".into()]);
+        racks.truncate(USUAL_QUORUM_SIZE);
+        setting += &format!(" controller-racks={}", racks.join(","));
+    }
+    if script.steps.iter().any(|step| matches!(&step.command, Command::Cluster(cluster) if !cluster.combined.is_empty())) {
+        setting += " (no combined=)";
+    }
     let scenario = rewrite(script, |mut command| {
         if let Command::Cluster(cluster) = &mut command {
             (cluster.controllers, cluster.combined, cluster.controller_racks) = (USUAL_QUORUM_SIZE as i32, Vec::new(), racks.clone());
         }
         command
     });
-    let is_combined = |step: &ScriptStep| matches!(&step.command, Command::Cluster(cluster) if !cluster.combined.is_empty());
-    let replaces = if script.steps.iter().any(is_combined) { " (no combined=)" } else { "" };
-    let setting = format!("controllers={USUAL_QUORUM_SIZE} controller-racks={}{replaces}", racks.join(","));
-    Some(Remedy { setting, can_compare: false, scenario })
+    Some(Remedy { can_compare: !setting.contains(' '), setting, scenario })
 }
 
 /// The smallest number of replicas of a topic's partitions, or `None` if the topic does not exist.

@@ -3,13 +3,15 @@
 
 use super::availability::{self, AckWaits, Measurement};
 use super::evidence::SearchOutcome;
+use super::fault::{NodeClass, NodeSelector};
 use super::remedy::{Remedy, remedies};
 use super::report::{SearchReport, SearchSpec, Shard};
 use super::run::SearchRun;
-use super::schedule::Schedule;
+use super::schedule::{ReportedRun, Schedule};
 use super::scope::Scope;
 use super::traffic::send_of;
 use super::{FaultSearch, SearchError};
+use crate::sim::NodeId;
 use crate::world::command::Promise;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -57,6 +59,8 @@ pub struct RemedyTrials {
     waits_without: Vec<Measurement>,
     /// The number of records that producers give up in the found run.
     given_up_without: u64,
+    /// The classes of which some node may fail, each with all of its nodes.
+    failing_classes: Vec<(NodeClass, Vec<NodeId>)>,
     /// The remedies that have not been tried on the found run yet, with their indices.
     waiting: VecDeque<(usize, Remedy)>,
     trials: Vec<(RemedyResult, FaultSearch)>,
@@ -71,16 +75,25 @@ impl RemedyTrials {
         // The levels alone would find nothing again where only a random run found the violation.
         let random = if report.random.broken > 0 { report.question.random.min(MAX_RANDOM_RUNS) } else { 0 };
         let spec = SearchSpec { random, ..report.question.clone() };
-        let found = report.found.as_ref().map(|found| found.schedule.clone());
-        let (mut waiting, mut waits_without, mut given_up_without) = (VecDeque::new(), Vec::new(), 0);
-        if let Some(found) = &found {
-            let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
-            let all = remedies(&spec.scenario, &scope.base.world, &spec.promise, found).into_iter().enumerate();
-            waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
-            waits_without = availability::measure(&scope.base, &spec.meanwhile, found);
-            given_up_without = found.run(&scope.base).as_ref().map_or(0, given_up);
-        }
-        Ok(RemedyTrials { spec, found: found.unwrap_or_default(), waits_without, given_up_without, waiting, trials: Vec::new() })
+        let mut trials = RemedyTrials {
+            spec,
+            found: Schedule::default(),
+            waits_without: Vec::new(),
+            given_up_without: 0,
+            failing_classes: Vec::new(),
+            waiting: VecDeque::new(),
+            trials: Vec::new(),
+        };
+        let (Some(ReportedRun { schedule: found, .. }), spec) = (&report.found, &trials.spec) else { return Ok(trials) };
+        let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
+        let all = remedies(&spec.scenario, &scope.base.world, &spec.promise, found).into_iter().enumerate();
+        trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
+        trials.waits_without = availability::measure(&scope.base, &spec.meanwhile, found);
+        trials.given_up_without = found.run(&scope.base).as_ref().map_or(0, given_up);
+        let failing = NodeClass::ALL.into_iter().filter(|class| !scope.left_out.roles.contains(class));
+        trials.failing_classes = failing.map(|class| (class, class.nodes(&scope.base.world))).collect();
+        trials.found = found.clone();
+        Ok(trials)
     }
 
     /// The results so far.
@@ -114,7 +127,18 @@ impl RemedyTrials {
     /// Returns `None` if the remedy makes the scenario invalid.
     fn begin_trial(&self, index: usize, remedy: Remedy) -> Option<(RemedyResult, FaultSearch)> {
         let meanwhile = self.spec.meanwhile.iter().map(|command| remedy.apply_to(command)).collect();
-        let search = FaultSearch::new(SearchSpec { scenario: remedy.scenario.clone(), meanwhile, ..self.spec.clone() }, Shard::ALL).ok()?;
+        let mut spec = SearchSpec { scenario: remedy.scenario.clone(), meanwhile, ..self.spec.clone() };
+        let mut search = FaultSearch::new(spec.clone(), Shard::ALL).ok()?;
+        // A node that the remedy adds can fail like the others of its class. Otherwise the remedy could just move the weak point to it.
+        let world = &search.scope.base.world;
+        let is_listed = |class| spec.nodes.contains(&NodeSelector::Role(class));
+        let named = self.failing_classes.iter().filter(|(class, _)| !is_listed(*class));
+        let added = named.flat_map(|(class, before)| class.nodes(world).into_iter().filter(|node| !before.contains(node)));
+        let added: Vec<_> = added.map(|node| NodeSelector::Name(world.node_name(node).to_string())).collect();
+        if !added.is_empty() {
+            spec.nodes.extend(added);
+            search = FaultSearch::new(spec, Shard::ALL).ok()?;
+        }
         let found = self.found.for_scope(&search.scope, |command| remedy.apply_to(command));
         let Scope { base, promise, .. } = &*search.scope;
         let outcome = |run: &SearchRun| SearchOutcome::of(&run.verdict(promise));

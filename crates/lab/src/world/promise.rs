@@ -95,7 +95,7 @@ impl Promise {
     fn findings(&self) -> (&'static [Finding], &'static [Finding]) {
         use Finding as F;
         match self {
-            Promise::NothingLost => (&[F::Lost, F::Discarded], &[F::Unreplicated, F::HangingTransaction]),
+            Promise::NothingLost => (&[F::Lost, F::Discarded], &[F::UncertainLoss, F::Unreplicated, F::HangingTransaction]),
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),

@@ -55,6 +55,8 @@ pub enum Finding {
     // ---- doubts
     /// Acknowledged records are missing on some replica of a partition whose leader is missing or cut off at the end.
     Unreplicated,
+    /// Acknowledged records of an external client are gone, but an equal record of another write is stored.
+    UncertainLoss,
     /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
     EqualContents,
     /// The contents of an external client's records were not recorded.
@@ -89,6 +91,13 @@ pub enum Finding {
     StillOffline,
     /// A partition was offline for longer than promised, and an external client may have held records back meanwhile.
     HiddenWait,
+}
+
+impl Finding {
+    /// Whether this doubt may hide the loss of an acknowledged record.
+    pub(crate) fn may_be_loss(self) -> bool {
+        matches!(self, Finding::UncertainLoss | Finding::Unreplicated | Finding::HangingTransaction)
+    }
 }
 
 /// The worst instance of a finding: the affected record or partition, and the time.

@@ -8,7 +8,7 @@ use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::trace::TraceEntry;
-use crate::world::{FIRST_CLIENT, World};
+use crate::world::{FIRST_CLIENT, FIRST_CONTROLLER, World};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -21,6 +21,8 @@ struct PartitionLeader {
     epoch: i32,
     /// The broker that acts as the leader.
     broker: Option<NodeId>,
+    /// Whether the controller has decided that there is no leader. The leader goes on until a broker learns of that.
+    is_revoked: bool,
     offline_since: Option<FactAt>,
 }
 
@@ -38,15 +40,26 @@ struct Reachability {
     paused: BTreeSet<NodeId>,
     /// The links that are cut, as (from, to).
     cuts: BTreeSet<(NodeId, NodeId)>,
+    /// The active controller, once it has made a decision.
+    controller: Option<NodeId>,
 }
 
 impl Reachability {
+    fn is_cut(&self, one: NodeId, other: NodeId) -> bool {
+        self.cuts.contains(&(one, other)) || self.cuts.contains(&(other, one))
+    }
+
+    /// Whether any broker learns of the controller's decisions.
+    fn is_controller_reachable(&self) -> bool {
+        let mut brokers = self.running.range(..NodeId(FIRST_CONTROLLER));
+        brokers.any(|broker| self.controller.is_some_and(|controller| !self.is_cut(*broker, controller)))
+    }
+
     /// Whether a broker responds to any client. If no client is running, the other brokers stand in for clients.
     fn is_reachable(&self, broker: NodeId) -> bool {
-        let is_cut = |peer: &NodeId| self.cuts.contains(&(broker, *peer)) || self.cuts.contains(&(*peer, broker));
         let first = if self.running.last() >= Some(&NodeId(FIRST_CLIENT)) { FIRST_CLIENT } else { 0 };
         let mut peers = self.running.range(NodeId(first)..).filter(|peer| **peer != broker).peekable();
-        !self.paused.contains(&broker) && (peers.peek().is_none() || !peers.all(is_cut))
+        !self.paused.contains(&broker) && (peers.peek().is_none() || !peers.all(|peer| self.is_cut(broker, *peer)))
     }
 }
 
@@ -58,6 +71,7 @@ impl PartitionLeader {
     }
 
     fn update(&mut self, partition: &TopicPartition, now: FactAt, reachability: &Reachability, longest: &mut Findings) {
+        self.broker.take_if(|_| self.is_revoked && reachability.is_controller_reachable());
         if self.broker.is_some_and(|broker| reachability.is_reachable(broker)) {
             self.outage(partition, now.at).into_iter().for_each(|outage| longest.add_wait(Finding::Offline, outage));
             self.offline_since = None;
@@ -73,11 +87,11 @@ impl Leaders {
         let running: BTreeSet<NodeId> = brokers.chain(world.clients.keys().copied()).filter(|node| world.is_up(*node)).collect();
         let paused = running.iter().copied().filter(|node| world.is_paused(*node)).collect();
         let cuts = world.network.changed_links().filter(|(_, link)| link.cut).map(|(ends, _)| *ends).collect();
-        let mut leaders = Leaders { reachability: Reachability { running, paused, cuts }, ..Leaders::default() };
+        let mut leaders = Leaders { reachability: Reachability { running, paused, cuts, controller: None }, ..Leaders::default() };
         for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name)) {
             for (index, registration) in (0..).zip(&topic.partitions) {
                 let broker = Some(NodeId(registration.leader)).filter(|broker| world.is_up(*broker));
-                let leader = PartitionLeader { epoch: registration.leader_epoch, broker, offline_since: None };
+                let leader = PartitionLeader { epoch: registration.leader_epoch, broker, is_revoked: false, offline_since: None };
                 leaders.partitions.insert(TopicPartition::new(name, index), leader);
             }
         }
@@ -93,12 +107,18 @@ impl Leaders {
                 self.update_all(now);
             }
         }
-        let Reachability { running, paused, cuts } = &mut self.reachability;
+        let Reachability { running, paused, cuts, controller } = &mut self.reachability;
         match fact {
             Fact::BecameLeader { partition, leader_epoch, .. } => return self.set_leader(now, partition, *leader_epoch, Some(*node)),
             Fact::LeaderElected { partition, to: NO_LEADER, leader_epoch, .. } => {
-                return self.set_leader(now, partition, *leader_epoch, None);
+                *controller = Some(*node);
+                let Some(leader) = self.partitions.get_mut(partition).filter(|leader| leader.epoch <= *leader_epoch) else { return };
+                leader.is_revoked = true;
+                leader.update(partition, now, &self.reachability, &mut self.longest);
+                leader.epoch = *leader_epoch;
+                return;
             }
+            Fact::ControllerActivated { .. } | Fact::ControllerElected { .. } => *controller = Some(*node),
             Fact::BecameFollower { partition, .. } => {
                 let led = self.partitions.get(partition).filter(|leader| leader.broker == Some(*node)).map(|leader| leader.epoch);
                 return led.into_iter().for_each(|epoch| self.set_leader(now, partition, epoch, None));
@@ -133,7 +153,7 @@ impl Leaders {
 
     fn add_partitions(&mut self, now: FactAt, topic: &Topic, indexes: Range<i32>) {
         for index in indexes.filter(|_| !is_internal(topic)) {
-            let new = PartitionLeader { epoch: -1, broker: None, offline_since: Some(now) };
+            let new = PartitionLeader { epoch: -1, broker: None, is_revoked: false, offline_since: Some(now) };
             self.partitions.entry(TopicPartition::new(topic, index)).or_insert(new);
         }
     }
@@ -141,7 +161,7 @@ impl Leaders {
     fn set_leader(&mut self, now: FactAt, partition: &TopicPartition, epoch: i32, broker: Option<NodeId>) {
         // A broker that was paused or cut off can learn of its election after it was deposed.
         let Some(leader) = self.partitions.get_mut(partition).filter(|leader| leader.epoch <= epoch) else { return };
-        leader.broker = broker;
+        (leader.broker, leader.is_revoked) = (broker, false);
         leader.update(partition, now, &self.reachability, &mut self.longest);
         leader.epoch = epoch;
     }

@@ -47,6 +47,8 @@ pub(super) struct ReaderProgress {
     ignored_commit: i64,
     /// The consumer that read most recently, and the time of that read.
     pub(super) last: Option<(NodeId, Micros)>,
+    /// The same for the read that reached `read_to`.
+    furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
     pub(super) owner: Option<NodeId>,
 }
@@ -141,7 +143,9 @@ impl ClientAccounting {
             return;
         }
         (of.end, of.leader_epoch) = (end, leader_epoch);
-        of.readers.iter_mut().for_each(|(_, reader)| reader.read_to = reader.read_to.min(end));
+        for (_, reader) in of.readers.iter_mut() {
+            (reader.read_to, reader.next) = (reader.read_to.min(end), reader.next.min(Some(end)));
+        }
         while let Some(last) = of.keyed.pop_back() {
             if last.offset < end {
                 of.keyed.push_back(last);
@@ -197,7 +201,7 @@ impl ClientAccounting {
             let compacted =
                 reader.next.filter(|_| was_compacted).and_then(|next| of.history.stored_at(next.min(first).max(reader.read_to)));
             let unread = compacted.or_else(|| of.history.stored_at(first.max(reader.read_to)));
-            let (read_to, before) = (reader.read_to, reader.last);
+            let (read_to, before) = (reader.read_to, reader.furthest.or(reader.last));
             if let Some(stored) = unread.filter(|_| is_primary) {
                 let from = stored.at.max(reader.since);
                 let (partition, offset, client) = (partition.clone(), read_to.max(first), Some(client.clone()));
@@ -206,6 +210,7 @@ impl ClientAccounting {
             reader.read_to = read_to.max(last + 1);
             reader.next = reader.next.max(Some(last + 1));
             reader.last = Some((node, at));
+            reader.furthest = if last >= read_to { reader.last } else { before };
             if let Some(since) = reader.waits_since.take() {
                 self.tallies.add_stall(&client, is_primary, ClientWait::new(Some(partition), since, at));
             }
@@ -218,11 +223,11 @@ impl ClientAccounting {
             if is_primary {
                 self.tallies.partition(partition).read += records;
             }
-            // A reread below the committed offset is not counted, because the consumer has sought on purpose. Share groups are skipped too,
-            // because the leader counts their redeliveries.
+            // A reread below the committed offset is not counted, because the consumer has sought on purpose, unless it is a former owner
+            // that goes on from its old position. Share groups are skipped too, because the leader counts their redeliveries.
             let is_counted = matches!(&client, ReportedClient::Group(group) if !self.shared.contains(group));
             if let (true, Some((before, before_at))) = (is_counted && first < read_to, before)
-                && committed <= first
+                && (committed <= first || (is_member && !is_owner))
             {
                 let last = last.min(read_to - 1);
                 let count = records.min((last - first + 1) as u64);

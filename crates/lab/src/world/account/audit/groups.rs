@@ -46,8 +46,8 @@ pub(super) struct GroupProgress {
     pub(super) read: RecordSet,
     /// The offsets that the position has jumped over.
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
-    /// The numbers of the facts that report a read below the end of the previous one.
-    pub(super) rewinds: Vec<u64>,
+    /// Whether a read has begun below the end of the previous one.
+    pub(super) has_gone_back: bool,
     /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
     pub(super) fetched_before_restart: Option<i64>,
     pub(super) transactional_commits: Vec<TransactionalCommit>,
@@ -59,8 +59,8 @@ pub(super) struct GroupProgress {
     last_read: Option<(NodeId, i64)>,
     reading_from: i64,
     is_reread: bool,
-    /// The end and the fact number of each read that has not been committed.
-    uncommitted_reads: VecDeque<(i64, u64)>,
+    /// The offsets that have been read and not committed, each with the fact number of their latest read.
+    uncommitted_reads: VecDeque<(Range<i64>, u64)>,
 }
 
 impl GroupProgress {
@@ -132,12 +132,14 @@ impl GroupProgress {
             (self.reading_from, self.is_reread) = (first.from, first.from < committed);
         }
         if is_rewind {
-            self.rewinds.push(when.fact);
-            self.fetched_before_restart = None;
-            self.uncommitted_reads.retain(|(end, _)| *end <= first.from);
+            (self.has_gone_back, self.fetched_before_restart) = (true, None);
+            self.uncommitted_reads.retain_mut(|(offsets, _)| {
+                offsets.end = offsets.end.min(first.from);
+                !offsets.is_empty()
+            });
         }
         self.last_read = Some((node, last.to));
-        self.uncommitted_reads.push_back((last.to, when.fact));
+        self.uncommitted_reads.extend(ranges.iter().map(|range| (range.from..range.to, when.fact)));
     }
 
     pub(super) fn on_commit(&mut self, offset: i64, producer_id: Option<i64>, when: FactAt) {
@@ -153,7 +155,7 @@ impl GroupProgress {
                 producer_id: producer_id.unwrap_or(-1),
                 offsets: from..offset,
                 when,
-                read_in: self.uncommitted_reads.iter().find(|(end, _)| *end > from).map(|(_, fact)| *fact),
+                read_in: self.uncommitted_reads.iter().find(|(offsets, _)| offsets.end > from).map(|(_, fact)| *fact),
                 reading_from: self.reading_from,
                 is_reread: producer_id.is_some() && std::mem::take(&mut self.is_reread),
                 follows_other_producer: self
@@ -163,7 +165,10 @@ impl GroupProgress {
             });
         }
         self.committed = Some((offset, producer_id));
-        self.uncommitted_reads.drain(..self.uncommitted_reads.partition_point(|(end, _)| *end <= offset));
+        self.uncommitted_reads.drain(..self.uncommitted_reads.partition_point(|(offsets, _)| offsets.end <= offset));
+        if let Some((offsets, _)) = self.uncommitted_reads.front_mut() {
+            offsets.start = offsets.start.max(offset);
+        }
     }
 
     /// Handles a new leader whose log ends at `end`. Whether the consumer notices a truncation shows only in its later reads.

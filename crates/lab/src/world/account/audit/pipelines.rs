@@ -60,7 +60,7 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
     // Equal outputs are suspect even without that, because an application can repeat a batch from memory when its commit times out.
     for input in inputs {
         let is_suspect = |commit: &&TransactionalCommit| {
-            duplicating.contains(&commit.producer_id) || !(advancing.contains(&commit.when.fact) || input.2.rewinds.is_empty())
+            duplicating.contains(&commit.producer_id) || (input.2.has_gone_back && !advancing.contains(&commit.when.fact))
         };
         if let Some(commit) = input.2.transactional_commits.iter().find(is_suspect) {
             report(Finding::UncertainEffect, input, commit.offsets.start..commit.offsets.start + 1, commit);
@@ -71,20 +71,38 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
     // After an abort, an application has to read its input again or send its output again (KAFKA-17582).
     let mut reported = BTreeSet::new();
     for batch in with(TransactionOutcome::Aborted) {
-        let sent_in = batch.appended.fact;
-        let later = commits.get(&batch.producer_id).map_or(&[][..], |all| &all[all.partition_point(|(_, of)| of.when.fact < sent_in)..]);
-        let Some((input, commit)) = later.first().filter(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < sent_in)) else {
-            continue;
-        };
-        let mut rewinds = inputs.iter().filter(|(_, group, _)| *group == input.1).flat_map(|(.., progress)| &progress.rewinds);
+        let (sent_in, all) = (batch.appended.fact, commits.get(&batch.producer_id).map_or(&[][..], Vec::as_slice));
+        let later = &all[all.partition_point(|(_, of)| of.when.fact < sent_in)..];
+        let mut next = later.iter().take_while(|(_, commit)| commit.when.fact == later[0].1.when.fact);
+        let Some((input, commit)) = next.find(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < sent_in)) else { continue };
         let is_sent_again = batch.digests.is_some() && contents(batch).iter().all(|content| committed.contains_key(content));
-        if !is_sent_again && !rewinds.any(|fact| (sent_in..commit.when.fact).contains(fact)) && reported.insert(commit.when.fact) {
-            report(
-                if batch.digests.is_some() { Finding::NoEffect } else { Finding::UncertainEffect },
-                input,
-                commit.offsets.clone(),
-                commit,
-            );
+        if !is_sent_again && reported.insert(commit.when.fact) {
+            let own = with(TransactionOutcome::Committed).filter(|other| other.producer_id == batch.producer_id);
+            let is_certain = batch.digests.is_some() && lacks_output(commit.when.fact, all, own);
+            report(if is_certain { Finding::NoEffect } else { Finding::UncertainEffect }, input, commit.offsets.clone(), commit);
         }
     }
+}
+
+/// Whether the transaction that commits in the fact `number` has too few outputs for its inputs. An application may have repeated the
+/// aborted work from memory, with outputs that differ. So this needs a transaction without any output, or a fixed number of outputs per
+/// input in the producer's other transactions.
+fn lacks_output<'a>(
+    number: u64,
+    commits: &[(&Input, &TransactionalCommit)],
+    outputs: impl Iterator<Item = &'a TransactionalBatch>,
+) -> bool {
+    // The numbers of inputs and outputs of each transaction.
+    let mut sizes = BTreeMap::<u64, (u64, u64)>::new();
+    for ((.., progress), commit) in commits {
+        sizes.entry(commit.when.fact).or_default().0 += progress.read.within(commit.offsets.clone()).len();
+    }
+    for batch in outputs {
+        if let Some((_, (_, outputs))) = sizes.range_mut(batch.appended.fact..).next() {
+            *outputs += (batch.offsets.to - batch.offsets.from) as u64;
+        }
+    }
+    let (inputs, outputs) = sizes.remove(&number).unwrap_or_default();
+    let per_input = sizes.values().find_map(|(inputs, outputs)| outputs.checked_div(*inputs)).unwrap_or(1);
+    outputs == 0 || (outputs < per_input * inputs && sizes.values().all(|(inputs, outputs)| *outputs == per_input * inputs))
 }

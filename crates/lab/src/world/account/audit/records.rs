@@ -166,10 +166,13 @@ impl Records {
         Some(&self.records.get(&Identity::Content(digest.content))?.copies)
     }
 
-    /// The copies of each record that has several.
-    pub(super) fn copies_of_repeated(&self) -> impl Iterator<Item = &[StoredCopy]> {
+    /// The copies of each record that has several, and whether the record is known only by its content.
+    pub(super) fn copies_of_repeated(&self) -> impl Iterator<Item = (&[StoredCopy], bool)> {
         let is_one_record = |identity: &&Identity| matches!(identity, Identity::Simulated(_)) || !self.has_equal_records;
-        self.repeated.iter().filter(is_one_record).map(|identity| &self.records[identity].copies[..])
+        self.repeated
+            .iter()
+            .filter(is_one_record)
+            .map(|identity| (&self.records[identity].copies[..], matches!(identity, Identity::Content(_))))
     }
 
     /// The records whose first copy follows the first copy of a later record with the same key.

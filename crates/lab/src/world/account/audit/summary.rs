@@ -46,7 +46,13 @@ impl Audit {
         for (name, deleted_at, topic) in self.deleted.iter().map(|(name, at, topic)| (name, Some(*at), topic)).chain(existing) {
             let fates = topic.partitions.iter().map(|(index, audit)| (*index, Fates::new(summary, name, *index, audit, deleted_at)));
             let mut fates: SortedMap<i32, Fates> = fates.collect();
-            topic.records.copies_of_repeated().for_each(|copies| count_once(copies, &mut fates));
+            for (copies, is_known_by_content) in topic.records.copies_of_repeated() {
+                if let Some(copy) = uncertain_loss(copies, &fates).filter(|_| is_known_by_content) {
+                    let case = WorstCase::of_record(&TopicPartition::new(name, copy.partition), copy.position.offset, None, summary.now);
+                    summary.tallies.findings.add(Finding::UncertainLoss, 1, Some(case));
+                }
+                count_once(copies, &mut fates);
+            }
             topic.summarize_records(name, &fates, summary);
             for (_, fates) in fates {
                 fates.summarize(summary);
@@ -82,6 +88,15 @@ impl Audit {
     pub(in crate::world::account) fn has_unacknowledged(&self) -> bool {
         self.topics.values().any(|topic| topic.records.unacknowledged(&|_| true).any(|(attempt, _)| attempt.wants_ack))
     }
+}
+
+/// Finds an acknowledged copy that is lost while another one is stored. If the stored one came first and got no ack, the lost one was its
+/// retry. Otherwise the two may be different records with equal contents.
+fn uncertain_loss<'a>(copies: &'a [StoredCopy], fates: &SortedMap<i32, Fates>) -> Option<&'a StoredCopy> {
+    let lost = copies.iter().find(|copy| fates.get(&copy.partition).is_some_and(|of| of.losses.acknowledged.has(copy.position)))?;
+    let is_other_write = |copy: &StoredCopy, of: &Fates| copy.appended.fact > lost.appended.fact || of.acknowledged.has(copy.position);
+    let mut others = copies.iter().filter_map(|copy| Some((copy, fates.get(&copy.partition)?)));
+    others.any(|(copy, of)| of.stored.has(copy.position) && is_other_write(copy, of)).then_some(lost)
 }
 
 /// Makes the copies of one record count as one acknowledged or read record, which is lost only if all of them are.
