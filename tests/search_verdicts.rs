@@ -368,3 +368,31 @@ fn a_remedy_cannot_hide_the_weak_point_from_the_faults() {
     let all = remedies(&search(SearchSpec { promise: Promise::ReadOnce, nodes, ..spec(offsets, &[FaultKind::LoseDisk], 1) }));
     assert_eq!(remedy(&all, "replication.factor=4 brokers=4").helps(), Some(false));
 }
+
+#[test]
+fn a_wait_is_tried_at_other_times_of_a_periodic_check() {
+    // Why: the leader looks for lagging followers every 15 s, so the verdict depended on how long the scenario happened to wait.
+    let (promise, lasts) = (Promise::WriteWithin(40 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
+    let report = search(SearchSpec { promise, lasts, ..spec(SAFE, &[FaultKind::Cut], 1) });
+    let replay = Player::open(&report.found.expect("a violation").scenario).expect("a scenario");
+    assert!(!replay.lab.review().has_passed());
+}
+
+#[test]
+fn faults_are_also_tried_after_what_the_scenario_has_set_in_motion() {
+    // Why: the runs ended before a reassignment had finished, and before a cut link had shrunk the ISR.
+    let moves = format!("{}produce p1 orders value=a\nslow 1 4 latency=2s\nreassign orders-0 4\n", SAFE.replace("brokers=3", "brokers=4"));
+    let lasts = vec![FaultDuration::For(50 * SECOND)];
+    assert_eq!(found_faults(&search(SearchSpec { lasts: lasts.clone(), ..spec(&moves, &[FaultKind::LoseDisk], 1) })), ["lose-disk 4"]);
+    let cut = "cluster brokers=3\ntopic orders replicas=1,2\nproducer p1 acks=1\nwait 8s\ncut 1 2\n";
+    let promise = Promise::OnlineWithin(20 * SECOND);
+    assert_eq!(found_faults(&search(SearchSpec { promise, lasts, ..spec(cut, &[FaultKind::Kill], 1) })), ["kill 1"]);
+}
+
+#[test]
+fn a_producer_that_can_fail_has_traffic_of_its_own() {
+    // Why: an equal producer wrote in its place, so its fault hit nothing.
+    let (nodes, lasts) = (vec![NodeSelector::Name("p2".into())], vec![FaultDuration::For(50 * SECOND)]);
+    let scope = spec(&format!("{SAFE}producer p2\n"), &[FaultKind::Pause], 1);
+    assert_eq!(found_faults(&search(SearchSpec { promise: Promise::WriteWithin(20 * SECOND), nodes, lasts, ..scope })), ["pause p2"]);
+}

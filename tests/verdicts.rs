@@ -1,6 +1,7 @@
 //! Tests the verdicts on runs that once got a false all-clear or a false alarm. People ship on these sentences.
 
-use crate::stock_clients::{TestServer, batch, fetch, produce, produce_to, seal};
+use crate::stock_clients::{TestServer, batch, fetch, partition, produce, produce_to, seal};
+use kafka_playground::kafka::protocol::group::{GroupRequest, OffsetAndMetadata};
 use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::change::Change;
@@ -343,6 +344,10 @@ fn a_pipeline_must_read_or_send_again_after_an_abort() {
     }
     let too_far = format!("{PIPELINE} · produce seed in value=b · wait 1s · abort tx · seek c1 in-0 1 · wait 1s · begin tx · {next}");
     assert_verdict(&too_far, "effect-once", (Broken, Some(Finding::NoEffect)));
+    let other = "producer ty transactional.id=u · begin ty · produce seed in value=b · wait 1s · produce ty out value=B · offsets ty c1 · commit ty";
+    assert_verdict(&format!("{PIPELINE} · abort tx · {other} · wait 2s"), "effect-once", (Broken, Some(Finding::NoEffect)));
+    let refused = PIPELINE.replace("begin tx", "on Produce out error INVALID_RECORD · begin tx");
+    assert_verdict(&format!("{refused} · abort tx · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     // The output of a retry from memory may differ, for example in a timestamp.
     let differs = format!("{PIPELINE} · abort tx · begin tx · produce tx out value=A2 · {next}");
     assert_verdict(&differs, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
@@ -722,4 +727,54 @@ fn an_equal_record_does_not_make_up_for_a_lost_one() {
     server.run(SECOND);
     assert_says(&server.open_recording(), &["NOT TESTED  No acknowledged record is lost", "orders-0@0 was acknowledged and is gone"]);
     assert!(!server.open_recording().review().has_passed());
+}
+
+#[test]
+fn a_pipeline_must_go_back_in_every_partition() {
+    // Why: only the first commit after the abort was checked, and that one belonged to the partition that was read again.
+    let scenario = PIPELINE.replace("in replicas=1,2,3", "in replicas=1,2,3/1,2,3").replace("in value=a", "in partition=0 value=a")
+        + " · produce seed in partition=1 value=b · wait 1s · produce tx out value=B · abort tx · seek c1 in-0 0 · wait 1s \
+           · begin tx · produce tx out value=A · offsets tx c1 · commit tx · wait 2s";
+    assert_verdict(&scenario, "effect-once", (Broken, Some(Finding::NoEffect)));
+}
+
+/// Lets an external consumer that assigns its partition itself read from `from` on. It commits `commit` for the group `g`, and closes.
+fn read_for_group(server: &mut TestServer, connection: u64, client: &str, from: i64, commit: i64) {
+    let coordinator = server.world.coordinator("g").expect("a coordinator");
+    server.connect(connection, client, 1);
+    server.connect(connection + 1, client, coordinator);
+    server.request(connection, 1, fetch(server, from));
+    server.run(SECOND);
+    let offsets = vec![(partition(), OffsetAndMetadata { offset: commit, leader_epoch: -1, metadata: None })];
+    let (group, member_id) = ("g".into(), "".into());
+    let request = GroupRequest::OffsetCommit { group, generation: -1, member_id, instance_id: None, retention_ms: None, offsets };
+    server.request(connection + 1, 1, Request::Group(request));
+    server.run(SECOND);
+    [connection, connection + 1].into_iter().for_each(|connection| server.close(connection));
+}
+
+#[test]
+fn reads_before_a_consumers_first_commit_count_for_its_group() {
+    // Why: an external consumer with `assign` reveals its group only when it commits, after it has read the records again.
+    let mut server = TestServer::new();
+    ["consumer other topics=orders group=h", "producer p", "send p orders partition=0 count=3", "promise read-once"]
+        .into_iter()
+        .for_each(|line| server.apply_line(line));
+    server.run(8 * SECOND);
+    read_for_group(&mut server, 1, "first", 0, 1);
+    read_for_group(&mut server, 3, "second", 1, 3);
+    assert_says(&server.open_recording(), &["2 records read again", "second read it again"]);
+}
+
+#[test]
+fn no_client_waits_after_the_application_has_ended() {
+    // Why: the cluster runs on after a test, and that time was reported as a wait.
+    let mut server = TestServer::new();
+    ["promise write-within 5s", "on Produce orders error MESSAGE_TOO_LARGE"].into_iter().for_each(|line| server.apply_line(line));
+    server.connect(1, "app", 1);
+    server.request(1, 1, produce(-1, &["a"]));
+    server.run(SECOND);
+    server.close(1);
+    server.run(20 * SECOND);
+    assert_says(&server.open_recording(), &["BROKEN      Every write succeeds within 5 s", "1 record failed"]);
 }

@@ -138,8 +138,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "실행이나 프로듀서가 끝날 때 레코드 %0개의 결과가 없었습니다. 첫 레코드는 %3|이 %1에 보낸 것입니다.",
         ),
         Finding::UnreadAfterClose => (
-            "Group %3 had closed before %1 was written, and did not come back.",
-            "그룹 %3|은 %1|이 쓰이기 전에 종료됐고 돌아오지 않았습니다.",
+            "Group %3 closed without having read %1, and did not come back.",
+            "그룹 %3|은 %1|을 읽지 않은 채 종료됐고 돌아오지 않았습니다.",
         ),
         Finding::NeverStarted => {
             ("%3 never began to read %1, which has records.", "%1에 레코드가 있는데도 %3|은 읽기를 시작하지 못했습니다.")

@@ -60,7 +60,7 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -
             Situation::FoundFaults => found.injections.clone(),
             Situation::FollowerDown | Situation::LeaderDown => vec![outage(base, send, situation == Situation::LeaderDown, found.begin)?],
         };
-        let report = Schedule { begin: found.begin, meanwhile: steady_writes(traffic, producer, send), injections }.run(base)?.report();
+        let report = Schedule { meanwhile: steady_writes(traffic, producer, send), injections, ..found.clone() }.run(base)?.report();
         let own = report.clients.iter().filter(|client| client.name == *producer);
         Some((situation, own.filter_map(|client| Some(client.tally.longest_ack_wait.as_ref()?.duration())).max().unwrap_or(0)))
     };

@@ -67,7 +67,7 @@ impl InstantRecorder {
                 update(&mut self.milestones, hash(&run.milestones));
             }
         }
-        if has_changed {
+        if has_changed && run.is_eventful() {
             self.changes.push(StateChange { before: When { at: world.now, steps: world.steps_now().checked_sub(1) }, after: world.when() });
         }
     }

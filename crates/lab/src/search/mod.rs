@@ -19,6 +19,7 @@ pub mod job;
 pub mod odds;
 mod outline;
 mod partitions;
+mod phases;
 mod random;
 pub mod remedy;
 pub mod report;
@@ -31,6 +32,7 @@ mod trouble;
 
 use crate::lab::runner;
 use crate::sim::EPOCH;
+use crate::world::account::WorstCase;
 use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
@@ -38,6 +40,7 @@ use evidence::{Evidence, NotTestedReason, SearchOutcome};
 use fault::FaultDuration;
 use hash::hash;
 use instants::{FaultAt, InstantRecorder, sort_key};
+use phases::PhaseTrials;
 use report::{CaseTally, FirstFaultCase, SearchLevel, SearchReport, SearchSpec, Shard};
 use run::{Halt, Injection, SearchRun};
 use schedule::{ReportedRun, Schedule};
@@ -143,6 +146,7 @@ pub struct FaultSearch {
     /// The results of the forks tried so far, by key, so that equivalent forks can be skipped.
     results: BTreeMap<u64, CaseTally>,
     best: Option<Schedule>,
+    phase_trials: PhaseTrials,
     /// The report of an earlier search that this search resumes.
     resumed_report: Option<SearchReport>,
     phase: Phase,
@@ -181,6 +185,7 @@ impl FaultSearch {
             current_case: 0,
             results: BTreeMap::new(),
             best: None,
+            phase_trials: PhaseTrials::default(),
             resumed_report: None,
             phase: Phase::WithoutFaults,
         })
@@ -243,6 +248,7 @@ impl FaultSearch {
         let case = *self.first_faults.get(square)?;
         let mut again = FaultSearch { running: None, branches: Vec::new(), results: BTreeMap::new(), best: None, ..self.clone() };
         if self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0) {
+            again.phase_trials = PhaseTrials::default();
             again.search_cases(vec![(square, case)]);
             while again.best.is_none() && again.phase == Phase::Levels && again.advance(usize::MAX) {}
         }
@@ -255,7 +261,7 @@ impl FaultSearch {
     }
 
     fn schedule_of(&self, injections: Vec<Injection>) -> Schedule {
-        Schedule { begin: self.scope.base.world.now, meanwhile: self.report.question.meanwhile.clone(), injections }
+        Schedule { begin: self.scope.base.world.now, delay: 0, meanwhile: self.report.question.meanwhile.clone(), injections }
     }
 
     /// Tries the next move of the innermost branch. Returns `false` if no branch is left.
@@ -360,11 +366,17 @@ impl FaultSearch {
         if !run.injections.is_empty() {
             self.report.evidence.on_run_with_faults(run, &verdict);
         }
-        let is_broken = SearchOutcome::of(&verdict) == SearchOutcome::Broken;
-        if is_broken {
-            let schedule = schedule(self);
-            self.best = self.best.take().into_iter().chain([schedule]).min_by_key(Schedule::severity);
-        }
+        let wait = verdict.worst.as_ref().map(WorstCase::duration).filter(|_| self.best.is_none() && !run.injections.is_empty());
+        let broken = match (SearchOutcome::of(&verdict), wait) {
+            (SearchOutcome::Broken, _) => Some(schedule(self)),
+            (SearchOutcome::Kept, Some(wait)) => {
+                let schedule = schedule(self);
+                self.phase_trials.find_delay(&self.scope, schedule, wait)
+            }
+            _ => None,
+        };
+        let is_broken = broken.is_some();
+        self.best = self.best.take().into_iter().chain(broken).min_by_key(Schedule::severity);
         is_broken
     }
 

@@ -106,6 +106,11 @@ impl<'a> Classifier<'a> {
             || self.world.network.changed_links().any(|((from, to), _)| *from == client || *to == client)
     }
 
+    /// The kinds of the faults that involve a node.
+    pub(super) fn fault_kinds(&self, node: NodeId) -> Vec<FaultKind> {
+        self.faults_by_node.get(&node).into_iter().flatten().map(|fault| fault.kind).collect()
+    }
+
     /// The class of a partition, or `None` if the partition does not exist.
     pub(super) fn class_of(&self, partition: &TopicPartition) -> Option<PartitionClass> {
         let image = self.world.metadata()?;

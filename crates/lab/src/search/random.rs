@@ -44,7 +44,7 @@ pub(super) fn random_schedule(scope: &Scope, meanwhile: &[Command], number: u64)
         strikes.push(Injection { when, fault, lasts: FaultDuration::For(MILLISECOND * (1 + rng.up_to(longest / MILLISECOND))) });
     }
     strikes.sort_by_cached_key(|strike| sort_key(strike.when));
-    Schedule { begin, meanwhile, injections: strikes }
+    Schedule { begin, delay: 0, meanwhile, injections: strikes }
 }
 
 /// Returns a random delay of at most `most`. All orders of magnitude are about equally likely, because most of the activity happens soon

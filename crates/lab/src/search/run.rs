@@ -74,6 +74,10 @@ pub(super) struct SearchRun {
     changed_at: Micros,
     /// How long after `changed_at` nothing more can change. `None` if the mere passing of time can break the promise.
     settling_time: Option<Micros>,
+    /// The same time for a run without active faults, if the scenario has left a fault or a reassignment behind.
+    initial_settling_time: Option<Micros>,
+    /// Whether the run goes on only because of that.
+    is_settling: bool,
     /// The commands that the search has applied.
     pub(super) commands: Vec<(When, Command)>,
     /// The time of the last command, including those that are deferred.
@@ -106,6 +110,8 @@ impl SearchRun {
             prolonged: BTreeSet::new(),
             changed_at: world.now,
             settling_time: promise.time_limit().is_none().then(|| durations::settling_time(&world)),
+            initial_settling_time: (!is_at_rest(&world)).then(|| durations::settling_time(&world)),
+            is_settling: false,
             commands: Vec::new(),
             calm_at: world.deferred_times().max().unwrap_or(world.now),
             min_duration,
@@ -128,7 +134,7 @@ impl SearchRun {
         self.commands.push((when, command.clone()));
         self.collect_facts();
         self.calm_at = self.world.deferred_times().fold(self.calm_at.max(when.at), Micros::max);
-        (self.checked_at, self.awaited) = (when.at, None);
+        (self.checked_at, self.awaited, self.is_settling) = (when.at, None, false);
         self.on_change();
         Ok(())
     }
@@ -287,7 +293,16 @@ impl SearchRun {
         let open = unanswered(&self.world);
         let is_answered = self.awaited.as_ref().is_some_and(|awaited| !awaited.iter().any(|record| open.contains(record)));
         self.awaited = is_healthy.then_some(open);
-        (is_healthy && is_answered && !(self.follows_readers && self.account.has_unread())) || since_calm >= timeout
+        let has_recovered = is_healthy && is_answered && !(self.follows_readers && self.account.has_unread());
+        self.is_settling |= has_recovered;
+        let is_settled = |time| self.world.now >= self.changed_at + time && !is_reassigning(&self.world);
+        (has_recovered && self.initial_settling_time.is_none_or(is_settled)) || since_calm >= timeout
+    }
+
+    /// Whether the last step is worth a fault of its own. While a run only waits for the scenario's faults to take effect, further records
+    /// of a stream add nothing.
+    pub(super) fn is_eventful(&self) -> bool {
+        !self.is_settling || self.changed_at == self.world.now
     }
 
     /// What the clients have experienced since the search began.
@@ -298,6 +313,20 @@ impl SearchRun {
     pub(super) fn verdict(&self, promise: &Promise) -> PromiseVerdict {
         promise.evaluate(&self.report(), &self.world)
     }
+}
+
+/// Whether the cluster stays as it is unless a fault is injected.
+fn is_at_rest(world: &World) -> bool {
+    let mut servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
+    world.degradation() == 0
+        && world.network.changed_links().next().is_none()
+        && !is_reassigning(world)
+        && servers.all(|node| !world.is_paused(node))
+}
+
+fn is_reassigning(world: &World) -> bool {
+    let mut partitions = world.metadata().into_iter().flat_map(|image| image.topics.values()).flat_map(|topic| &topic.partitions);
+    partitions.any(|of| !of.adding_replicas.is_empty() || !of.removing_replicas.is_empty())
 }
 
 fn is_partition_change(fact: &Fact) -> bool {

@@ -17,6 +17,9 @@ use std::rc::Rc;
 pub struct Schedule {
     /// The time at which the search begins.
     pub(super) begin: Micros,
+    /// The time by which the traffic and all faults are postponed.
+    #[serde(default)]
+    pub(super) delay: Micros,
     /// The commands that are applied when the search begins. Some of them are delayed with `after`.
     pub(super) meanwhile: Vec<Command>,
     /// The faults to inject, sorted by injection time.
@@ -67,9 +70,12 @@ impl Schedule {
     /// `base` may be the end of a changed scenario. If that takes another time, the faults move with it.
     pub(super) fn run_to_last_fault(&self, base: &SearchRun) -> Option<SearchRun> {
         let mut run = base.clone();
+        if self.delay > 0 {
+            run.run_until(When { at: base.world.now + self.delay, steps: None });
+        }
         run.apply_traffic(&self.meanwhile).ok()?;
         for Injection { when, fault, lasts } in &self.injections {
-            run.run_until(When { at: when.at - self.begin + base.world.now, ..*when });
+            run.run_until(When { at: when.at - self.begin + base.world.now + self.delay, steps: when.steps.filter(|_| self.delay == 0) });
             run.inject(fault, *lasts);
         }
         Some(run)

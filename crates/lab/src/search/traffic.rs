@@ -67,7 +67,7 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         let is_transactional = producer.client.config().transactional_id.is_some();
         let settings: BTreeSet<_> =
             producer.configs.iter().filter(|(name, _)| !matches!(&**name, "client.id" | "transactional.id")).collect();
-        let kind = (settings, is_transactional, classifier.is_singled_out(*node).then_some(*node));
+        let kind = (settings, is_transactional, classifier.fault_kinds(*node), classifier.is_singled_out(*node).then_some(*node));
         let classes = target_classes(world, classifier, *node, topic).into_iter();
         let mut partitions: Vec<TopicPartition> =
             classes.filter(|(class, _)| written.insert((kind.clone(), class.clone()))).map(|(_, one)| one).collect();

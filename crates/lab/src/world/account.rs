@@ -56,6 +56,7 @@ struct Tallies {
     findings: Findings,
     acks: ActivityTimeline,
     reads: ActivityTimeline,
+    largest_reread: Option<Reread>,
 }
 
 impl Tallies {
@@ -109,10 +110,11 @@ pub struct ClientAccounting {
     /// The group that a member has just left voluntarily.
     left: Option<Rc<str>>,
     order: SortedMap<ReportedClient, LatestReads>,
-    largest_reread: Option<Reread>,
     /// The external clients, and those of them that `kill` has disconnected.
     outside: BTreeSet<NodeId>,
     killed_outside: BTreeSet<NodeId>,
+    /// The time at which an external client last disconnected.
+    last_disconnect_at: Micros,
     /// How often each client got each error.
     errors: SortedMap<(&'static str, NodeId), u64>,
     /// The first fact of each fault, and the origin of the latest one.
@@ -341,6 +343,9 @@ impl ClientAccounting {
             Fact::PollOverdue { .. } => self.release(at, node, |_| true),
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
                 self.release(at, node, |_| true);
+                if self.outside.contains(&node) {
+                    self.last_disconnect_at = at;
+                }
                 if entry.fact == Fact::Killed && self.outside.contains(&node) {
                     self.killed_outside.insert(node);
                 }

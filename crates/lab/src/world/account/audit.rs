@@ -61,6 +61,8 @@ pub(super) struct Audit {
     last_trouble: u64,
     /// The time of the latest decision to commit a transaction.
     last_commit_at: Micros,
+    /// The fact number of each decision to abort. A transaction may abort without having stored a record.
+    aborts: Vec<u64>,
 }
 
 impl Audit {
@@ -192,6 +194,7 @@ impl Audit {
                 self.last_trouble = if *commit { self.last_trouble } else { when.fact };
             }
             Fact::TransactionDecided { commit: true, .. } => self.last_commit_at = when.at,
+            Fact::TransactionDecided { commit: false, .. } => self.aborts.push(when.fact),
             Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
             Fact::BecameLeader { partition, start_offset, .. } => {
                 let PartitionAudit { groups, appended, .. } = self.partition(partition);

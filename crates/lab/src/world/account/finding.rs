@@ -79,7 +79,7 @@ pub enum Finding {
     HangingTransaction,
     /// Records had no outcome when the run ended, or when their producer was killed.
     PendingWrites,
-    /// Records arrived after a group's last member had closed, and the group has not come back.
+    /// A group has closed without having read all records, and has not come back.
     UnreadAfterClose,
     /// A pipeline may have processed input records twice or not at all, and its output does not show it.
     UncertainEffect,

@@ -47,7 +47,10 @@ pub(super) struct ReaderProgress {
     ignored_commit: i64,
     /// The consumer that read most recently, and the time of that read.
     pub(super) last: Option<(NodeId, Micros)>,
-    /// The same for the read that reached `read_to`.
+    read_count: u64,
+    /// The first offset that the reader read, and the fact of that read.
+    first: Option<(i64, FactAt)>,
+    /// The consumer and the time of the read that reached `read_to`.
     furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
     pub(super) owner: Option<NodeId>,
@@ -99,16 +102,32 @@ impl ClientAccounting {
     pub(super) fn on_reads_for_group(&mut self, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
         let is_new = self.offset_groups.insert(node, group.clone()).is_none();
         for partition in partitions {
+            let client = ReportedClient::Group(group.clone());
             let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
-            let own = readers.get(&ReportedClient::Consumer(node)).filter(|_| is_new).map(|own| (own.read_to, own.last));
-            let reader = readers
-                .entry(ReportedClient::Group(group.clone()))
-                .or_insert_with(|| ReaderProgress { is_done: true, ..Default::default() });
-            if let Some((read_to, last)) = own {
-                (reader.read_to, reader.last) = (reader.read_to.max(read_to), last.or(reader.last));
-            }
+            let own = readers.get(&ReportedClient::Consumer(node)).filter(|_| is_new).cloned().unwrap_or_default();
+            let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress { is_done: true, ..Default::default() });
+            // The consumer has read before its group was known.
+            let repeated = own.first.filter(|(first, _)| (reader.committed..reader.read_to).contains(first));
+            let again = repeated.zip(reader.furthest).map(|((first, FactAt { at, fact }), (previous_reader, previous_read_at))| Reread {
+                partition: partition.clone(),
+                first,
+                last: own.read_to.min(reader.read_to) - 1,
+                previous_reader,
+                previous_read_at,
+                reader: node,
+                at,
+                is_owner: true,
+                was_committed: false,
+                fact,
+            });
+            (reader.read_to, reader.last) = (reader.read_to.max(own.read_to), own.last.or(reader.last));
+            reader.furthest = own.furthest.or(reader.furthest);
             // An external consumer reveals its group with every commit, and a simulated one when it starts.
             reader.is_resuming |= !self.outside.contains(&node);
+            self.tallies.clients.entry(client.clone()).or_default().read += own.read_count;
+            if let Some(again) = again {
+                self.tallies.add_reread(&client, again, own.read_count);
+            }
         }
     }
 
@@ -210,6 +229,8 @@ impl ClientAccounting {
             reader.read_to = read_to.max(last + 1);
             reader.next = reader.next.max(Some(last + 1));
             reader.last = Some((node, at));
+            reader.first.get_or_insert((first, FactAt { at, fact }));
+            reader.read_count += records;
             reader.furthest = if last >= read_to { reader.last } else { before };
             if let Some(since) = reader.waits_since.take() {
                 self.tallies.add_stall(&client, is_primary, ClientWait::new(Some(partition), since, at));
@@ -229,12 +250,10 @@ impl ClientAccounting {
             if let (true, Some((before, before_at))) = (is_counted && first < read_to, before)
                 && (committed <= first || (is_member && !is_owner))
             {
-                let last = last.min(read_to - 1);
-                let count = records.min((last - first + 1) as u64);
                 let again = Reread {
                     partition: partition.clone(),
                     first,
-                    last,
+                    last: last.min(read_to - 1),
                     previous_reader: before,
                     previous_read_at: before_at,
                     reader: node,
@@ -243,17 +262,7 @@ impl ClientAccounting {
                     was_committed,
                     fact,
                 };
-                if last - first >= self.largest_reread.as_ref().map_or(0, |worst| worst.last - worst.first + 1) {
-                    self.largest_reread = Some(again.clone());
-                }
-                for client in [client.clone(), ReportedClient::Consumer(before), ReportedClient::Consumer(node)] {
-                    self.tallies.clients.entry(client).or_default().last_reread = Some(again.clone());
-                }
-                for client in [client.clone(), ReportedClient::Consumer(node)] {
-                    self.tallies.clients.entry(client).or_default().read_twice += count;
-                }
-                self.tallies.partition(partition).read_twice += count;
-                self.tallies.findings.add(Finding::ReadTwice, count, None);
+                self.tallies.add_reread(&client, again, records);
             }
             let unread = read_to.max(first);
             let latest = self.order.entry(client.clone()).or_default();
@@ -372,6 +381,22 @@ pub(super) fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &
 }
 
 impl Tallies {
+    /// Counts a group's repeated read, which has returned `records` records in all.
+    fn add_reread(&mut self, group: &ReportedClient, again: Reread, records: u64) {
+        let (count, reader) = (records.min((again.last - again.first + 1) as u64), ReportedClient::Consumer(again.reader));
+        for client in [group.clone(), ReportedClient::Consumer(again.previous_reader), reader.clone()] {
+            self.clients.entry(client).or_default().last_reread = Some(again.clone());
+        }
+        for client in [group.clone(), reader] {
+            self.clients.entry(client).or_default().read_twice += count;
+        }
+        self.partition(&again.partition).read_twice += count;
+        self.findings.add(Finding::ReadTwice, count, None);
+        if self.largest_reread.as_ref().is_none_or(|worst| again.last - again.first >= worst.last - worst.first) {
+            self.largest_reread = Some(again);
+        }
+    }
+
     /// Adds an interval in which a reader read nothing although the log had more. That may have been aborted records only. A group member's
     /// wait counts only for the member, because the group has its own.
     fn add_stall(&mut self, client: &ReportedClient, is_independent: bool, wait: ClientWait) {

@@ -74,7 +74,7 @@ impl ClientAccounting {
                 summary.add_losses(partition, &losses);
             }
         }
-        let Summary { tallies: Tallies { clients, partitions, findings, acks, reads }, coverage, lost, .. } = summary;
+        let Summary { tallies: Tallies { clients, partitions, findings, acks, reads, largest_reread }, coverage, lost, .. } = summary;
         let clients = clients.into_iter().map(|(client, tally)| {
             let name = match &client {
                 ReportedClient::Group(group) => group.clone(),
@@ -93,7 +93,7 @@ impl ClientAccounting {
             findings,
             coverage,
             lost,
-            largest_reread: self.largest_reread.clone(),
+            largest_reread,
             faults: self.faults.clone(),
             notes: self.notes(world),
             errors: self.error_counts(world),
@@ -102,7 +102,15 @@ impl ClientAccounting {
         }
     }
 
+    /// The time at which the user's application ended, if all clients are external and gone. The cluster runs on after a test, and no
+    /// client waits during that time.
+    fn application_end(&self, world: &World) -> Option<Micros> {
+        let has_ended = !self.outside.is_empty() && !world.clients.keys().any(|node| world.is_up(*node));
+        has_ended.then_some(self.last_disconnect_at)
+    }
+
     fn add_ongoing_read_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
+        let ended_at = self.application_end(world);
         for (partition, of) in &self.partitions {
             for (client, reader) in &of.readers {
                 let has_finished = || match client {
@@ -112,11 +120,15 @@ impl ClientAccounting {
                     ReportedClient::Group(group) => reader.was_caught_up && has_unsubscribed(world, group, &partition.topic),
                     ReportedClient::Producer(_) => false,
                 };
-                if let Some(next) = reader.next.filter(|next| reader.is_done && *next < of.end) {
+                // A simulated consumer is expected to come back.
+                let is_external = reader.owner.is_some_and(|owner| self.outside.contains(&owner));
+                let ended_at = ended_at.filter(|_| is_external && is_independent(&self.groups, client));
+                if let Some(next) = reader.next.filter(|next| (reader.is_done || ended_at.is_some()) && *next < of.end) {
                     let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, next, None, now) };
                     tallies.findings.add(Finding::UnreadAfterClose, 1, Some(case));
                 }
                 let Some(since) = reader.waits_since.filter(|_| !has_finished()) else { continue };
+                let now = ended_at.unwrap_or(now).max(since);
                 let (offset, is_independent) = (reader.next.unwrap_or(reader.committed), is_independent(&self.groups, client));
                 tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());
                 if let Some(stored) = of.history.stored_at(offset).filter(|_| is_independent) {
@@ -196,6 +208,10 @@ impl Summary<'_> {
                 .count(partition, world.ledger.producer_of(partition, position).map(ReportedClient::Producer), |tally| tally.lost += 1);
             self.lost.push((partition.clone(), position));
         }
+    }
+
+    pub(super) fn application_end(&self) -> Option<Micros> {
+        self.account.application_end(self.world)
     }
 
     /// The time at which the leader stored the record at this offset, if it is known.

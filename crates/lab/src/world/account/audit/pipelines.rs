@@ -5,7 +5,6 @@
 use super::groups::{GroupProgress, TransactionalCommit};
 use super::transactions::{TransactionOutcome, TransactionalBatch};
 use crate::kafka::record::TopicPartition;
-use crate::sim::SortedMap;
 use crate::world::account::finding::{Finding, Findings, WorstCase};
 use crate::world::account::report::ReportedClient;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,8 +13,8 @@ use std::rc::Rc;
 /// A group's progress in an input partition.
 pub(super) type Input<'a> = (TopicPartition, &'a Rc<str>, &'a GroupProgress);
 
-/// Adds the findings for all pipelines. `outputs` holds every transactional batch.
-pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, TransactionOutcome)], findings: &mut Findings) {
+/// Adds the findings for all pipelines. `outputs` holds every transactional batch, and `aborts` the fact number of every abort.
+pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, TransactionOutcome)], aborts: &[u64], findings: &mut Findings) {
     let contents =
         |batch: &TransactionalBatch| Vec::from_iter(batch.digests.iter().flat_map(|digests| digests.iter()).map(|of| of.content));
     let with = |wanted| outputs.iter().filter(move |(_, outcome)| *outcome == wanted).map(|(batch, _)| *batch);
@@ -30,13 +29,15 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
     };
     let all_commits = || inputs.iter().flat_map(|(.., progress)| &progress.transactional_commits);
     let advancing: BTreeSet<u64> = all_commits().filter(|commit| !commit.offsets.is_empty()).map(|commit| commit.when.fact).collect();
-    let mut commits = SortedMap::<i64, Vec<(&Input, &TransactionalCommit)>>::new();
+    // For each input, the commits that move its offset forward, each with the producer whose output it stands for.
+    let mut commits = Vec::new();
     for input in inputs {
+        let mut own = Vec::new();
         // A commit outside of a transaction passes input whether or not its output is committed.
         let producers: BTreeSet<i64> = input.2.transactional_commits.iter().map(|commit| commit.producer_id).collect();
         for (commit, producer) in input.2.plain_commits.iter().flat_map(|commit| producers.iter().map(move |id| (commit, *id))) {
             report(Finding::PlainCommit, input, commit.offsets.clone(), commit);
-            commits.entry(producer).or_default().push((input, commit));
+            own.push((producer, commit));
         }
         let mut committed_to = 0;
         for commit in &input.2.transactional_commits {
@@ -52,57 +53,82 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
                 report(Finding::UncertainEffect, input, reread, commit);
             }
             if after > before {
-                commits.entry(commit.producer_id).or_default().push((input, commit));
+                own.push((commit.producer_id, commit));
             }
         }
+        own.sort_by_cached_key(|(_, commit)| commit.when.fact);
+        commits.push((input, producers, own));
     }
     // A group that goes back after a crash may only repeat what it had fetched ahead, unless a transaction then commits no new offset.
     // Equal outputs are suspect even without that, because an application can repeat a batch from memory when its commit times out.
     for input in inputs {
         let is_suspect = |commit: &&TransactionalCommit| {
-            duplicating.contains(&commit.producer_id) || (input.2.has_gone_back && !advancing.contains(&commit.when.fact))
+            // Without any output in a transaction, the effects are elsewhere.
+            outputs.is_empty()
+                || duplicating.contains(&commit.producer_id)
+                || (input.2.has_gone_back && !advancing.contains(&commit.when.fact))
         };
         if let Some(commit) = input.2.transactional_commits.iter().find(is_suspect) {
             report(Finding::UncertainEffect, input, commit.offsets.start..commit.offsets.start + 1, commit);
         }
     }
-    commits.iter_mut().for_each(|(_, commits)| commits.sort_by_cached_key(|(_, commit)| commit.when.fact));
+
+    let mut sizes = TransactionSizes::default();
+    for ((.., progress), _, own) in &commits {
+        own.iter().for_each(|(producer, commit)| sizes.add_inputs(*producer, commit, progress.read.within(commit.offsets.clone()).len()));
+    }
+    with(TransactionOutcome::Committed).for_each(|batch| sizes.add_outputs(batch));
 
     // After an abort, an application has to read its input again or send its output again (KAFKA-17582).
+    let is_sent_again =
+        |batch: &TransactionalBatch| batch.digests.is_some() && contents(batch).iter().all(|one| committed.contains_key(one));
+    let unrepeated = with(TransactionOutcome::Aborted).filter(|batch| !is_sent_again(batch));
+    let events = unrepeated.map(|batch| (batch.appended.fact, Some(batch)));
     let mut reported = BTreeSet::new();
-    for batch in with(TransactionOutcome::Aborted) {
-        let (sent_in, all) = (batch.appended.fact, commits.get(&batch.producer_id).map_or(&[][..], Vec::as_slice));
-        let later = &all[all.partition_point(|(_, of)| of.when.fact < sent_in)..];
-        let mut next = later.iter().take_while(|(_, commit)| commit.when.fact == later[0].1.when.fact);
-        let Some((input, commit)) = next.find(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < sent_in)) else { continue };
-        let is_sent_again = batch.digests.is_some() && contents(batch).iter().all(|content| committed.contains_key(content));
-        if !is_sent_again && reported.insert(commit.when.fact) {
-            let own = with(TransactionOutcome::Committed).filter(|other| other.producer_id == batch.producer_id);
-            let is_certain = batch.digests.is_some() && lacks_output(commit.when.fact, all, own);
-            report(if is_certain { Finding::NoEffect } else { Finding::UncertainEffect }, input, commit.offsets.clone(), commit);
+    for (number, batch) in events.chain(aborts.iter().map(|number| (*number, None))) {
+        // Another producer may take over the input. If the aborting one has never committed, any input can be its own.
+        let aborting = batch.map(|batch| batch.producer_id).filter(|id| commits.iter().any(|(_, producers, _)| producers.contains(id)));
+        for (input, _, own) in commits.iter().filter(|(_, producers, _)| aborting.is_none_or(|id| producers.contains(&id))) {
+            let next = own.get(own.partition_point(|(_, commit)| commit.when.fact < number));
+            let Some((producer, commit)) = next.filter(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < number)) else {
+                continue;
+            };
+            let finding = match (batch, sizes.lacks_output(*producer, commit, aborting.unwrap_or(*producer))) {
+                (Some(batch), true) if batch.digests.is_some() => Finding::NoEffect,
+                (None, false) => continue,
+                _ => Finding::UncertainEffect,
+            };
+            if reported.insert((finding, commit.when.fact)) {
+                report(finding, input, commit.offsets.clone(), commit);
+            }
         }
     }
 }
 
-/// Whether the transaction that commits in the fact `number` has too few outputs for its inputs. An application may have repeated the
-/// aborted work from memory, with outputs that differ. So this needs a transaction without any output, or a fixed number of outputs per
-/// input in the producer's other transactions.
-fn lacks_output<'a>(
-    number: u64,
-    commits: &[(&Input, &TransactionalCommit)],
-    outputs: impl Iterator<Item = &'a TransactionalBatch>,
-) -> bool {
-    // The numbers of inputs and outputs of each transaction.
-    let mut sizes = BTreeMap::<u64, (u64, u64)>::new();
-    for ((.., progress), commit) in commits {
-        sizes.entry(commit.when.fact).or_default().0 += progress.read.within(commit.offsets.clone()).len();
+/// The numbers of inputs and outputs of each committed transaction, by its producer id and the number of its commit's fact.
+#[derive(Default)]
+struct TransactionSizes(BTreeMap<(i64, u64), (u64, u64)>);
+
+impl TransactionSizes {
+    fn add_inputs(&mut self, producer: i64, commit: &TransactionalCommit, count: u64) {
+        self.0.entry((producer, commit.when.fact)).or_default().0 += count;
     }
-    for batch in outputs {
-        if let Some((_, (_, outputs))) = sizes.range_mut(batch.appended.fact..).next() {
+
+    fn add_outputs(&mut self, batch: &TransactionalBatch) {
+        if let Some((_, (_, outputs))) = self.0.range_mut((batch.producer_id, batch.appended.fact)..(batch.producer_id, u64::MAX)).next() {
             *outputs += (batch.offsets.to - batch.offsets.from) as u64;
         }
     }
-    let (inputs, outputs) = sizes.remove(&number).unwrap_or_default();
-    let per_input = sizes.values().find_map(|(inputs, outputs)| outputs.checked_div(*inputs)).unwrap_or(1);
-    outputs == 0 || (outputs < per_input * inputs && sizes.values().all(|(inputs, outputs)| *outputs == per_input * inputs))
+
+    /// Whether a transaction has too few outputs for its inputs. An application may have repeated aborted work from memory, with outputs
+    /// that differ. So the other transactions, of this producer and of the one that aborted, must show how many outputs to expect.
+    fn lacks_output(&self, producer: i64, commit: &TransactionalCommit, aborting: i64) -> bool {
+        let own = (producer, commit.when.fact);
+        let others = || self.0.iter().filter(|(key, _)| **key != own && [producer, aborting].contains(&key.0)).map(|(_, sizes)| *sizes);
+        let per_input = others().find_map(|(inputs, outputs)| outputs.checked_div(inputs)).unwrap_or(1);
+        match self.0.get(&own).copied().unwrap_or_default() {
+            (_, 0) => others().all(|(_, outputs)| outputs > 0),
+            (inputs, outputs) => outputs < per_input * inputs && others().all(|(inputs, outputs)| outputs == per_input * inputs),
+        }
+    }
 }

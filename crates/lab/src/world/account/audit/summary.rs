@@ -75,7 +75,7 @@ impl Audit {
         if inputs.iter().any(|(.., progress)| !progress.transactional_commits.is_empty()) {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
             let outputs: Vec<_> = losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)).collect();
-            pipelines::check(&inputs, &outputs, &mut summary.tallies.findings);
+            pipelines::check(&inputs, &outputs, &self.aborts, &mut summary.tallies.findings);
         }
     }
 
@@ -166,10 +166,9 @@ impl TopicAudit {
             let case = WorstCase::of_record(&TopicPartition::new(topic, attempt.partition), -1, Some(attempt.when), now);
             if attempt.wants_ack {
                 summary.tallies.findings.add(Finding::NeverStored, u64::from(!is_stored), Some(case.clone()));
-                summary
-                    .tallies
-                    .findings
-                    .add_wait(Finding::WriteDelay, WorstCase { client: Some(ReportedClient::Producer(attempt.sender)), to: now, ..case });
+                let (client, ended_at) = (Some(ReportedClient::Producer(attempt.sender)), summary.application_end());
+                summary.tallies.findings.add(Finding::WriteFailed, u64::from(ended_at.is_some()), Some(case.clone()));
+                summary.tallies.findings.add_wait(Finding::WriteDelay, WorstCase { client, to: ended_at.unwrap_or(now), ..case });
             } else if !is_stored && (now - attempt.when.at > IN_FLIGHT_DURATION || !summary.world.is_up(attempt.sender)) {
                 summary.tallies.findings.add(Finding::MissingWithoutAck, 1, Some(case));
             }
