@@ -396,3 +396,22 @@ fn a_producer_that_can_fail_has_traffic_of_its_own() {
     let scope = spec(&format!("{SAFE}producer p2\n"), &[FaultKind::Pause], 1);
     assert_eq!(found_faults(&search(SearchSpec { promise: Promise::WriteWithin(20 * SECOND), nodes, lasts, ..scope })), ["pause p2"]);
 }
+
+#[test]
+fn every_member_of_a_group_gets_records() {
+    // Why: one member stood for all, although only the other one has the setting that skips records.
+    let scenario = "cluster brokers=3\ntopic t partitions=2 replication=3\nproducer p\nconsumer c1 topics=t group=g auto.offset.reset=earliest\n\
+                    consumer c2 topics=t group=g enable.auto.commit=false\nwait 20s\n";
+    let (promise, nodes) = (Promise::ReadAll, vec!["clients".to_owned().into()]);
+    assert_eq!(found_faults(&search(SearchSpec { promise, nodes, ..spec(scenario, &[FaultKind::Kill], 1) })), ["kill c2"]);
+}
+
+#[test]
+fn a_remedy_is_a_configuration_that_kafka_accepts() {
+    // Why: a broker does not start if a follower's fetch may wait for longer than the follower may lag.
+    let scenario = SAFE.replace("brokers=3", "brokers=3 replica.fetch.wait.max.ms=8000");
+    assert!(Player::open(&scenario.replace("brokers=3", "brokers=3 replica.lag.time.max.ms=7000")).is_err());
+    let (promise, lasts) = (Promise::WriteWithin(14 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Cut], 1) }));
+    assert_eq!(remedy(&all, "replica.lag.time.max.ms=7000 replica.fetch.wait.max.ms=500").helps(), Some(true));
+}

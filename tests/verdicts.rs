@@ -348,6 +348,12 @@ fn a_pipeline_must_read_or_send_again_after_an_abort() {
     assert_verdict(&format!("{PIPELINE} · abort tx · {other} · wait 2s"), "effect-once", (Broken, Some(Finding::NoEffect)));
     let refused = PIPELINE.replace("begin tx", "on Produce out error INVALID_RECORD · begin tx");
     assert_verdict(&format!("{refused} · abort tx · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    // An application can read its input again and drop it as seen, or commit its offset before its output.
+    let drops = format!("{PIPELINE} · abort tx · seek c1 in-0 0 · wait 1s · begin tx · offsets tx c1 · commit tx");
+    let commits_first = PIPELINE.replace("begin tx", "begin tx · offsets tx c1 · commit tx · begin tx") + " · abort tx";
+    for scenario in [drops, commits_first] {
+        assert_verdict(&format!("{scenario} · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    }
     // The output of a retry from memory may differ, for example in a timestamp.
     let differs = format!("{PIPELINE} · abort tx · begin tx · produce tx out value=A2 · {next}");
     assert_verdict(&differs, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
@@ -482,7 +488,7 @@ fn work_that_is_left_undone_is_no_all_clear() {
         · topic t replicas=2,3 · producer p transactional.id=x · begin p · produce p t value=a · cut 1 2 · commit p · lose-disk 1 · heal · start 1 · wait 1m";
     assert_verdict(hanging, "nothing-lost", (NotTested, Some(Finding::HangingTransaction)));
     let closed = format!("{GROUP} · produce p1 orders value=a · wait 1s · close c1 · produce p1 orders value=b · wait 1m");
-    assert_verdict(&closed, "read-within 10s", (NotTested, Some(Finding::UnreadAfterClose)));
+    assert_verdict(&closed, "read-within 10s", (NotTested, Some(Finding::PendingReads)));
     assert_verdict(
         &format!("{closed} · consumer c2 topics=orders group=g · wait 6s"),
         "read-within 10s",
@@ -777,4 +783,14 @@ fn no_client_waits_after_the_application_has_ended() {
     server.close(1);
     server.run(20 * SECOND);
     assert_says(&server.open_recording(), &["BROKEN      Every write succeeds within 5 s", "1 record failed"]);
+}
+
+#[test]
+fn a_record_that_is_not_late_yet_is_not_in_time_either() {
+    // Why: the wait of a record that nobody ever read was reported as the time that a read took.
+    let read = format!("{GROUP} · produce p1 orders value=a · wait 1s");
+    for end in ["kill c1 · produce p1 orders value=b", "poll c1 off · produce p1 orders value=b · produce p1 orders value=c · wait 5s"]
+    {
+        assert_verdict(&format!("{read} · {end}"), "read-within 30s", (NotTested, Some(Finding::PendingReads)));
+    }
 }

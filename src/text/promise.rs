@@ -137,10 +137,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%0 record|s had no outcome when the run or the producer ended; the first went from %3 to %1.",
             "실행이나 프로듀서가 끝날 때 레코드 %0개의 결과가 없었습니다. 첫 레코드는 %3|이 %1에 보낸 것입니다.",
         ),
-        Finding::UnreadAfterClose => (
-            "Group %3 closed without having read %1, and did not come back.",
-            "그룹 %3|은 %1|을 읽지 않은 채 종료됐고 돌아오지 않았습니다.",
-        ),
+        Finding::PendingReads => ("%3 had not read %1 when the run ended.", "실행이 끝날 때 %3|은 %1|을 아직 읽지 않았습니다."),
         Finding::NeverStarted => {
             ("%3 never began to read %1, which has records.", "%1에 레코드가 있는데도 %3|은 읽기를 시작하지 못했습니다.")
         }

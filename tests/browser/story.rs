@@ -154,7 +154,7 @@ fn the_focus_moves_to_a_quiz_on_a_slow_machine() -> TestResult {
         const now = Date.now;
         let delay = 0;
         Date.now = () => now() + (delay += 20);
-        const sendMessage = () => figure('failover').querySelector('.to-lab').dispatchEvent(new Event('pointerdown', { bubbles: true }));
+        const sendMessage = () => figure('failover').querySelector('a[href*=lab]').dispatchEvent(new Event('pointerdown', { bubbles: true }));
         new MutationObserver(sendMessage).observe(figure('failover'), { childList: true, subtree: true });
         for (let presses = 0; presses < 30 && control('failover', 'step'); presses++) {
             control('failover', 'step').focus();

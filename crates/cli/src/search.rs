@@ -214,7 +214,7 @@ fn odds_obstacle(scenario: &str) -> Option<String> {
     let result = runner::run(scenario);
     let refused = Evidence::of_scenario(&result).refused;
     let mut world = result.into_world().ok()?;
-    let mut account = ClientAccounting::begin(&world);
+    let (mut account, had_stream) = (ClientAccounting::begin(&world), search::traffic::has_stream(&world));
     world.advance_to(world.now + ODDS_TRIAL_DURATION);
     let facts = world.drain_facts();
     account.on_facts(&world, &facts);
@@ -227,6 +227,8 @@ fn odds_obstacle(scenario: &str) -> Option<String> {
     let reason = refused.map(NotTestedReason::Refused).or(has_acks_0.then_some(NotTestedReason::NoAcksRequested { missing: 0 }));
     if let Some(reason) = reason.or((!producers.is_empty()).then_some(NotTestedReason::ProducersFailed { producers })) {
         Some(describe_not_tested(Lang::En, &reason))
+    } else if had_stream && !search::traffic::has_stream(&world) {
+        Some("no producer keeps sending during the restarts".to_owned())
     } else if !world.has_healed(0) {
         Some("a rolling restart waits until all nodes are up and all replicas are in sync, which they are not".to_owned())
     } else {

@@ -82,6 +82,8 @@ fn only_a_complete_search_with_records_at_risk_exits_with_0() {
     check("safe.txt --faults 4 --time-limit 200ms", 1, "Not tested: the search was stopped");
     check("safe.txt --faults 1 --kinds kill --shard 1/2", 1, "Not tested: these results cover only a part");
     check("odds safe.txt --runs 2", 1, "Not tested: no record was acknowledged");
+    std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 50/s\nafter 100ms rate p1 off\n")).expect("a scenario");
+    check("odds odds.txt --runs 2", 1, "Not tested: no producer keeps sending");
     for (lines, reason) in [
         ("topic t replication=5", "Not tested: Kafka refused"),
         ("producer q\nisolate q\nrate q orders 1/s", "Not tested: even without a fault, no record of q"),

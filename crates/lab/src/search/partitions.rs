@@ -43,8 +43,8 @@ pub(super) struct PartitionClass {
     mentions: Vec<(bool, Vec<usize>)>,
     configs: [Option<Rc<str>>; DURABILITY_CONFIGS.len()],
     faults: BTreeSet<Exposure>,
-    /// The groups and the consumers without a group that read the partition, each with whether the reading consumer can fail.
-    readers: BTreeSet<(Rc<str>, bool)>,
+    /// The consumers that read the partition, each with whether it can fail. Even members of one group may differ in settings and state.
+    readers: BTreeSet<(NodeId, bool)>,
 }
 
 impl PartitionClass {
@@ -62,7 +62,7 @@ impl PartitionClass {
 pub(super) struct Classifier<'a> {
     world: &'a World,
     faults_by_node: BTreeMap<NodeId, Vec<&'a CandidateFault>>,
-    readers: BTreeMap<TopicPartition, BTreeSet<(Rc<str>, bool)>>,
+    readers: BTreeMap<TopicPartition, BTreeSet<(NodeId, bool)>>,
     /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
     deferred_words: Vec<(String, Vec<NodeId>)>,
 }
@@ -75,17 +75,16 @@ impl<'a> Classifier<'a> {
             fault.nodes.iter().for_each(|node| faults_by_node.entry(*node).or_default().push(fault));
         }
         let mut readers: BTreeMap<TopicPartition, BTreeSet<_>> = BTreeMap::new();
-        let mut add = |partition: TopicPartition, name: &Rc<str>, node: &NodeId| {
+        let mut add = |partition: TopicPartition, node: &NodeId| {
             if with_readers && world.is_up(*node) {
-                readers.entry(partition).or_default().insert((name.clone(), faults_by_node.contains_key(node)));
+                readers.entry(partition).or_default().insert((*node, faults_by_node.contains_key(node)));
             }
         };
         for (node, consumer) in world.consumers() {
-            let name = consumer.group.as_ref().unwrap_or(&consumer.name);
-            consumer.client.positions().for_each(|(partition, _)| add(partition.clone(), name, node));
+            consumer.client.positions().for_each(|(partition, _)| add(partition.clone(), node));
         }
         for (node, share) in world.share_consumers() {
-            share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, &share.group, node));
+            share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, node));
         }
         let lines: Vec<String> = world.deferred_lines().map(ToString::to_string).collect();
         let with_nodes = |word: &str| {

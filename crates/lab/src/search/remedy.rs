@@ -130,7 +130,9 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
     }
     if !matches!(promise, Promise::OnlineWithin(_)) {
         if world.brokers.values().any(|broker| broker.settings.replica_lag_time_max > target) {
-            settings.push(format!("replica.lag.time.max.ms={ms}"));
+            // A follower must not count as lagging while its fetch is waiting (`KafkaConfig.validateValues`).
+            let waits_longer = world.brokers.values().any(|broker| broker.settings.replica_fetch_wait_max > target / 2);
+            settings.push(format!("replica.lag.time.max.ms={ms}{}", if waits_longer { " replica.fetch.wait.max.ms=500" } else { "" }));
         }
         if world.producers().any(|(_, producer)| producer.client.config().client.request_timeout > target) {
             settings.push(format!("request.timeout.ms={ms}"));

@@ -109,7 +109,7 @@ impl Promise {
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
                 &[F::HiddenWait, F::DelayedStart, F::OpenTransaction, F::PendingWrites],
             ),
-            Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId, F::NeverStarted, F::UnreadAfterClose]),
+            Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId, F::NeverStarted, F::PendingReads]),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),
         }

@@ -79,8 +79,8 @@ pub enum Finding {
     HangingTransaction,
     /// Records had no outcome when the run ended, or when their producer was killed.
     PendingWrites,
-    /// A group has closed without having read all records, and has not come back.
-    UnreadAfterClose,
+    /// Records were still waiting for a group or consumer when the run ended.
+    PendingReads,
     /// A pipeline may have processed input records twice or not at all, and its output does not show it.
     UncertainEffect,
     /// A pipeline committed offsets outside of its transactions.

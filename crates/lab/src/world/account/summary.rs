@@ -123,13 +123,17 @@ impl ClientAccounting {
                 // A simulated consumer is expected to come back.
                 let is_external = reader.owner.is_some_and(|owner| self.outside.contains(&owner));
                 let ended_at = ended_at.filter(|_| is_external && is_independent(&self.groups, client));
-                if let Some(next) = reader.next.filter(|next| (reader.is_done || ended_at.is_some()) && *next < of.end) {
-                    let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, next, None, now) };
-                    tallies.findings.add(Finding::UnreadAfterClose, 1, Some(case));
-                }
-                let Some(since) = reader.waits_since.filter(|_| !has_finished()) else { continue };
-                let now = ended_at.unwrap_or(now).max(since);
                 let (offset, is_independent) = (reader.next.unwrap_or(reader.committed), is_independent(&self.groups, client));
+                let waits_since = reader.waits_since.filter(|_| !has_finished());
+                let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.owner };
+                let is_in_flight = |since| now - since <= SECOND && node.is_some_and(|node| world.is_up(node));
+                let is_left = reader.is_done && reader.next.is_some_and(|next| next < of.end);
+                if is_left || (is_independent && waits_since.is_some_and(|since| !is_in_flight(since))) {
+                    let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
+                    tallies.findings.add(Finding::PendingReads, 1, Some(case));
+                }
+                let Some(since) = waits_since else { continue };
+                let now = ended_at.unwrap_or(now).max(since);
                 tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());
                 if let Some(stored) = of.history.stored_at(offset).filter(|_| is_independent) {
                     let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));

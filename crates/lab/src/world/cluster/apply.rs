@@ -422,6 +422,7 @@ impl Cluster {
         for (name, value) in defaults.into_iter().chain(cluster.profile.default_overrides().iter().copied()).chain(given) {
             config.set(name, value).map_err(Refusal::Config)?;
         }
+        config::check_broker(&config).map_err(Refusal::Config)?;
         self.config = config;
         self.seed = cluster.seed.unwrap_or(7);
         self.network_rng = Rng::stream(self.seed, "network");

@@ -6,6 +6,7 @@
 use super::apply::{Refusal, Requirement};
 use super::node::Node;
 use super::{Cluster, Event, Process, settings};
+use crate::kafka::config::check_broker;
 use crate::kafka::fact::Fact;
 use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId, SECOND};
@@ -131,6 +132,7 @@ impl Cluster {
         for (name, value) in configs {
             config.set(name, value).map_err(Refusal::Config)?;
         }
+        check_broker(&config).map_err(Refusal::Config)?;
         let cluster = self.created.clone().unwrap_or_default();
         match self.node_mut(node) {
             Some(Node::Broker(broker)) => {

@@ -83,6 +83,7 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
     let is_sent_again =
         |batch: &TransactionalBatch| batch.digests.is_some() && contents(batch).iter().all(|one| committed.contains_key(one));
     let unrepeated = with(TransactionOutcome::Aborted).filter(|batch| !is_sent_again(batch));
+    let with_unrepeated: BTreeSet<i64> = unrepeated.clone().map(|batch| batch.producer_id).collect();
     let events = unrepeated.map(|batch| (batch.appended.fact, Some(batch)));
     let mut reported = BTreeSet::new();
     for (number, batch) in events.chain(aborts.iter().map(|number| (*number, None))) {
@@ -101,6 +102,13 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
             if reported.insert((finding, commit.when.fact)) {
                 report(finding, input, commit.offsets.clone(), commit);
             }
+        }
+    }
+    // Reading the input again does not help if the application then drops it, or had already committed its offset.
+    for (input, _, own) in &commits {
+        let mut suspects = own.iter().filter(|(producer, _)| with_unrepeated.contains(producer));
+        if let Some((_, commit)) = suspects.find(|(producer, commit)| sizes.lacks_output(*producer, commit, *producer)) {
+            report(Finding::UncertainEffect, input, commit.offsets.clone(), commit);
         }
     }
 }

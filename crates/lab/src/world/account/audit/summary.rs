@@ -166,9 +166,10 @@ impl TopicAudit {
             let case = WorstCase::of_record(&TopicPartition::new(topic, attempt.partition), -1, Some(attempt.when), now);
             if attempt.wants_ack {
                 summary.tallies.findings.add(Finding::NeverStored, u64::from(!is_stored), Some(case.clone()));
-                let (client, ended_at) = (Some(ReportedClient::Producer(attempt.sender)), summary.application_end());
+                let (case, ended_at) =
+                    (WorstCase { client: Some(ReportedClient::Producer(attempt.sender)), ..case }, summary.application_end());
                 summary.tallies.findings.add(Finding::WriteFailed, u64::from(ended_at.is_some()), Some(case.clone()));
-                summary.tallies.findings.add_wait(Finding::WriteDelay, WorstCase { client, to: ended_at.unwrap_or(now), ..case });
+                summary.tallies.findings.add_wait(Finding::WriteDelay, WorstCase { to: ended_at.unwrap_or(now), ..case });
             } else if !is_stored && (now - attempt.when.at > IN_FLIGHT_DURATION || !summary.world.is_up(attempt.sender)) {
                 summary.tallies.findings.add(Finding::MissingWithoutAck, 1, Some(case));
             }
