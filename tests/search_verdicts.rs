@@ -415,3 +415,11 @@ fn a_remedy_is_a_configuration_that_kafka_accepts() {
     let all = remedies(&search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Cut], 1) }));
     assert_eq!(remedy(&all, "replica.lag.time.max.ms=7000 replica.fetch.wait.max.ms=500").helps(), Some(true));
 }
+
+#[test]
+fn a_permanent_fault_lasts_until_a_removed_member_has_noticed() {
+    // Why: the consumer waits five minutes for its paused coordinator, and only then reads its records again.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g\nwait 20s\n";
+    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::Forever]);
+    assert_eq!(found_faults(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) })), ["pause 3"]);
+}

@@ -354,6 +354,8 @@ fn a_pipeline_must_read_or_send_again_after_an_abort() {
     for scenario in [drops, commits_first] {
         assert_verdict(&format!("{scenario} · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     }
+    let without_offsets = format!("{PIPELINE} · commit tx · seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A2 · {next}");
+    assert_verdict(&without_offsets, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     // The output of a retry from memory may differ, for example in a timestamp.
     let differs = format!("{PIPELINE} · abort tx · begin tx · produce tx out value=A2 · {next}");
     assert_verdict(&differs, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
@@ -793,4 +795,11 @@ fn a_record_that_is_not_late_yet_is_not_in_time_either() {
     {
         assert_verdict(&format!("{read} · {end}"), "read-within 30s", (NotTested, Some(Finding::PendingReads)));
     }
+}
+
+#[test]
+fn a_transaction_commits_for_a_consumer_that_assigns_its_partitions() {
+    // Why: the producer sends those offsets, so the consumer's reads did not count for the group.
+    assert_eq!(assert_verdict(include_str!("runs/assign-stored.txt"), "effect-once", (Kept, None)), 2);
+    assert_verdict(include_str!("runs/assign-twice.txt"), "effect-once", (Broken, Some(Finding::EffectTwice)));
 }

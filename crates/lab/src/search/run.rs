@@ -85,6 +85,8 @@ pub(super) struct SearchRun {
     /// How long the run continues after `calm_at`, at least and at most.
     min_duration: Micros,
     recovery_timeout: Micros,
+    /// Whether a fault that lasts for good had left a removed consumer behind at the end of `recovery_timeout`.
+    awaits_members: bool,
     /// The trouble before the first fault.
     initial_trouble: Trouble,
     checked_at: Micros,
@@ -116,6 +118,7 @@ impl SearchRun {
             calm_at: world.deferred_times().max().unwrap_or(world.now),
             min_duration,
             recovery_timeout: durations::outlasting(longest).max(MIN_RECOVERY_TIMEOUT),
+            awaits_members: false,
             initial_trouble: Trouble::count(&world, follows_readers),
             checked_at: world.now,
             awaited: None,
@@ -277,6 +280,12 @@ impl SearchRun {
             && !self.account.has_waited_since(world.now - PROMPT_DURATION)
             && streams.all(|stream| stream.rate.per <= PROMPT_DURATION * Micros::from(stream.rate.count))
             && !world.brokers.iter().any(is_starting_or_stopping)
+            && !self.has_removed_members()
+    }
+
+    /// Whether a consumer has yet to notice that it was removed from its group. It may wait for its old coordinator for minutes.
+    fn has_removed_members(&self) -> bool {
+        self.follows_readers && Trouble::count(&self.world, true).removed_members > self.initial_trouble.removed_members
     }
 
     /// Whether the run can end, because the cluster has recovered or the recovery timeout has passed. A recovered cluster has been as
@@ -284,7 +293,8 @@ impl SearchRun {
     fn has_recovered(&mut self) -> bool {
         let since_calm = self.world.now - self.calm_at;
         if since_calm < self.min_duration || !self.active.is_empty() {
-            return since_calm >= self.recovery_timeout;
+            self.awaits_members |= since_calm >= self.recovery_timeout && self.has_removed_members();
+            return since_calm >= self.recovery_timeout + if self.awaits_members { COORDINATOR_RECOVERY_DURATION } else { 0 };
         }
         let trouble = Trouble::count(&self.world, self.follows_readers);
         let is_healthy = !trouble.exceeds(&self.initial_trouble);

@@ -257,6 +257,9 @@ impl ClientAccounting {
     pub fn on_fact(&mut self, number: u64, entry: &TraceEntry) {
         let (at, node) = (entry.at, entry.node);
         let when = FactAt { at, fact: number };
+        if let Fact::OffsetsCommitted { group, offsets, producer_id: Some(_) } = &entry.fact {
+            self.find_readers_of_transaction(group, offsets);
+        }
         self.holes.on_fact(number, entry);
         self.leaders.on_fact(when, entry);
         let first_sent = self.audit.on_fact(when, entry);

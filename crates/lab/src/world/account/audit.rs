@@ -120,6 +120,23 @@ impl Audit {
         topics.flat_map(|topic| topic.partitions.iter_mut()).filter_map(move |(_, of)| of.groups.get_mut(group))
     }
 
+    /// Finds the consumer that has read for a group without members, if a transaction commits `offset` for that group. The request comes
+    /// from the producer, so it does not name the consumer.
+    pub(super) fn unknown_reader(&self, group: &Rc<str>, partition: &TopicPartition, offset: i64) -> Option<NodeId> {
+        let of = self.topics.get(&partition.topic)?.partitions.get(&partition.partition)?;
+        let unknown = GroupProgress::default();
+        let progress = of.groups.get(group).unwrap_or(&unknown);
+        of.reads_without_group.iter().rfind(|(_, read)| progress.is_explained_by(read, offset)).map(|(node, _)| *node)
+    }
+
+    /// Lets a consumer that assigns its partitions itself read them for a group.
+    pub(super) fn on_reads_for_group(&mut self, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
+        for partition in partitions {
+            let of = self.partition(partition);
+            of.groups.entry(group.clone()).or_default().adopt(node, &of.reads_without_group.remove(&node).unwrap_or_default());
+        }
+    }
+
     /// Handles the last member leaving a group voluntarily. What its client id reads later is not read for the group.
     pub(super) fn on_group_left(&mut self, group: &Rc<str>) {
         self.partitions_of(group).for_each(|progress| progress.members.clear());
@@ -227,12 +244,6 @@ impl Audit {
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
                     self.partition(partition).groups.entry(group.clone()).or_default().on_commit(*offset, *producer_id, when);
-                }
-            }
-            Fact::ReadsForGroup { group, partitions } => {
-                for partition in partitions {
-                    let of = self.partition(partition);
-                    of.groups.entry(group.clone()).or_default().adopt(node, &of.reads_without_group.remove(&node).unwrap_or_default());
                 }
             }
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),

@@ -157,7 +157,7 @@ impl Findings {
         }
         let (known_count, known) = self.0.entry(finding).or_default();
         *known_count += count;
-        if case.as_ref().is_some_and(|case| known.as_ref().is_none_or(|known| case.to < known.to)) {
+        if case.as_ref().is_some_and(|case| known.as_ref().is_none_or(|known| (case.to, case.offset) < (known.to, known.offset))) {
             *known = case;
         }
     }

@@ -100,6 +100,7 @@ impl ClientAccounting {
     /// Lets the reads of a consumer that assigns its partitions itself count for the group that keeps its offsets. The consumer waits for
     /// records on its own, because the group has no members that could tell when it is done.
     pub(super) fn on_reads_for_group(&mut self, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
+        self.audit.on_reads_for_group(node, group, partitions);
         let is_new = self.offset_groups.insert(node, group.clone()).is_none();
         for partition in partitions {
             let client = ReportedClient::Group(group.clone());
@@ -129,6 +130,17 @@ impl ClientAccounting {
                 self.tallies.add_reread(&client, again, own.read_count);
             }
         }
+    }
+
+    /// Finds the external consumers that assign their partitions themselves, and whose offsets a transaction has committed.
+    pub(super) fn find_readers_of_transaction(&mut self, group: &Rc<str>, offsets: &[(TopicPartition, i64)]) {
+        let mut readers = SortedMap::<NodeId, Vec<TopicPartition>>::new();
+        for (partition, offset) in offsets {
+            if let Some(node) = self.audit.unknown_reader(group, partition, *offset).filter(|node| self.outside.contains(node)) {
+                readers.entry(node).or_default().push(partition.clone());
+            }
+        }
+        readers.iter().for_each(|(node, partitions)| self.on_reads_for_group(*node, group, partitions));
     }
 
     /// Lets the records of new partitions wait for the groups that are reading the topic.

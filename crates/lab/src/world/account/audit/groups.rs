@@ -35,6 +35,8 @@ pub(super) struct GroupProgress {
     pub(super) was_assigned: bool,
     /// Whether a coordinator has found the group empty since the latest assignment.
     pub(super) is_empty: bool,
+    /// Whether the owner has assigned the partition itself.
+    is_manual: bool,
     /// Whether a member also read the partition for another group, so that reads cannot be attributed.
     pub(super) has_shared_member: bool,
     /// The group's first position. Earlier records are not expected to be read.
@@ -81,9 +83,15 @@ impl GroupProgress {
     /// Makes a consumer that assigns its partitions itself the owner. `read` is what it has read before its group was known.
     pub(super) fn adopt(&mut self, node: NodeId, read: &RecordSet) {
         self.assign(node, false);
+        self.is_manual = true;
         self.read.add_all(read);
         self.start = self.start.or(read.lowest().map(|first| first.offset));
         self.position = read.last().map_or(self.position, |last| last.offset + 1);
+    }
+
+    /// Whether a consumer outside of the group must have read `read` for it, given that the group now commits `offset`.
+    pub(super) fn is_explained_by(&self, read: &RecordSet, offset: i64) -> bool {
+        (!self.was_assigned || self.is_empty || self.is_manual) && !read.within(self.position..offset).is_empty()
     }
 
     pub(super) fn assign(&mut self, node: NodeId, is_external: bool) {
@@ -92,7 +100,7 @@ impl GroupProgress {
         }
         self.members.retain(|member| *member != node);
         self.members.push(node);
-        (self.was_assigned, self.is_empty) = (true, false);
+        (self.was_assigned, self.is_empty, self.is_manual) = (true, false, false);
     }
 
     /// Moves the position if `node` is the owner.

@@ -14,7 +14,14 @@ use std::rc::Rc;
 pub(super) type Input<'a> = (TopicPartition, &'a Rc<str>, &'a GroupProgress);
 
 /// Adds the findings for all pipelines. `outputs` holds every transactional batch, and `aborts` the fact number of every abort.
-pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, TransactionOutcome)], aborts: &[u64], findings: &mut Findings) {
+/// `commit_count` says how many transactions with output a producer has committed at least.
+pub(super) fn check(
+    inputs: &[Input],
+    outputs: &[(&TransactionalBatch, TransactionOutcome)],
+    aborts: &[u64],
+    commit_count: impl Fn(i64) -> usize,
+    findings: &mut Findings,
+) {
     let contents =
         |batch: &TransactionalBatch| Vec::from_iter(batch.digests.iter().flat_map(|digests| digests.iter()).map(|of| of.content));
     let with = |wanted| outputs.iter().filter(move |(_, outcome)| *outcome == wanted).map(|(batch, _)| *batch);
@@ -61,12 +68,17 @@ pub(super) fn check(inputs: &[Input], outputs: &[(&TransactionalBatch, Transacti
     }
     // A group that goes back after a crash may only repeat what it had fetched ahead, unless a transaction then commits no new offset.
     // Equal outputs are suspect even without that, because an application can repeat a batch from memory when its commit times out.
+    let mut with_offsets = BTreeMap::<i64, BTreeSet<u64>>::new();
+    all_commits().for_each(|commit| _ = with_offsets.entry(commit.producer_id).or_default().insert(commit.when.fact));
+    with_offsets.retain(|producer, commits| commit_count(*producer) <= commits.len());
     for input in inputs {
         let is_suspect = |commit: &&TransactionalCommit| {
+            let (is_idle, omits_offsets) = (!advancing.contains(&commit.when.fact), !with_offsets.contains_key(&commit.producer_id));
             // Without any output in a transaction, the effects are elsewhere.
             outputs.is_empty()
                 || duplicating.contains(&commit.producer_id)
-                || (input.2.has_gone_back && !advancing.contains(&commit.when.fact))
+                || (input.2.has_gone_back && (is_idle || omits_offsets))
+                || (commit.follows_other_producer && is_idle)
         };
         if let Some(commit) = input.2.transactional_commits.iter().find(is_suspect) {
             report(Finding::UncertainEffect, input, commit.offsets.start..commit.offsets.start + 1, commit);

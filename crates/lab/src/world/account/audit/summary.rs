@@ -75,7 +75,8 @@ impl Audit {
         if inputs.iter().any(|(.., progress)| !progress.transactional_commits.is_empty()) {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
             let outputs: Vec<_> = losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)).collect();
-            pipelines::check(&inputs, &outputs, &self.aborts, &mut summary.tallies.findings);
+            let commit_count = |producer| losses.iter().map(|(audit, _)| audit.transactions.commit_count(producer)).max().unwrap_or(0);
+            pipelines::check(&inputs, &outputs, &self.aborts, commit_count, &mut summary.tallies.findings);
         }
     }
 

@@ -38,6 +38,11 @@ pub(super) struct Transactions {
 }
 
 impl Transactions {
+    /// The number of a producer's commit markers.
+    pub(super) fn commit_count(&self, producer_id: i64) -> usize {
+        self.markers.get(&producer_id).into_iter().flatten().filter(|marker| marker.commit).count()
+    }
+
     /// The outcome of each batch. `gone` holds the records and markers that the partition has lost.
     pub(super) fn outcomes<'a>(&'a self, gone: &'a RecordSet) -> impl Iterator<Item = (&'a TransactionalBatch, TransactionOutcome)> {
         self.batches.iter().map(|batch| {
