@@ -423,3 +423,16 @@ fn a_permanent_fault_lasts_until_a_removed_member_has_noticed() {
     let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::Forever]);
     assert_eq!(found_faults(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) })), ["pause 3"]);
 }
+
+#[test]
+fn coordinators_and_committed_offsets_tell_clients_and_partitions_apart() {
+    // Why: the first producer and the first partition stood for the second ones, which alone were at risk.
+    let lasts = vec![FaultDuration::For(50 * SECOND)];
+    let ids = SAFE.replace("brokers=3", "brokers=6").replace("p1", "p1 transactional.id=a\nproducer p2 transactional.id=c")
+        + "stop 6\nwait 15s\n";
+    let scope = SearchSpec { promise: Promise::WriteWithin(30 * SECOND), lasts: lasts.clone(), ..spec(&ids, &[FaultKind::Kill], 1) };
+    assert_eq!(search(scope).outcome(), SearchOutcome::Broken);
+    let offsets = "cluster brokers=3\ntopic t replicas=1,2,3/1,2,3\nproducer p\nreset g t-0@0\nconsumer c topics=t group=g\nwait 4s\n";
+    let (promise, nodes) = (Promise::ReadAll, vec!["clients".to_owned().into()]);
+    assert_eq!(found_faults(&search(SearchSpec { promise, nodes, lasts, ..spec(offsets, &[FaultKind::Kill], 1) })), ["kill c"]);
+}

@@ -801,5 +801,33 @@ fn a_record_that_is_not_late_yet_is_not_in_time_either() {
 fn a_transaction_commits_for_a_consumer_that_assigns_its_partitions() {
     // Why: the producer sends those offsets, so the consumer's reads did not count for the group.
     assert_eq!(assert_verdict(include_str!("runs/assign-stored.txt"), "effect-once", (Kept, None)), 2);
+    assert_verdict(include_str!("runs/assign-rivals.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     assert_verdict(include_str!("runs/assign-twice.txt"), "effect-once", (Broken, Some(Finding::EffectTwice)));
+}
+
+#[test]
+fn outputs_that_differ_do_not_hide_a_second_processing() {
+    // Why: with a timestamp in each output, only the reads and the offsets show that an input may have taken effect twice.
+    let committed = format!("{PIPELINE} · offsets tx c1 · commit tx");
+    let again = format!("{committed} · begin tx · produce tx out value=A2 · offsets tx c1 · commit tx · wait 1s");
+    assert_verdict(&again, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    let own = "assign=in-0 group=g enable.auto.commit=false auto.offset.reset=earliest";
+    let rivals = PIPELINE.replace(
+        "consumer c1 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest",
+        &format!("consumer c2 {own} · consumer c1 {own}"),
+    ) + " · offsets tx c1 · commit tx · producer ty transactional.id=u · produce seed in value=b · wait 1s \
+           · begin ty · produce ty out value=A2 · produce ty out value=B · offsets ty c2 · commit ty · wait 1s";
+    assert_verdict(&rivals, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn a_stock_producers_transaction_can_fail() {
+    // Why: only simulated producers reported that.
+    assert_verdict(include_str!("runs/fenced.txt"), "write-within 2s", (Broken, Some(Finding::TransactionFailed)));
+}
+
+#[test]
+fn an_offset_that_moves_back_is_no_second_processing() {
+    // Why: the report claimed that an input took effect twice, although nothing was read or written again.
+    assert_verdict(include_str!("runs/stale-offset.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }

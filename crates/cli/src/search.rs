@@ -471,7 +471,9 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| format!("writes to {name}")));
     let latest = report.squares.iter().map(|square| square.at).max().filter(|_| report.found.is_none());
     left_out.extend(latest.map(|at| format!("a first fault after {}", format_clock(at))));
-    left_out.extend(["more faults", "other durations", "other traffic"].map(String::from));
+    left_out.extend(
+        ["more faults", "other durations", "other traffic, also from producers and to partitions that resemble these"].map(String::from),
+    );
     writeln!(out, "Not tried: {}", left_out.join("; "))?;
     if let Some(found) = &report.found {
         writeln!(out)?;

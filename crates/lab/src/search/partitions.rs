@@ -29,6 +29,15 @@ struct Exposure {
     controllers: Vec<bool>,
 }
 
+/// A consumer of a partition. Even members of one group may differ in settings and state.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Reader {
+    node: NodeId,
+    can_fail: bool,
+    /// Whether its group has committed an offset, and whether that is the consumer's position. This decides where a restart resumes.
+    committed: Option<bool>,
+}
+
 /// Everything about a partition that decides what the faults do to it. Partitions that are more easily hurt sort first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PartitionClass {
@@ -43,14 +52,13 @@ pub(super) struct PartitionClass {
     mentions: Vec<(bool, Vec<usize>)>,
     configs: [Option<Rc<str>>; DURABILITY_CONFIGS.len()],
     faults: BTreeSet<Exposure>,
-    /// The consumers that read the partition, each with whether it can fail. Even members of one group may differ in settings and state.
-    readers: BTreeSet<(NodeId, bool)>,
+    readers: BTreeSet<Reader>,
 }
 
 impl PartitionClass {
     /// Whether a fault affects a replica or a reader of the partition.
     pub(super) fn can_be_hurt(&self) -> bool {
-        !self.faults.is_empty() || self.readers.iter().any(|(_, can_fail)| *can_fail)
+        !self.faults.is_empty() || self.readers.iter().any(|reader| reader.can_fail)
     }
 
     pub(super) fn is_read(&self) -> bool {
@@ -62,7 +70,7 @@ impl PartitionClass {
 pub(super) struct Classifier<'a> {
     world: &'a World,
     faults_by_node: BTreeMap<NodeId, Vec<&'a CandidateFault>>,
-    readers: BTreeMap<TopicPartition, BTreeSet<(NodeId, bool)>>,
+    readers: BTreeMap<TopicPartition, BTreeSet<Reader>>,
     /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
     deferred_words: Vec<(String, Vec<NodeId>)>,
 }
@@ -75,16 +83,24 @@ impl<'a> Classifier<'a> {
             fault.nodes.iter().for_each(|node| faults_by_node.entry(*node).or_default().push(fault));
         }
         let mut readers: BTreeMap<TopicPartition, BTreeSet<_>> = BTreeMap::new();
-        let mut add = |partition: TopicPartition, node: &NodeId| {
+        let mut add = |partition: TopicPartition, node: &NodeId, committed| {
             if with_readers && world.is_up(*node) {
-                readers.entry(partition).or_default().insert((*node, faults_by_node.contains_key(node)));
+                readers.entry(partition).or_default().insert(Reader {
+                    node: *node,
+                    can_fail: faults_by_node.contains_key(node),
+                    committed,
+                });
             }
         };
         for (node, consumer) in world.consumers() {
-            consumer.client.positions().for_each(|(partition, _)| add(partition.clone(), node));
+            let group = consumer.group.as_ref().and_then(|group| world.brokers.get(&world.coordinator(group)?)?.groups.describe(group));
+            let offsets: BTreeMap<_, _> = group.into_iter().flat_map(|group| group.committed).collect();
+            for (partition, position) in consumer.client.positions() {
+                add(partition.clone(), node, offsets.get(partition).map(|committed| Some(committed.offset) == position.valid_offset()));
+            }
         }
         for (node, share) in world.share_consumers() {
-            share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, node));
+            share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, node, None));
         }
         let lines: Vec<String> = world.deferred_lines().map(ToString::to_string).collect();
         let with_nodes = |word: &str| {

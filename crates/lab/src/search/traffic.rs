@@ -65,9 +65,9 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
     let mut written = BTreeSet::new();
     for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
         let is_transactional = producer.client.config().transactional_id.is_some();
-        let settings: BTreeSet<_> =
-            producer.configs.iter().filter(|(name, _)| !matches!(&**name, "client.id" | "transactional.id")).collect();
-        let kind = (settings, is_transactional, classifier.fault_kinds(*node), classifier.is_singled_out(*node).then_some(*node));
+        // The transactional id is part of this, because it selects the coordinator.
+        let settings: BTreeSet<_> = producer.configs.iter().filter(|(name, _)| &**name != "client.id").collect();
+        let kind = (settings, classifier.fault_kinds(*node), classifier.is_singled_out(*node).then_some(*node));
         let classes = target_classes(world, classifier, *node, topic).into_iter();
         let mut partitions: Vec<TopicPartition> =
             classes.filter(|(class, _)| written.insert((kind.clone(), class.clone()))).map(|(_, one)| one).collect();

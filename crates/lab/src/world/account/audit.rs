@@ -243,7 +243,13 @@ impl Audit {
             Fact::PositionReset { partition, offset } => self.groups(partition).for_each(|of| of.on_position(node, *offset, when)),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
-                    self.partition(partition).groups.entry(group.clone()).or_default().on_commit(*offset, *producer_id, when);
+                    let PartitionAudit { groups, reads_without_group, .. } = self.partition(partition);
+                    let progress = groups.entry(group.clone()).or_default();
+                    // A transaction does not say which of several consumers with `assign` has read for it.
+                    let mut others = reads_without_group.values().filter(|_| progress.is_manual && producer_id.is_some());
+                    let has_rival = others.any(|read| !read.intersection(&progress.read).is_empty());
+                    progress.has_overlapping_readers |= has_rival;
+                    progress.on_commit(*offset, *producer_id, when);
                 }
             }
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),

@@ -90,6 +90,12 @@ impl ClientAccounting {
                 }
                 self.on_failure(node, Some(partition), since, when);
             }
+            // A simulated producer reports this itself.
+            Fact::RequestFailed { request: Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn, error: Some(error), .. }
+                if self.outside.contains(&node) && !error.is_retriable() =>
+            {
+                self.tallies.findings.add(Finding::TransactionFailed, 1, None);
+            }
             Fact::ConnectionLost { to, .. } if self.outside.contains(&node) => {
                 self.count_error(node, ErrorCode::NetworkException.name());
                 let ClientAccounting { writes, partitions, .. } = self;

@@ -36,7 +36,7 @@ pub(super) struct GroupProgress {
     /// Whether a coordinator has found the group empty since the latest assignment.
     pub(super) is_empty: bool,
     /// Whether the owner has assigned the partition itself.
-    is_manual: bool,
+    pub(super) is_manual: bool,
     /// Whether a member also read the partition for another group, so that reads cannot be attributed.
     pub(super) has_shared_member: bool,
     /// The group's first position. Earlier records are not expected to be read.
@@ -50,6 +50,8 @@ pub(super) struct GroupProgress {
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
     /// Whether a read has begun below the end of the previous one.
     pub(super) has_gone_back: bool,
+    /// Whether two consumers may have read the same record.
+    pub(super) has_overlapping_readers: bool,
     /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
     pub(super) fetched_before_restart: Option<i64>,
     pub(super) transactional_commits: Vec<TransactionalCommit>,
@@ -84,6 +86,8 @@ impl GroupProgress {
     pub(super) fn adopt(&mut self, node: NodeId, read: &RecordSet) {
         self.assign(node, false);
         self.is_manual = true;
+        self.has_overlapping_readers |= !self.read.intersection(read).is_empty();
+        self.reading_from = read.lowest().map_or(self.reading_from, |first| first.offset);
         self.read.add_all(read);
         self.start = self.start.or(read.lowest().map(|first| first.offset));
         self.position = read.last().map_or(self.position, |last| last.offset + 1);
@@ -129,7 +133,9 @@ impl GroupProgress {
     pub(super) fn on_read(&mut self, node: NodeId, ranges: &[OffsetRange], when: FactAt) {
         let Some((first, last)) = ranges.first().zip(ranges.last()).filter(|_| self.members.contains(&node)) else { return };
         ranges.iter().for_each(|range| self.read.add(*range));
-        if self.members.last() != Some(&node) {
+        let is_owner = self.members.last() == Some(&node);
+        self.has_overlapping_readers |= !is_owner || self.last_read.is_some_and(|(reader, end)| reader != node && first.from < end);
+        if !is_owner {
             return;
         }
         self.on_passed(node, first.from..last.to, when);

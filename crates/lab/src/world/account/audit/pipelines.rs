@@ -47,16 +47,19 @@ pub(super) fn check(
             own.push((producer, commit));
         }
         let mut committed_to = 0;
+        // An offset that moves back does no harm as long as nothing is read again.
+        let has_reread = input.2.has_gone_back || input.2.has_overlapping_readers;
+        let went_back = if has_reread { Finding::EffectTwice } else { Finding::UncertainEffect };
         for commit in &input.2.transactional_commits {
             let (before, after) = (commit.offsets.start, commit.offsets.end);
             // The group's offset was reset in between.
-            report(Finding::EffectTwice, input, before..after.min(std::mem::replace(&mut committed_to, after)), commit);
+            report(went_back, input, before..after.min(std::mem::replace(&mut committed_to, after)), commit);
             let reread = commit.reading_from..before.min(after);
             if after < before {
-                report(Finding::EffectTwice, input, after..before, commit);
+                report(went_back, input, after..before, commit);
             } else if (commit.is_reread || commit.follows_other_producer) && duplicating.contains(&commit.producer_id) {
                 report(Finding::EffectTwice, input, reread, commit);
-            } else if commit.is_reread {
+            } else if commit.is_reread || (commit.follows_other_producer && input.2.has_overlapping_readers) {
                 report(Finding::UncertainEffect, input, reread, commit);
             }
             if after > before {
@@ -70,6 +73,8 @@ pub(super) fn check(
     // Equal outputs are suspect even without that, because an application can repeat a batch from memory when its commit times out.
     let mut with_offsets = BTreeMap::<i64, BTreeSet<u64>>::new();
     all_commits().for_each(|commit| _ = with_offsets.entry(commit.producer_id).or_default().insert(commit.when.fact));
+    let commit_of = |batch: &TransactionalBatch| with_offsets.get(&batch.producer_id)?.range(batch.appended.fact..).next().copied();
+    let with_output: BTreeSet<u64> = with(TransactionOutcome::Committed).filter_map(commit_of).collect();
     with_offsets.retain(|producer, commits| commit_count(*producer) <= commits.len());
     for input in inputs {
         let is_suspect = |commit: &&TransactionalCommit| {
@@ -78,7 +83,7 @@ pub(super) fn check(
             outputs.is_empty()
                 || duplicating.contains(&commit.producer_id)
                 || (input.2.has_gone_back && (is_idle || omits_offsets))
-                || (commit.follows_other_producer && is_idle)
+                || (is_idle && (commit.follows_other_producer || with_output.contains(&commit.when.fact)))
         };
         if let Some(commit) = input.2.transactional_commits.iter().find(is_suspect) {
             report(Finding::UncertainEffect, input, commit.offsets.start..commit.offsets.start + 1, commit);
