@@ -376,6 +376,11 @@ fn a_wait_is_tried_at_other_times_of_a_periodic_check() {
     let report = search(SearchSpec { promise, lasts, ..spec(SAFE, &[FaultKind::Cut], 1) });
     let replay = Player::open(&report.found.expect("a violation").scenario).expect("a scenario");
     assert!(!replay.lab.review().has_passed());
+    // The time until the controller notices a crash depends on the last heartbeat.
+    for wait in ["5s", "6s"] {
+        let scope = spec(&SAFE.replace("8s", wait), &[FaultKind::Kill], 1);
+        assert_eq!(found_faults(&search(SearchSpec { promise: Promise::WriteWithin(10 * SECOND), ..scope })), ["kill 1"], "{wait}");
+    }
 }
 
 #[test]

@@ -108,7 +108,9 @@ fn the_user_picks_the_topics_in_view() -> TestResult {
     browser.wait_for("const button = one('button', '2 of 12 topics'); button?.focus(); return document.activeElement === button")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("return document.activeElement === one('textbox', 'Find a topic')")?;
-    browser.press(&["-", "7", key::TAB, key::ENTER])?;
+    browser.press(&["-", "7"])?;
+    browser.wait_for("return all('checkbox', '', section('Topics in view')).length === 1")?;
+    browser.press(&[key::TAB, key::ENTER])?;
     browser.wait_for(&format!("return {TOPICS} === 'eos-counts-store-7-changelog' && !!one('button', '1 of 12 topics')"))?;
     browser.wait_for("return !!hit('r/1/eos-counts-store-7-changelog/2') && !hit('r/1/orders/0')")?;
 

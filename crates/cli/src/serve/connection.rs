@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -46,7 +46,7 @@ pub(crate) struct ConnectionInfo {
     pub(super) response_sender: UnboundedSender<OutgoingResponse>,
 }
 
-/// A permit for one in-flight request on a connection. The permit is held from reading the request until its response is written.
+/// A permit for one in-flight request on a connection. The permit is held from forwarding the request until its response is written.
 pub(crate) struct RequestPermit {
     permit: OwnedSemaphorePermit,
     /// The reply to a step of a login, which replaces the broker's response. The simulation gets an empty request for such a step, so
@@ -133,13 +133,12 @@ impl RequestReader {
     /// Forwards requests to the simulation thread until the client closes the connection, times out, or sends an invalid request.
     async fn forward_requests(
         mut self,
-        mut from: impl AsyncRead + Unpin,
+        mut from: impl AsyncBufRead + Unpin,
         answers: UnboundedSender<OutgoingResponse>,
     ) -> Result<(), String> {
         let places = Arc::new(Semaphore::new(MAX_IN_FLIGHT_REQUESTS as usize));
         let (mut answers, mut is_refused) = (Some(answers), false);
         loop {
-            let Ok(mut permit) = places.clone().acquire_owned().await else { return Ok(()) };
             let max_bytes = if self.login.as_ref().is_none_or(Login::is_complete) { MAX_FRAME_BYTES } else { MAX_LOGIN_FRAME_BYTES };
             let frame = timeout(IDLE_TIMEOUT, read_frame(&mut from, max_bytes)).await;
             let Some(frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
@@ -150,10 +149,17 @@ impl RequestReader {
             let (header, request, login_reply) = self.parse(frame)?;
             is_refused = login_reply.as_ref().is_some_and(|reply| reply.failure.is_some());
             // Fetch responses are large, so a fetch takes all permits: it waits until all earlier responses have been written.
-            if matches!(request, Request::Fetch(_) | Request::ShareFetch(_)) {
-                let Ok(others) = places.clone().acquire_many_owned(MAX_IN_FLIGHT_REQUESTS - 1).await else { return Ok(()) };
-                permit.merge(others);
-            }
+            let is_fetch = matches!(request, Request::Fetch(_) | Request::ShareFetch(_));
+            // A client can exit while its fetch is waiting, and records that arrive later must not count as read. A request that changes
+            // something is still served, as in Kafka.
+            let is_query =
+                matches!(request, Request::Fetch(_) | Request::Metadata(_) | Request::ListOffsets(_) | Request::FindCoordinator(_));
+            let permit = tokio::select! {
+                biased;
+                permit = places.clone().acquire_many_owned(if is_fetch { MAX_IN_FLIGHT_REQUESTS } else { 1 }) => permit,
+                Ok([]) | Err(_) = from.fill_buf(), if is_query => return Ok(()),
+            };
+            let Ok(permit) = permit else { return Ok(()) };
             let connection = self.ending.number;
             if let Some(answers) = answers.take() {
                 let (client, library) = (client_name(&header, &request), library(&request));

@@ -13,8 +13,11 @@ use kafka_playground::kafka::record::{Record, RecordBatch};
 use kafka_wire::fetch_request::{FetchPartition, FetchTopic};
 use kafka_wire::metadata_request::MetadataRequestTopic;
 use kafka_wire::produce_request::{PartitionProduceData, TopicProduceData};
-use kafka_wire::{ApiVersionsRequest, Bytes, FetchRequest, MetadataRequest, MetadataResponse, ProduceRequest, Response};
-use std::net::TcpStream;
+use kafka_wire::{
+    ApiVersionsRequest, Bytes, FetchRequest, MetadataRequest, MetadataResponse, ProduceRequest, Request, RequestHeader, Response,
+};
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpStream};
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -131,4 +134,23 @@ fn api_versions_3_lists_no_feature_with_minimum_0() {
         other => panic!("{other:?}"),
     };
     assert!(!minimums(3).contains(&0) && minimums(4).contains(&0));
+}
+
+#[test]
+fn a_client_that_exits_during_a_fetch_reads_nothing_more() {
+    // Why: the server noticed the closed socket only when it answered the fetch, so records counted as read by a process that was gone.
+    let cluster = ServerProcess::start("exits-during-a-fetch", SCENARIO);
+    let known = metadata(&cluster.bootstrap).expect("metadata");
+    let partitions = vec![FetchPartition { partition: 0, fetch_offset: 0, partition_max_bytes: 1 << 20, ..Default::default() }];
+    let topics = vec![FetchTopic { topic_id: known.topics[0].topic_id, partitions, ..Default::default() }];
+    let fetch = FetchRequest { max_wait_ms: 120_000, min_bytes: 1, topics, ..Default::default() };
+    let mut socket = TcpStream::connect(address(&known, leader(&known))).expect("a connection");
+    // librdkafka often has a metadata request waiting behind its fetch.
+    for request in [Request::from(fetch), MetadataRequest::default().into()] {
+        let header = RequestHeader { api: request.api(), version: *request.api().versions().end(), correlation_id: 7, client_id: None };
+        socket.write_all(&request.encode(&header)).expect("a request");
+    }
+    socket.shutdown(Shutdown::Write).expect("an open socket");
+    socket.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
+    assert_eq!(socket.read(&mut [0]).expect("the server closes the connection"), 0);
 }

@@ -1,6 +1,7 @@
 //! Repeats runs that come close to a time limit at other times. How long an outage lasts depends on where it falls between two periodic
 //! checks, such as heartbeats or a leader's check for lagging followers.
 
+use super::fault::FaultDuration;
 use super::is_broken;
 use super::schedule::Schedule;
 use super::scope::Scope;
@@ -12,8 +13,8 @@ const TIMES_PER_PERIOD: Micros = 30;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct PhaseTrials {
-    /// For each sequence of faults, the longest wait with which it has been repeated.
-    repeated: BTreeMap<Vec<String>, Micros>,
+    /// For each sequence of faults and their durations, the longest wait with which it has been repeated.
+    repeated: BTreeMap<Vec<(String, FaultDuration)>, Micros>,
 }
 
 impl PhaseTrials {
@@ -22,7 +23,8 @@ impl PhaseTrials {
         // The slowest check runs every half of `replica.lag.time.max.ms`, and no check is slower than the timeout that it serves.
         let period = scope.base.world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max()?.min(wait);
         let step = period / TIMES_PER_PERIOD;
-        let known = self.repeated.entry(schedule.injections.iter().map(|injection| injection.fault.to_string()).collect()).or_default();
+        let faults = schedule.injections.iter().map(|injection| (injection.fault.to_string(), injection.lasts));
+        let known = self.repeated.entry(faults.collect()).or_default();
         if wait + period <= scope.promise.time_limit()? || wait <= *known + 2 * step {
             return None;
         }

@@ -1,9 +1,10 @@
 //! Turns the audit into the findings and the statistics of a report.
 
 use super::groups::GroupProgress;
+use super::pipelines::{Input, Pipelines};
 use super::records::{Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
-use super::{Audit, PartitionAudit, TopicAudit, pipelines};
+use super::{Audit, PartitionAudit, TopicAudit};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
@@ -61,7 +62,7 @@ impl Audit {
                     summary.tallies.findings.add(Finding::HangingTransaction, fates.unmarked.len(), case);
                 }
                 let groups = fates.audit.groups.iter().filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member);
-                inputs.extend(groups.map(|(group, progress)| (fates.partition.clone(), group, progress)));
+                inputs.extend(groups.map(|(group, progress)| Input::new(fates.partition.clone(), group, progress)));
                 if !fates.losses.acknowledged.is_empty() {
                     let outputs: RecordSet = fates.audit.transactions.batches.iter().map(|batch| batch.offsets).collect();
                     let lost = fates.losses.acknowledged.intersection(&outputs);
@@ -72,11 +73,13 @@ impl Audit {
                 losses.push((fates.audit, fates.losses.gone));
             }
         }
-        if inputs.iter().any(|(.., progress)| !progress.transactional_commits.is_empty()) {
+        if inputs.iter().any(|input| !input.progress.transactional_commits.is_empty()) {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
             let outputs: Vec<_> = losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)).collect();
             let commit_count = |producer| losses.iter().map(|(audit, _)| audit.transactions.commit_count(producer)).max().unwrap_or(0);
-            pipelines::check(&inputs, &outputs, &self.aborts, commit_count, &mut summary.tallies.findings);
+            let pipelines = Pipelines::new(&inputs, &outputs);
+            pipelines.find_repeats(commit_count, &mut summary.tallies.findings);
+            pipelines.find_omissions(&self.aborts, &mut summary.tallies.findings);
         }
     }
 
