@@ -789,7 +789,7 @@ fn no_client_waits_after_the_application_has_ended() {
 
 #[test]
 fn a_record_that_is_not_late_yet_is_not_in_time_either() {
-    // Why: the wait of a record that nobody ever read was reported as the time that a read took.
+    // Why: the wait of a record that no consumer had read was reported as the time that a read took.
     let read = format!("{GROUP} · produce p1 orders value=a · wait 1s");
     for end in ["kill c1 · produce p1 orders value=b", "poll c1 off · produce p1 orders value=b · produce p1 orders value=c · wait 5s"]
     {
