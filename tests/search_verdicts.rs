@@ -360,7 +360,7 @@ fn a_remedy_cannot_hide_the_weak_point_from_the_faults() {
     let sites = "cluster brokers=4 racks=a,a,b,b combined=1\ntopic t replicas=1,3/3,1\nproducer p\nwait 8s\n";
     let (promise, lasts) = (Promise::OnlineWithin(30 * SECOND), vec![FaultDuration::For(40 * SECOND)]);
     let all = remedies(&search(SearchSpec { promise, lasts, ..spec(sites, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "controllers=3 controller-racks=a,b,new-1 (no combined=)").helps(), Some(true));
+    assert_eq!(remedy(&all, "controllers=3 controller-racks=a,b,new-1 instead of combined=1").helps(), Some(true));
 
     let offsets = "cluster brokers=3 offsets.topic.replication.factor=1\ntopic t replicas=1,2,3\nproducer p\n\
                    consumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
@@ -440,4 +440,14 @@ fn coordinators_and_committed_offsets_tell_clients_and_partitions_apart() {
     let offsets = "cluster brokers=3\ntopic t replicas=1,2,3/1,2,3\nproducer p\nreset g t-0@0\nconsumer c topics=t group=g\nwait 4s\n";
     let (promise, nodes) = (Promise::ReadAll, vec!["clients".to_owned().into()]);
     assert_eq!(found_faults(&search(SearchSpec { promise, nodes, lasts, ..spec(offsets, &[FaultKind::Kill], 1) })), ["kill c"]);
+}
+
+#[test]
+fn a_run_waits_for_a_group_that_has_yet_to_form() {
+    // Why: the run ended before the group had its partitions, and the search said that the consumer had not recovered.
+    let consumers = ["c", "d"].map(|name| format!("consumer {name} topics=t group=g auto.offset.reset=earliest\n")).concat();
+    let scenario = format!("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\n{consumers}wait 4s\n");
+    let (nodes, lasts) = (vec![NodeSelector::Name("c".into())], vec![FaultDuration::For(SECOND)]);
+    let report = search(SearchSpec { promise: Promise::ReadAll, nodes, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Kept);
 }

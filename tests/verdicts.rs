@@ -831,3 +831,20 @@ fn an_offset_that_moves_back_is_no_second_processing() {
     // Why: the report claimed that an input took effect twice, although nothing was read or written again.
     assert_verdict(include_str!("runs/stale-offset.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }
+
+#[test]
+fn few_outputs_after_an_abort_need_not_be_an_omission() {
+    // Why: a correct summarizer was called broken. It looks like a pipeline that forgets, unless other transactions show the difference.
+    let summarizer = include_str!("runs/summarizer.txt");
+    assert_verdict(summarizer, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert!(!run(summarizer).review().has_passed(), "a possible loss is no all-clear");
+    assert_verdict(include_str!("runs/no-rewind.txt"), "effect-once", (Broken, Some(Finding::NoEffect)));
+}
+
+#[test]
+fn an_order_needs_two_records_with_the_same_key() {
+    // Why: the promise was kept although there was nothing to compare.
+    let distinct = format!("{A} · produce p1 orders key=a value=1 · produce p1 orders key=b value=2");
+    assert_verdict(&distinct, "key-order", (NotTested, None));
+    assert_verdict(&format!("{distinct} · produce p1 orders key=a value=3"), "key-order", (Kept, None));
+}

@@ -206,6 +206,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 may have processed %1 twice or not at all. Its output doesn't show which.",
             "그룹 %3|이 %1|을 두 번 처리했거나 처리하지 않았을 수 있습니다. 출력만으로는 알 수 없습니다.",
         ),
+        Finding::PossibleOmission => (
+            "After an abort, group %3 committed past %1 without reading it again, and with few outputs. Unless the application filters or summarizes, that input had no effect.",
+            "그룹 %3|은 트랜잭션을 중단한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했고, 출력도 적습니다. 레코드를 걸러 내거나 합치는 애플리케이션이 아니라면 그 입력은 반영되지 않았습니다.",
+        ),
         Finding::StillOffline => {
             ("%1 still had no leader when the run ended, after %2.", "실행이 끝날 때까지 %2 동안 %1에 리더가 없었습니다.")
         }
@@ -244,7 +248,10 @@ fn kept_template(promise: &Promise, has_wait: bool) -> Template {
 fn nothing_to_check_template(promise: &Promise) -> Template {
     match promise {
         Promise::NothingLost | Promise::WriteWithin(_) => ("No record was acknowledged.", "ack를 받은 레코드가 없습니다."),
-        Promise::StoredOnce | Promise::KeyOrder => ("No record is stored.", "저장된 레코드가 없습니다."),
+        Promise::StoredOnce => ("No record is stored.", "저장된 레코드가 없습니다."),
+        Promise::KeyOrder => {
+            ("No producer stored two records with the same key.", "같은 키로 레코드를 둘 이상 저장한 프로듀서가 없습니다.")
+        }
         Promise::NothingReadLost | Promise::ReadWithin(_) => ("No record was read.", "읽은 레코드가 없습니다."),
         Promise::ReadAll | Promise::ReadOnce => ("No consumer group read anything.", "레코드를 읽은 컨슈머 그룹이 없습니다."),
         Promise::NoAbortedRead => {

@@ -214,7 +214,7 @@ impl Judge<'_> {
             skipped: has(Finding::Skipped) && !has(Finding::Lost),
             reread: has(Finding::ReadTwice) || self.rereads().is_some(),
             commits_one_too_low: !activity.committed.is_empty() && activity.committed.iter().all(is_one_too_low),
-            passed_aborted_input: has(Finding::NoEffect) || has(Finding::SkippedInput),
+            passed_aborted_input: has(Finding::NoEffect) || has(Finding::PossibleOmission) || has(Finding::SkippedInput),
             aborted: self.facts().iter().any(|entry| matches!(entry.fact, Fact::TransactionDecided { commit: false, .. })),
             was_restarted: self.own_facts().any(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested)),
             stopped_after_refused_commit: self.has_stopped_consuming(),
@@ -243,7 +243,14 @@ impl Judge<'_> {
     /// What the cluster saw besides the broken promises.
     fn hints(&self, signs: &Signs, broken: &[&PromiseVerdict]) -> Vec<String> {
         let (world, report) = (&self.test.world, &self.test.review.report);
-        let kinds = [Finding::NeverStored, Finding::MissingWithoutAck, Finding::StoredTwice, Finding::Unread, Finding::UncertainEffect];
+        let kinds = [
+            Finding::NeverStored,
+            Finding::MissingWithoutAck,
+            Finding::StoredTwice,
+            Finding::Unread,
+            Finding::PossibleOmission,
+            Finding::UncertainEffect,
+        ];
         let unpromised = kinds.into_iter().filter(|kind| broken.iter().all(|verdict| verdict.finding != Some(*kind)));
         let mut hints: Vec<String> =
             unpromised.filter_map(|kind| Some(describe_finding(Lang::En, report, kind, |node| world.name(node))?.text())).collect();

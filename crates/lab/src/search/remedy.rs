@@ -164,8 +164,8 @@ fn with_safer_quorum(script: &Script, world: &World, has_rack_failed: bool) -> O
         racks.truncate(USUAL_QUORUM_SIZE);
         setting += &format!(" controller-racks={}", racks.join(","));
     }
-    if script.steps.iter().any(|step| matches!(&step.command, Command::Cluster(cluster) if !cluster.combined.is_empty())) {
-        setting += " (no combined=)";
+    if let Some(combined) = script.steps.iter().find_map(|step| step.command.setting("combined")) {
+        setting += &format!(" instead of combined={combined}");
     }
     let scenario = rewrite(script, |mut command| {
         if let Command::Cluster(cluster) = &mut command {

@@ -303,9 +303,10 @@ impl SearchRun {
         let open = unanswered(&self.world);
         let is_answered = self.awaited.as_ref().is_some_and(|awaited| !awaited.iter().any(|record| open.contains(record)));
         self.awaited = is_healthy.then_some(open);
-        let has_recovered = is_healthy && is_answered && !(self.follows_readers && self.account.has_unread());
+        let has_unread = || self.account.has_unread() || !self.account.unstarted_consumers(&self.world).is_empty();
+        let has_recovered = is_healthy && is_answered && !(self.follows_readers && has_unread());
         self.is_settling |= has_recovered;
-        let is_settled = |time| self.world.now >= self.changed_at + time && !is_reassigning(&self.world);
+        let is_settled = |time| self.world.now >= self.changed_at + time && self.world.reassigning_partitions().next().is_none();
         (has_recovered && self.initial_settling_time.is_none_or(is_settled)) || since_calm >= timeout
     }
 
@@ -330,13 +331,8 @@ fn is_at_rest(world: &World) -> bool {
     let mut servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
     world.degradation() == 0
         && world.network.changed_links().next().is_none()
-        && !is_reassigning(world)
+        && world.reassigning_partitions().next().is_none()
         && servers.all(|node| !world.is_paused(node))
-}
-
-fn is_reassigning(world: &World) -> bool {
-    let mut partitions = world.metadata().into_iter().flat_map(|image| image.topics.values()).flat_map(|topic| &topic.partitions);
-    partitions.any(|of| !of.adding_replicas.is_empty() || !of.removing_replicas.is_empty())
 }
 
 fn is_partition_change(fact: &Fact) -> bool {

@@ -183,6 +183,14 @@ impl World {
         lost
     }
 
+    /// The partitions whose reassignment has not finished.
+    pub(crate) fn reassigning_partitions(&self) -> impl Iterator<Item = TopicPartition> {
+        self.metadata().into_iter().flat_map(|image| &image.topics).flat_map(|(topic, of)| {
+            let moving = (0..).zip(&of.partitions).filter(|(_, of)| !of.adding_replicas.is_empty() || !of.removing_replicas.is_empty());
+            moving.map(|(index, _)| TopicPartition::new(topic, index))
+        })
+    }
+
     /// Takes a command's output, or returns `None` if it is not available yet. The output is empty if the command prints nothing.
     pub fn take_answer(&mut self, id: CommandId) -> Option<Vec<String>> {
         self.answers.take_output(id)

@@ -101,9 +101,10 @@ impl Promise {
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
             Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart]),
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
-            Promise::EffectOnce => {
-                (&[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput], &[F::PlainCommit, F::UncertainEffect, F::SharedClientId])
-            }
+            Promise::EffectOnce => (
+                &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],
+                &[F::PossibleOmission, F::PlainCommit, F::UncertainEffect, F::SharedClientId],
+            ),
             Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId]),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
@@ -131,6 +132,7 @@ impl Promise {
         match self {
             Promise::NothingLost => coverage.acknowledged,
             Promise::WriteWithin(_) => report.total(|tally| tally.acknowledged),
+            Promise::KeyOrder if !coverage.has_repeated_key => 0,
             Promise::StoredOnce | Promise::KeyOrder => coverage.stored,
             Promise::NothingReadLost => coverage.read,
             Promise::ReadWithin(_) => report.total(|tally| tally.read),

@@ -297,6 +297,7 @@ impl Audit {
                     of.transactions.batches.push(TransactionalBatch {
                         producer_id,
                         sender,
+                        is_external: client.is_some(),
                         offsets,
                         digests: digests.clone(),
                         appended: when,

@@ -83,6 +83,8 @@ pub enum Finding {
     PendingReads,
     /// A pipeline may have processed input records twice or not at all, and its output does not show it.
     UncertainEffect,
+    /// After an abort, a pipeline neither read its input again nor had the usual number of outputs. It may filter or summarize records.
+    PossibleOmission,
     /// A pipeline committed offsets outside of its transactions.
     PlainCommit,
     /// A fault struck a request that an external producer must complete before it writes.
@@ -96,7 +98,7 @@ pub enum Finding {
 impl Finding {
     /// Whether this doubt may hide the loss of an acknowledged record.
     pub(crate) fn may_be_loss(self) -> bool {
-        matches!(self, Finding::UncertainLoss | Finding::Unreplicated | Finding::HangingTransaction)
+        matches!(self, Finding::UncertainLoss | Finding::Unreplicated | Finding::HangingTransaction | Finding::PossibleOmission)
     }
 }
 

@@ -150,6 +150,8 @@ pub struct ClientImpactReport {
 pub struct Coverage {
     /// The stored records, without lost ones and those of transactions that are not committed.
     pub stored: u64,
+    /// Whether two of them have the same producer, partition and key, or may have.
+    pub has_repeated_key: bool,
     /// The distinct records that were acknowledged, and those that were read. Records of transactions count once they are committed.
     pub acknowledged: u64,
     pub read: u64,

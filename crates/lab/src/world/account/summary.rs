@@ -38,7 +38,10 @@ impl ClientAccounting {
         let mut tallies = self.tallies.clone();
         self.add_ongoing_ack_waits(world, now, &mut tallies);
         self.add_ongoing_read_waits(world, now, &mut tallies);
-        self.add_unstarted_consumers(world, now, &mut tallies);
+        for (client, partition) in self.unstarted_consumers(world) {
+            let case = WorstCase { client: Some(client), ..WorstCase::of_record(&partition, -1, None, now) };
+            tallies.findings.add(Finding::NeverStarted, 1, Some(case));
+        }
         self.holes.cases(world).for_each(|hole| tallies.findings.add(Finding::Gap, 1, Some(hole)));
         let coverage = Coverage {
             partitions: self.leaders.report(now, &mut tallies.findings),
@@ -144,22 +147,20 @@ impl ClientAccounting {
     }
 
     /// Finds the simulated consumers that have never come to a partition with records, for example because they are cut off.
-    fn add_unstarted_consumers(&self, world: &World, now: Micros, tallies: &mut Tallies) {
+    pub(crate) fn unstarted_consumers(&self, world: &World) -> Vec<(ReportedClient, TopicPartition)> {
+        let mut unstarted = Vec::new();
         for (node, consumer) in world.consumers().filter(|(node, _)| world.is_up(**node)) {
-            let (partitions, client) = match (&consumer.subscription, &consumer.group) {
+            let (mut partitions, client): (Vec<_>, _) = match (&consumer.subscription, &consumer.group) {
                 (SubscriptionSpec::Topics(topics), Some(group)) => {
                     (topics.iter().flat_map(|topic| world.partitions(topic)).collect(), ReportedClient::Group(group.clone()))
                 }
                 (SubscriptionSpec::Partitions(partitions), _) => (partitions.clone(), ReportedClient::Consumer(*node)),
                 (SubscriptionSpec::Topics(_), None) => continue,
             };
-            for partition in &partitions {
-                if self.partitions.get(partition).is_some_and(|of| of.end > 0 && !of.readers.contains_key(&client)) {
-                    let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, -1, None, now) };
-                    tallies.findings.add(Finding::NeverStarted, 1, Some(case));
-                }
-            }
+            partitions.retain(|partition| self.partitions.get(partition).is_some_and(|of| of.end > 0 && !of.readers.contains_key(&client)));
+            unstarted.extend(partitions.into_iter().map(|partition| (client.clone(), partition)));
         }
+        unstarted
     }
 
     fn error_counts(&self, world: &World) -> Vec<ClientErrorCount> {
@@ -180,11 +181,7 @@ impl ClientAccounting {
             let repeats = client.repeats.iter().filter(|repeat| repeat.max_count >= MIN_REPORTED_REPEATS);
             notes.extend(repeats.map(|of| Note::RepeatedRequest { client: client.name.clone(), api: of.api, count: of.max_count }));
         }
-        let mut moving = Vec::new();
-        for (topic, of) in world.metadata().into_iter().flat_map(|image| &image.topics) {
-            let partitions = (0..).zip(&of.partitions).filter(|(_, of)| !of.adding_replicas.is_empty() || !of.removing_replicas.is_empty());
-            moving.extend(partitions.map(|(index, _)| TopicPartition::new(topic, index)));
-        }
+        let moving: Vec<_> = world.reassigning_partitions().collect();
         notes.extend((!moving.is_empty()).then_some(Note::Reassigning(moving)));
         notes
     }

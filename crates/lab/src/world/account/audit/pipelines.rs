@@ -4,12 +4,15 @@
 
 use super::groups::{GroupProgress, TransactionalCommit};
 use super::transactions::{TransactionOutcome, TransactionalBatch};
-use crate::kafka::record::TopicPartition;
+use crate::kafka::record::{RecordDigest, TopicPartition};
 use crate::world::account::finding::{Finding, Findings, WorstCase};
 use crate::world::account::report::ReportedClient;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
+
+/// How many inputs must have shown an application's number of outputs per input before a lower number counts as an omission.
+const MIN_INPUTS_FOR_RATIO: u64 = 10;
 
 /// A group's progress in an input partition.
 pub(super) struct Input<'a> {
@@ -48,8 +51,12 @@ pub(super) struct Pipelines<'a> {
     committed: BTreeMap<u64, u32>,
 }
 
+fn digests(batch: &TransactionalBatch) -> impl Iterator<Item = &RecordDigest> {
+    batch.digests.iter().flat_map(|digests| digests.iter())
+}
+
 fn contents(batch: &TransactionalBatch) -> impl Iterator<Item = u64> {
-    batch.digests.iter().flat_map(|digests| digests.iter()).map(|digest| digest.content)
+    digests(batch).map(|digest| digest.content)
 }
 
 impl<'a> Pipelines<'a> {
@@ -110,6 +117,7 @@ impl<'a> Pipelines<'a> {
         let unrepeated = self.batches(TransactionOutcome::Aborted).filter(|batch| !is_sent_again(batch));
         let with_unrepeated: BTreeSet<i64> = unrepeated.clone().map(|batch| batch.producer_id).collect();
         let events = unrepeated.map(|batch| (batch.appended.fact, Some(batch))).chain(aborts.iter().map(|number| (*number, None)));
+        let committed_keys: BTreeSet<_> = self.batches(TransactionOutcome::Committed).flat_map(digests).map(|digest| digest.key).collect();
         let mut reported = BTreeSet::new();
         for (number, batch) in events {
             // Another producer may take over the input. If the aborting one has never committed, any input can be its own.
@@ -119,8 +127,16 @@ impl<'a> Pipelines<'a> {
                 let Some((producer, commit)) = next.filter(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < number)) else {
                     continue;
                 };
-                let finding = match (batch, sizes.lacks_output(*producer, commit, aborting.unwrap_or(*producer))) {
-                    (Some(batch), true) if batch.digests.is_some() => Finding::NoEffect,
+                let aborting = aborting.unwrap_or(*producer);
+                // A filter or a summarizer that repeats its work from memory also has few outputs. It would use the same keys again.
+                let is_certain = |batch: &TransactionalBatch| {
+                    !batch.is_external
+                        || digests(batch).any(|digest| !committed_keys.contains(&digest.key))
+                        || sizes.proves_omission(*producer, commit, aborting, batch.offsets.to - batch.offsets.from)
+                };
+                let finding = match (batch, sizes.lacks_output(*producer, commit, aborting)) {
+                    (Some(batch), true) if batch.digests.is_some() && is_certain(batch) => Finding::NoEffect,
+                    (Some(batch), true) if batch.digests.is_some() => Finding::PossibleOmission,
                     (None, false) => continue,
                     _ => Finding::UncertainEffect,
                 };
@@ -139,16 +155,17 @@ impl<'a> Pipelines<'a> {
     }
 
     fn transaction_sizes(&self) -> TransactionSizes {
-        let mut sizes = BTreeMap::<_, (u64, u64)>::new();
+        let mut sizes = BTreeMap::<_, TransactionSize>::new();
         for Input { progress, advances, .. } in self.inputs {
             for (producer, commit) in advances {
-                sizes.entry((*producer, commit.when.fact)).or_default().0 += progress.read.within(commit.offsets.clone()).len();
+                let size = sizes.entry((*producer, commit.when.fact)).or_default();
+                size.inputs += progress.read.within(commit.offsets.clone()).len();
+                size.has_backlog |= commit.has_backlog;
             }
         }
         for batch in self.batches(TransactionOutcome::Committed) {
-            if let Some((_, (_, outputs))) = sizes.range_mut((batch.producer_id, batch.appended.fact)..(batch.producer_id, u64::MAX)).next()
-            {
-                *outputs += (batch.offsets.to - batch.offsets.from) as u64;
+            if let Some((_, size)) = sizes.range_mut((batch.producer_id, batch.appended.fact)..(batch.producer_id, u64::MAX)).next() {
+                size.outputs += (batch.offsets.to - batch.offsets.from) as u64;
             }
         }
         TransactionSizes(sizes)
@@ -179,19 +196,45 @@ fn find_overlapping_commits(input: &Input, duplicating: &BTreeSet<i64>, findings
     }
 }
 
-/// The numbers of inputs and outputs of each committed transaction, by its producer id and the number of its commit's fact.
-struct TransactionSizes(BTreeMap<(i64, u64), (u64, u64)>);
+#[derive(Clone, Copy, Default)]
+struct TransactionSize {
+    inputs: u64,
+    outputs: u64,
+    has_backlog: bool,
+}
+
+/// The size of each committed transaction, by its producer id and the number of its commit's fact.
+struct TransactionSizes(BTreeMap<(i64, u64), TransactionSize>);
 
 impl TransactionSizes {
-    /// Whether a transaction has too few outputs for its inputs. An application may have repeated aborted work from memory, with outputs
-    /// that differ. So the other transactions, of this producer and of the one that aborted, must show how many outputs to expect.
-    fn lacks_output(&self, producer: i64, commit: &TransactionalCommit, aborting: i64) -> bool {
+    /// The size of a transaction, and those of the other transactions of its producer and of the one that aborted.
+    fn compare(
+        &self,
+        producer: i64,
+        commit: &TransactionalCommit,
+        aborting: i64,
+    ) -> (TransactionSize, impl Iterator<Item = &TransactionSize> + Clone) {
         let own = (producer, commit.when.fact);
-        let others = || self.0.iter().filter(|(key, _)| **key != own && [producer, aborting].contains(&key.0)).map(|(_, sizes)| *sizes);
-        let per_input = others().find_map(|(inputs, outputs)| outputs.checked_div(inputs)).unwrap_or(1);
-        match self.0.get(&own).copied().unwrap_or_default() {
-            (_, 0) => others().all(|(_, outputs)| outputs > 0),
-            (inputs, outputs) => outputs < per_input * inputs && others().all(|(inputs, outputs)| outputs == per_input * inputs),
+        let others = self.0.iter().filter(move |(key, _)| **key != own && [producer, aborting].contains(&key.0));
+        (self.0.get(&own).copied().unwrap_or_default(), others.map(|(_, size)| size))
+    }
+
+    /// Whether a transaction has too few outputs for its inputs. An application may have repeated aborted work from memory, with outputs
+    /// that differ. So the other transactions must show how many outputs to expect.
+    fn lacks_output(&self, producer: i64, commit: &TransactionalCommit, aborting: i64) -> bool {
+        let (own, mut others) = self.compare(producer, commit, aborting);
+        let per_input = others.clone().find_map(|other| other.outputs.checked_div(other.inputs)).unwrap_or(1);
+        match own.outputs {
+            0 => others.all(|other| other.outputs > 0),
+            outputs => outputs < per_input * own.inputs && others.all(|other| other.outputs == per_input * other.inputs),
         }
+    }
+
+    /// Whether a transaction that lacks output can't have repeated `aborted` outputs. Either it has fewer, or the other transactions show
+    /// that the application neither filters nor summarizes. One that had only a single input to work with does not show that.
+    fn proves_omission(&self, producer: i64, commit: &TransactionalCommit, aborting: i64, aborted: i64) -> bool {
+        let (own, others) = self.compare(producer, commit, aborting);
+        let inputs: u64 = others.filter(|other| other.inputs > 1 || other.has_backlog).map(|other| other.inputs).sum();
+        own.outputs < aborted.unsigned_abs() || inputs >= MIN_INPUTS_FOR_RATIO
     }
 }

@@ -198,6 +198,14 @@ impl Records {
         found
     }
 
+    /// Whether a producer has stored two records with the same key in a partition.
+    pub(super) fn has_repeated_key(&self, counts: &impl Fn(&StoredCopy) -> bool) -> bool {
+        self.keys.values().filter(|history| history.appends.len() > 1).any(|history| {
+            let mut stored = history.appends.iter().filter(|(identity, _, index)| counts(&self.records[identity].copies[*index]));
+            stored.next().is_some_and(|(first, ..)| stored.any(|(other, ..)| other != first || self.has_equal_records))
+        })
+    }
+
     /// Counts the keys that a producer has stored in several partitions, and returns a record of one of them.
     pub(super) fn keys_in_several_partitions(&self, counts: &impl Fn(&StoredCopy) -> bool) -> (Option<&StoredCopy>, u64) {
         let no_key = RecordDigest::new(None, None).key;

@@ -163,6 +163,7 @@ impl TopicAudit {
         summary.tallies.findings.add(Finding::KeyInSeveralPartitions, count, moved.map(case));
         let unidentified = fates.values().map(|fates| fates.audit.unidentified.intersection(&fates.stored).len()).sum();
         summary.tallies.findings.add(Finding::UnknownContents, unidentified, None);
+        summary.coverage.has_repeated_key |= unidentified > 0 || self.records.has_repeated_key(&counts);
         if self.has_failed_writes {
             summary.tallies.findings.add(Finding::UncertainOrder, unidentified + u64::from(self.records.has_equal_records), None);
         }

@@ -9,6 +9,7 @@ use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 pub(super) struct TransactionalBatch {
     pub(super) producer_id: i64,
     pub(super) sender: Option<NodeId>,
+    pub(super) is_external: bool,
     pub(super) offsets: OffsetRange,
     pub(super) digests: Digests,
     pub(super) appended: FactAt,
