@@ -5,6 +5,7 @@
 //! `SEARCH_COVERAGE=200x500` tests 200 scopes with 500 schedules each, and `SEARCH_COVERAGE_SEED=1000` starts at another scope.
 
 use kafka_playground::lab::review::RunReview;
+use kafka_playground::lab::runner::{self, ScenarioResult};
 use kafka_playground::search::FaultSearch;
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
@@ -23,6 +24,8 @@ const BROKER_TIMEOUTS: &str = "broker.heartbeat.interval.ms=500 replica.lag.time
     replica.socket.timeout.ms=5000 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 group.initial.rebalance.delay.ms=0 \
     transaction.abort.timed.out.transaction.cleanup.interval.ms=1000";
 const PRODUCER_TIMEOUTS: &str = "request.timeout.ms=5000 delivery.timeout.ms=14000";
+const CONSUMER_TIMEOUTS: &str =
+    "session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=2000 request.timeout.ms=7000 metadata.max.age.ms=10000";
 /// How long a run continues after its last command.
 const SETTLE_DURATION: Micros = 30 * SECOND;
 
@@ -50,20 +53,19 @@ fn random_scope(rng: &mut Rng) -> SearchSpec {
     let producer = pick(rng, &["", "", "linger.ms=0", "acks=1", "acks=1 linger.ms=0", "enable.idempotence=false", transactional]);
     let promise =
         pick(rng, &["nothing-lost", "nothing-lost", "nothing-lost", "nothing-lost", "stored-once", "key-order", "nothing-read-lost"]);
-    let promise = if rng.ratio(1, 5) { pick(rng, &["read-once", "read-all", "online-within 12s", "write-within 12s"]) } else { promise };
-    let consumer = match promise.contains("read") {
-        true => {
-            "consumer c topics=t group=g session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=2000 request.timeout.ms=7000\n"
-        }
-        false => "",
-    };
+    let others = ["read-once", "read-all", "read-all", "read-within 25s", "online-within 12s", "write-within 12s"];
+    let promise = if rng.ratio(1, 4) { pick(rng, &others) } else { promise };
+    let reader = pick(rng, &["", "auto.offset.reset=earliest", "process=300ms"]);
+    let consumer =
+        if promise.contains("read") { format!("consumer c topics=t group=g {reader} {CONSUMER_TIMEOUTS}\n") } else { String::new() };
+    let change = if promise.contains("read") { pick(rng, &["", "", "", "partitions t 3\n"]) } else { "" };
     let earlier = if producer != transactional && rng.ratio(1, 2) { "produce p t value=earlier\n" } else { "" };
     let has_stream = producer != transactional && rng.ratio(1, 8);
     let stream = if has_stream { "rate p t 2/s key=a,b,c\n" } else { "" };
     let scenario = format!(
         "cluster brokers={brokers} seed={} {racks} {version} {BROKER_TIMEOUTS}\n\
          topic t replicas={placement} min.insync.replicas={min_isr} unclean.leader.election.enable={unclean}\n\
-         producer p {producer} {PRODUCER_TIMEOUTS}\n{consumer}wait 2s\n{earlier}{stream}wait {}ms\n",
+         producer p {producer} {PRODUCER_TIMEOUTS}\n{consumer}wait 2s\n{earlier}{stream}{change}wait {}ms\n",
         rng.below(1_000),
         1 + rng.below(3_000)
     );
@@ -160,8 +162,9 @@ fn random_schedule(rng: &mut Rng, spec: &SearchSpec, faults: &[Fault], start: Mi
     lines
 }
 
-fn breaks_promise(spec: &SearchSpec, base: &World, schedule: &[(Micros, String)]) -> bool {
-    let (mut world, mut account) = (base.clone(), ClientAccounting::begin(base));
+/// Judges the whole run as a report does. The search starts its accounting only at the end of the scenario.
+fn breaks_promise(spec: &SearchSpec, (base, account): &(World, ClientAccounting), schedule: &[(Micros, String)]) -> bool {
+    let (mut world, mut account) = (base.clone(), account.clone());
     let end = schedule.last().map_or(base.now, |(at, _)| *at) + SETTLE_DURATION;
     for (at, line) in schedule.iter().map(|(at, line)| (*at, Some(line))).chain([(end, None)]) {
         loop {
@@ -197,10 +200,11 @@ fn random_schedules_never_beat_the_search() {
         if matches!(outcome, SearchOutcome::NotTested(_)) {
             continue;
         }
-        let base = World::from_scenario(&spec.scenario).expect("a scenario");
-        let faults = faults_in_scope(spec, &base);
-        let breaking =
-            (0..schedules).map(|_| random_schedule(&mut rng, spec, &faults, base.now)).find(|one| breaks_promise(spec, &base, one));
+        let ScenarioResult { world, facts, .. } = runner::run(&spec.scenario);
+        let mut account = ClientAccounting::begin(&World::new());
+        account.on_facts(&world, &facts);
+        let (faults, start, base) = (faults_in_scope(spec, &world), world.now, (world, account));
+        let breaking = (0..schedules).map(|_| random_schedule(&mut rng, spec, &faults, start)).find(|one| breaks_promise(spec, &base, one));
         println!("scope {seed}: {outcome:?} with {} faults; broken at random: {}", search.level().faults, breaking.is_some());
         if outcome == SearchOutcome::Broken {
             confirmed += usize::from(breaking.is_some());

@@ -451,3 +451,33 @@ fn a_run_waits_for_a_group_that_has_yet_to_form() {
     let report = search(SearchSpec { promise: Promise::ReadAll, nodes, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) });
     assert_eq!(report.outcome(), SearchOutcome::Kept);
 }
+
+#[test]
+fn the_search_knows_the_readers_that_a_report_knows() {
+    // Why: it saw only the positions at the scenario's end, and cleared runs that `report` calls broken.
+    let outcome = |scenario: &str, promise, kind| {
+        search(SearchSpec { promise, lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[kind], 1) }).outcome()
+    };
+    let group = "cluster brokers=3\ntopic a replicas=1,2,3\nproducer p\nconsumer c topics=a group=g\nwait 20s\n";
+    for added in ["partitions a 2\n", "partitions a 2\nproduce p a partition=1 value=x\n"] {
+        for promise in [Promise::ReadAll, Promise::ReadWithin(30 * SECOND)] {
+            assert_eq!(outcome(&format!("{group}{added}"), promise, FaultKind::Stop), SearchOutcome::Broken, "{added}");
+        }
+    }
+    let restarts = format!("{group}produce p a value=x\nwait 100ms\nkill c\nafter 1s consumer c topics=a group=g\n");
+    assert_eq!(outcome(&restarts, Promise::ReadOnce, FaultKind::Stop), SearchOutcome::Broken);
+    let gone = format!("{group}consumer d topics=a group=h\nwait 10s\nclose d\n");
+    assert_eq!(outcome(&gone, Promise::ReadAll, FaultKind::Stop), SearchOutcome::NotTested(NotTestedReason::Undecided { faults: vec![] }));
+    let share =
+        "cluster brokers=3 uneven=on\ntopic o replicas=2,3,1\nproducer p enable.idempotence=false\nshare c topics=o group=g\nwait 18s\n";
+    let (promise, lasts) = (Promise::ReadWithin(20 * SECOND), vec![FaultDuration::For(34 * SECOND)]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(share, &[FaultKind::PowerLoss], 1) }).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_run_waits_for_a_consumer_that_is_too_slow_for_its_poll_interval() {
+    // Why: the run ended while the consumer was still processing, before it lost its partitions and read the records again.
+    let scenario = "cluster brokers=3\ntopic a replicas=1,2,3\nproducer p\nconsumer c topics=a group=g process=400s\nwait 10s\n";
+    let report = search(SearchSpec { promise: Promise::ReadOnce, ..spec(scenario, &[FaultKind::Kill], 1) });
+    assert_eq!((report.outcome(), found_faults(&report)), (SearchOutcome::Broken, vec![]));
+}

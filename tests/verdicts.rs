@@ -801,7 +801,7 @@ fn a_record_that_is_not_late_yet_is_not_in_time_either() {
 fn a_transaction_commits_for_a_consumer_that_assigns_its_partitions() {
     // Why: the producer sends those offsets, so the consumer's reads did not count for the group.
     assert_eq!(assert_verdict(include_str!("runs/assign-stored.txt"), "effect-once", (Kept, None)), 2);
-    assert_verdict(include_str!("runs/assign-rivals.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(include_str!("runs/assign-rivals.txt"), "effect-once", (NotTested, Some(Finding::UnattributedReads)));
     assert_verdict(include_str!("runs/assign-twice.txt"), "effect-once", (Broken, Some(Finding::EffectTwice)));
 }
 
@@ -838,6 +838,7 @@ fn few_outputs_after_an_abort_need_not_be_an_omission() {
     let summarizer = include_str!("runs/summarizer.txt");
     assert_verdict(summarizer, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     assert!(!run(summarizer).review().has_passed(), "a possible loss is no all-clear");
+    assert_verdict(include_str!("runs/dead-letter.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     assert_verdict(include_str!("runs/no-rewind.txt"), "effect-once", (Broken, Some(Finding::NoEffect)));
 }
 
@@ -847,4 +848,12 @@ fn an_order_needs_two_records_with_the_same_key() {
     let distinct = format!("{A} · produce p1 orders key=a value=1 · produce p1 orders key=b value=2");
     assert_verdict(&distinct, "key-order", (NotTested, None));
     assert_verdict(&format!("{distinct} · produce p1 orders key=a value=3"), "key-order", (Kept, None));
+}
+
+#[test]
+fn a_restart_under_another_client_id_hides_nothing() {
+    // Why: a consumer with `assign` reveals its group only when it commits, so its earlier reads did not count.
+    assert_verdict(include_str!("runs/assign-from-start.txt"), "read-once", (Broken, Some(Finding::ReadTwice)));
+    assert_verdict(include_str!("runs/assign-uncommitted.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
+    assert_verdict(include_str!("runs/assign-after-abort.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }

@@ -186,6 +186,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 and another group read %1 with the same `client.id`, so their reads can't be told apart.",
             "그룹 %3|과 다른 그룹이 같은 `client.id`로 %1|을 읽어, 어느 그룹이 읽었는지 구별할 수 없습니다.",
         ),
+        Finding::UnattributedReads => (
+            "Group %3 read %1, and so did a consumer whose group is unknown. It may belong to the same group.",
+            "그룹 %3|이 읽은 %1|을, 그룹을 알 수 없는 컨슈머도 읽었습니다. 같은 그룹의 컨슈머일 수 있습니다.",
+        ),
         Finding::Unread => (
             "The run ended with %0 record|s still unread. Group %3 had not reached %1.",
             "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",
@@ -207,8 +211,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|이 %1|을 두 번 처리했거나 처리하지 않았을 수 있습니다. 출력만으로는 알 수 없습니다.",
         ),
         Finding::PossibleOmission => (
-            "After an abort, group %3 committed past %1 without reading it again, and with few outputs. Unless the application filters or summarizes, that input had no effect.",
-            "그룹 %3|은 트랜잭션을 중단한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했고, 출력도 적습니다. 레코드를 걸러 내거나 합치는 애플리케이션이 아니라면 그 입력은 반영되지 않았습니다.",
+            "After an abort, group %3 committed past %1 without reading it again, and with few outputs. Unless the application filtered, merged or diverted it, that input had no effect.",
+            "그룹 %3|은 트랜잭션을 중단한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했고, 출력도 적습니다. 애플리케이션이 걸러 내거나 합치거나 다른 곳으로 보낸 것이 아니라면 그 입력은 반영되지 않았습니다.",
         ),
         Finding::StillOffline => {
             ("%1 still had no leader when the run ended, after %2.", "실행이 끝날 때까지 %2 동안 %1에 리더가 없었습니다.")

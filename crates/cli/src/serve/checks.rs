@@ -60,7 +60,7 @@ impl PromiseChecks {
     /// Whether every promise's verdict is final, so that running longer cannot change it.
     pub(super) fn is_settled(&self, now: Micros) -> bool {
         self.checked_promises().iter().all(|promise| match promise {
-            Promise::ReadWithin(_) => !self.account.has_unread(),
+            Promise::ReadWithin(_) => self.account.waiting_readers().next().is_none(),
             Promise::WriteWithin(_) => !self.account.has_unacknowledged(),
             Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.has_offline(now),
             Promise::Answer { .. } => false,

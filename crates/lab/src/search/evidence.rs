@@ -55,7 +55,8 @@ pub enum NotTestedReason {
     NoFaultStruck,
     /// This `on` or `after` line of the scenario had no effect in any run.
     IdleLine(String),
-    /// Long after these faults had ended, the promise was still in doubt, for example because a group never read a record.
+    /// Long after these faults had ended, the promise was still in doubt, for example because a group never read a record. The list
+    /// is empty if that is so without any fault.
     Undecided {
         faults: Vec<String>,
     },
@@ -146,11 +147,14 @@ impl Evidence {
         }
     }
 
-    pub(super) fn on_run_with_faults(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
-        self.idle_lines.retain(|line| idle_lines(run).contains(line));
+    pub(super) fn on_verdict(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
         if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && run.active.is_empty() {
             self.undecided.get_or_insert_with(|| run.injections.iter().map(|injection| injection.fault.to_string()).collect());
         }
+        if run.injections.is_empty() {
+            return;
+        }
+        self.idle_lines.retain(|line| idle_lines(run).contains(line));
         match SearchOutcome::of(verdict) {
             SearchOutcome::Kept => self.kept_runs += 1,
             SearchOutcome::NotTested(_) => self.open_runs += 1,

@@ -158,9 +158,9 @@ impl FaultSearch {
     /// # Errors
     /// Fails if the spec's scenario, node names, `meanwhile` commands or promise are invalid.
     pub fn new(mut question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
-        let scenario = runner::run(&question.scenario);
-        let evidence = Evidence::of_scenario(&scenario);
-        let scope = Rc::new(Scope::new(scenario.into_world()?, &mut question)?);
+        let mut scenario = runner::run(&question.scenario);
+        let (evidence, facts) = (Evidence::of_scenario(&scenario), std::mem::take(&mut scenario.facts));
+        let scope = Rc::new(Scope::new(SearchRun::new(scenario.into_world()?, &facts, &question.promise), &mut question)?);
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
         let report = SearchReport {
@@ -363,9 +363,7 @@ impl FaultSearch {
     /// Evaluates the promise for a run that is over, and keeps the run's schedule if it is the mildest that breaks the promise.
     fn judge(&mut self, run: &SearchRun, schedule: impl FnOnce(&FaultSearch) -> Schedule) -> bool {
         let verdict = run.verdict(&self.scope.promise);
-        if !run.injections.is_empty() {
-            self.report.evidence.on_run_with_faults(run, &verdict);
-        }
+        self.report.evidence.on_verdict(run, &verdict);
         let wait = verdict.worst.as_ref().map(WorstCase::duration).filter(|_| self.best.is_none() && !run.injections.is_empty());
         let broken = match (SearchOutcome::of(&verdict), wait) {
             (SearchOutcome::Broken, _) => Some(schedule(self)),

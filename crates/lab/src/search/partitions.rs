@@ -10,7 +10,7 @@ use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::NodeId;
 use crate::world::World;
-use crate::world::command::Command;
+use crate::world::command::{Command, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -36,6 +36,8 @@ struct Reader {
     can_fail: bool,
     /// Whether its group has committed an offset, and whether that is the consumer's position. This decides where a restart resumes.
     committed: Option<bool>,
+    /// Whether it only subscribes to the topic, and no member of its group has been assigned the partition yet.
+    is_unassigned: bool,
 }
 
 /// Everything about a partition that decides what the faults do to it. Partitions that are more easily hurt sort first.
@@ -83,24 +85,29 @@ impl<'a> Classifier<'a> {
             fault.nodes.iter().for_each(|node| faults_by_node.entry(*node).or_default().push(fault));
         }
         let mut readers: BTreeMap<TopicPartition, BTreeSet<_>> = BTreeMap::new();
-        let mut add = |partition: TopicPartition, node: &NodeId, committed| {
+        let mut add = |partition: TopicPartition, node: &NodeId, committed, is_unassigned| {
             if with_readers && world.is_up(*node) {
-                readers.entry(partition).or_default().insert(Reader {
-                    node: *node,
-                    can_fail: faults_by_node.contains_key(node),
-                    committed,
-                });
+                let can_fail = faults_by_node.contains_key(node);
+                readers.entry(partition).or_default().insert(Reader { node: *node, can_fail, committed, is_unassigned });
             }
         };
-        for (node, consumer) in world.consumers() {
+        let mut assigned = BTreeSet::new();
+        for (node, consumer) in world.consumers().filter(|(node, _)| with_readers && world.is_up(**node)) {
             let group = consumer.group.as_ref().and_then(|group| world.brokers.get(&world.coordinator(group)?)?.groups.describe(group));
             let offsets: BTreeMap<_, _> = group.into_iter().flat_map(|group| group.committed).collect();
             for (partition, position) in consumer.client.positions() {
-                add(partition.clone(), node, offsets.get(partition).map(|committed| Some(committed.offset) == position.valid_offset()));
+                let committed = offsets.get(partition).map(|committed| Some(committed.offset) == position.valid_offset());
+                add(partition.clone(), node, committed, false);
+                assigned.insert((&consumer.group, partition.clone()));
             }
         }
+        for (node, consumer) in world.consumers() {
+            let SubscriptionSpec::Topics(topics) = &consumer.subscription else { continue };
+            let partitions = topics.iter().flat_map(|topic| world.partitions(topic));
+            partitions.filter(|one| !assigned.contains(&(&consumer.group, one.clone()))).for_each(|one| add(one, node, None, true));
+        }
         for (node, share) in world.share_consumers() {
-            share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, node, None));
+            share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, node, None, false));
         }
         let lines: Vec<String> = world.deferred_lines().map(ToString::to_string).collect();
         let with_nodes = |word: &str| {

@@ -9,7 +9,7 @@ use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport};
+use crate::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise, When};
 use crate::world::promise::PromiseVerdict;
@@ -20,9 +20,10 @@ use std::rc::Rc;
 
 /// The shortest time that a run waits for a cluster that does not recover.
 const MIN_RECOVERY_TIMEOUT: Micros = 30 * SECOND;
-/// How much longer a run waits for a group that has no coordinator. The coordinator's partition may get a leader only in a periodic
-/// election (`leader.imbalance.check.interval.seconds`), and the group then starts without its offsets.
-const COORDINATOR_RECOVERY_DURATION: Micros = 300 * SECOND;
+/// How much longer a run waits for a group that has no coordinator or does not read. The coordinator's partition may get a leader only in a
+/// periodic election (`leader.imbalance.check.interval.seconds`), and a consumer may notice a new partition only when it refreshes its
+/// metadata (`metadata.max.age.ms`).
+const GROUP_RECOVERY_DURATION: Micros = 300 * SECOND;
 /// An ack within this time shows that the faults did not affect the record. A stream that sends at least this often would soon be affected.
 const PROMPT_DURATION: Micros = SECOND;
 
@@ -85,8 +86,10 @@ pub(super) struct SearchRun {
     /// How long the run continues after `calm_at`, at least and at most.
     min_duration: Micros,
     recovery_timeout: Micros,
-    /// Whether a fault that lasts for good had left a removed consumer behind at the end of `recovery_timeout`.
+    /// Whether a consumer was still removed from its group, or behind, at the end of `recovery_timeout`.
     awaits_members: bool,
+    /// Whether `calm_at` has been postponed for a consumer that is too slow for its `max.poll.interval.ms`.
+    has_awaited_slow_poll: bool,
     /// The trouble before the first fault.
     initial_trouble: Trouble,
     checked_at: Micros,
@@ -95,8 +98,8 @@ pub(super) struct SearchRun {
 }
 
 impl SearchRun {
-    /// Creates a run that starts at the world's current time.
-    pub(super) fn new(world: World, promise: &Promise) -> SearchRun {
+    /// Creates a run that starts at the world's current time. `facts` are those that led there.
+    pub(super) fn new(world: World, facts: &[TraceEntry], promise: &Promise) -> SearchRun {
         // Consumers cannot affect whether an acknowledged record is stored. Ignoring them makes more states equal.
         let follows_readers = *promise != Promise::NothingLost;
         let longest = durations::timeouts(&world).last().copied().max(promise.time_limit()).unwrap_or_default();
@@ -104,7 +107,7 @@ impl SearchRun {
         let consumers = world.consumers().filter(|_| follows_readers).map(|(_, consumer)| consumer.client.config());
         let min_duration = consumers.map(|config| config.auto_commit_interval.max(config.heartbeat_interval)).max().unwrap_or_default();
         SearchRun {
-            account: ClientAccounting::begin(&world),
+            account: ClientAccounting::begin_after(&world, if promise.needs_readers() { facts } else { &[] }),
             follows_readers,
             milestones: ClientMilestones::default(),
             injections: Vec::new(),
@@ -119,6 +122,7 @@ impl SearchRun {
             min_duration,
             recovery_timeout: durations::outlasting(longest).max(MIN_RECOVERY_TIMEOUT),
             awaits_members: false,
+            has_awaited_slow_poll: false,
             initial_trouble: Trouble::count(&world, follows_readers),
             checked_at: world.now,
             awaited: None,
@@ -249,6 +253,7 @@ impl SearchRun {
                 continue;
             }
             self.checked_at = until;
+            self.await_slow_poll();
             match next_end {
                 Some((at, index)) if at <= until => return Some(Halt::FaultIsDue(index)),
                 _ if self.has_settled() => return Some(Halt::Over),
@@ -294,20 +299,43 @@ impl SearchRun {
         let since_calm = self.world.now - self.calm_at;
         if since_calm < self.min_duration || !self.active.is_empty() {
             self.awaits_members |= since_calm >= self.recovery_timeout && self.has_removed_members();
-            return since_calm >= self.recovery_timeout + if self.awaits_members { COORDINATOR_RECOVERY_DURATION } else { 0 };
+            return since_calm >= self.recovery_timeout + if self.awaits_members { GROUP_RECOVERY_DURATION } else { 0 };
         }
         let trouble = Trouble::count(&self.world, self.follows_readers);
         let is_healthy = !trouble.exceeds(&self.initial_trouble);
-        let has_lost_members = trouble.removed_members > self.initial_trouble.removed_members;
-        let timeout = self.recovery_timeout + if has_lost_members { COORDINATOR_RECOVERY_DURATION } else { 0 };
+        let has_unread = self.follows_readers && self.has_unread();
+        // A promise about a time is broken by the end of the recovery timeout.
+        self.awaits_members |= since_calm >= self.recovery_timeout
+            && (trouble.removed_members > self.initial_trouble.removed_members || (has_unread && self.settling_time.is_some()));
+        let timeout = self.recovery_timeout + if self.awaits_members { GROUP_RECOVERY_DURATION } else { 0 };
         let open = unanswered(&self.world);
         let is_answered = self.awaited.as_ref().is_some_and(|awaited| !awaited.iter().any(|record| open.contains(record)));
         self.awaited = is_healthy.then_some(open);
-        let has_unread = || self.account.has_unread() || !self.account.unstarted_consumers(&self.world).is_empty();
-        let has_recovered = is_healthy && is_answered && !(self.follows_readers && has_unread());
+        let has_recovered = is_healthy && is_answered && !has_unread;
         self.is_settling |= has_recovered;
         let is_settled = |time| self.world.now >= self.changed_at + time && self.world.reassigning_partitions().next().is_none();
         (has_recovered && self.initial_settling_time.is_none_or(is_settled)) || since_calm >= timeout
+    }
+
+    /// Whether a running consumer, or a group with one, has records to read.
+    fn has_unread(&self) -> bool {
+        let running = || self.world.clients.iter().filter(|(node, _)| self.world.is_up(**node));
+        let is_running = |reader: &ReportedClient| match reader {
+            ReportedClient::Group(group) => running().any(|(_, client)| client.group() == Some(group)),
+            ReportedClient::Consumer(node) | ReportedClient::Producer(node) => self.world.is_up(*node),
+        };
+        self.account.waiting_readers().any(is_running) || !self.account.unstarted_consumers(&self.world).is_empty()
+    }
+
+    /// Lets the run go on until a consumer has processed records that take it longer than `max.poll.interval.ms`. It does so only once,
+    /// because the consumer may then get the same records for ever.
+    fn await_slow_poll(&mut self) {
+        let consumers = self.world.consumers().filter(|_| self.follows_readers && !self.has_awaited_slow_poll).map(|(_, of)| &of.client);
+        let ends =
+            consumers.filter_map(|client| client.busy_until().filter(|until| client.max_poll_deadline().is_some_and(|at| at < *until)));
+        if let Some(until) = ends.max() {
+            (self.calm_at, self.has_awaited_slow_poll) = (self.calm_at.max(until), true);
+        }
     }
 
     /// Whether the last step is worth a fault of its own. While a run only waits for the scenario's faults to take effect, further records

@@ -8,7 +8,6 @@ use super::{SearchError, durations, traffic};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::what_if::LARGE_CLUSTER_BROKERS;
 use crate::sim::{Micros, NodeId};
-use crate::world::World;
 use crate::world::command::{Command, Promise};
 use crate::world::error::LineError;
 use std::collections::BTreeSet;
@@ -36,9 +35,8 @@ pub(super) struct Scope {
 }
 
 impl Scope {
-    /// Resolves `spec` for the world at the end of its scenario, and fills in the spec's default traffic and durations.
-    pub(super) fn new(world: World, spec: &mut SearchSpec) -> Result<Scope, SearchError> {
-        let base = SearchRun::new(world, &spec.promise);
+    /// Resolves `spec` for the run `base` at the end of its scenario, and fills in the spec's default traffic and durations.
+    pub(super) fn new(base: SearchRun, spec: &mut SearchSpec) -> Result<Scope, SearchError> {
         let (world, follows_readers) = (&base.world, base.follows_readers);
         let nodes = fault::resolve_nodes(world, &spec.nodes).map_err(SearchError::Nodes)?;
         let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));

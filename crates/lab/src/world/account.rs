@@ -131,6 +131,14 @@ pub struct ClientAccounting {
 impl ClientAccounting {
     /// Starts accounting at the world's current time, for all clients that are producing or consuming.
     pub fn begin(world: &World) -> ClientAccounting {
+        ClientAccounting::begin_after(world, &[])
+    }
+
+    /// Like [`ClientAccounting::begin`], but takes from the run's `facts` so far what the world does not show: how far groups have read
+    /// whose members are down or rebalancing, and the partitions that a group is expected to read but has no position in.
+    pub(crate) fn begin_after(world: &World, facts: &[TraceEntry]) -> ClientAccounting {
+        let mut earlier = ClientAccounting::default();
+        earlier.on_facts(world, facts);
         let mut account = ClientAccounting {
             since: world.now,
             audit: Audit::begin(world),
@@ -194,9 +202,10 @@ impl ClientAccounting {
                 reader.next = reader.next.max(Some(committed.offset));
             }
         }
+        account.continue_readers(world, earlier);
         for (partition, of) in account.partitions.iter_mut() {
             for (client, reader) in of.readers.iter_mut() {
-                reader.waits_since = reader.next.filter(|next| *next < of.end).map(|_| world.now);
+                reader.waits_since = reader.next.filter(|next| *next < of.end && !reader.is_done).map(|_| world.now);
                 if let (ReportedClient::Group(group), Some(next)) = (client, reader.next)
                     && !account.shared.contains(group)
                 {
@@ -319,12 +328,15 @@ impl ClientAccounting {
             }
             Fact::MemberJoined { group, .. } => _ = self.empty_groups.remove(group),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
-                let is_reset = producer_id.is_none() && self.empty_groups.contains(group);
+                let is_manual = self.offset_groups.values().any(|other| other == group);
+                let is_memberless = producer_id.is_none() && (is_manual || self.empty_groups.contains(group));
                 for (partition, offset) in offsets {
                     let client = ReportedClient::Group(group.clone());
                     if let Some(reader) = self.partitions.get_mut(partition).and_then(|partition| partition.readers.get_mut(&client)) {
+                        // The commits of a consumer with `assign` look like resets, except that they do not move back.
+                        let is_reset = is_memberless && *offset < if is_manual { reader.committed } else { reader.read_to };
                         reader.committed = reader.committed.max(*offset);
-                        if is_reset && *offset < reader.read_to {
+                        if is_reset {
                             (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
                         }
                     }
@@ -384,10 +396,10 @@ impl ClientAccounting {
         absent.map(|(client, (verb, other))| format!("{verb} {} {}", other.0, world.name(*client)))
     }
 
-    /// Whether any group, or any consumer without a group, has unread records.
-    pub fn has_unread(&self) -> bool {
-        let mut readers = self.partitions.values().flat_map(|of| &of.readers);
-        readers.any(|(client, reader)| reader.waits_since.is_some() && is_independent(&self.groups, client))
+    /// The groups and the consumers without a group that have unread records, once for each partition.
+    pub fn waiting_readers(&self) -> impl Iterator<Item = &ReportedClient> {
+        let readers = self.partitions.values().flat_map(|of| &of.readers);
+        readers.filter(|(client, reader)| reader.waits_since.is_some() && is_independent(&self.groups, client)).map(|(client, _)| client)
     }
 
     /// Whether clients cannot reach a leader of some partition at `now`.

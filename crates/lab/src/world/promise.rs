@@ -103,9 +103,9 @@ impl Promise {
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
             Promise::EffectOnce => (
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],
-                &[F::PossibleOmission, F::PlainCommit, F::UncertainEffect, F::SharedClientId],
+                &[F::PossibleOmission, F::PlainCommit, F::UncertainEffect, F::SharedClientId, F::UnattributedReads],
             ),
-            Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId]),
+            Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads]),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
                 &[F::HiddenWait, F::DelayedStart, F::OpenTransaction, F::PendingWrites],

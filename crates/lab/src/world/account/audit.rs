@@ -15,7 +15,7 @@ use crate::sim::{Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
-use groups::GroupProgress;
+use groups::{GroupProgress, UngroupedReads};
 use records::{Attempt, Identity, Origin, Records, StoredCopy};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -40,7 +40,7 @@ struct PartitionAudit {
     was_compacted: bool,
     groups: SortedMap<Rc<str>, GroupProgress>,
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
-    reads_without_group: SortedMap<NodeId, RecordSet>,
+    reads_without_group: SortedMap<NodeId, UngroupedReads>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -126,7 +126,7 @@ impl Audit {
         let of = self.topics.get(&partition.topic)?.partitions.get(&partition.partition)?;
         let unknown = GroupProgress::default();
         let progress = of.groups.get(group).unwrap_or(&unknown);
-        of.reads_without_group.iter().rfind(|(_, read)| progress.is_explained_by(read, offset)).map(|(node, _)| *node)
+        of.reads_without_group.iter().rfind(|(_, reads)| progress.is_explained_by(reads, offset)).map(|(node, _)| *node)
     }
 
     /// Lets a consumer that assigns its partitions itself read them for a group.
@@ -223,7 +223,7 @@ impl Audit {
                 let of = self.partition(partition);
                 ranges.iter().for_each(|range| of.read.add(*range));
                 if !of.groups.values().any(|progress| progress.members.contains(&node)) {
-                    ranges.iter().for_each(|range| of.reads_without_group.entry(node).or_default().add(*range));
+                    of.reads_without_group.entry(node).or_default().add(ranges, when);
                 }
                 if *isolation == Isolation::LastStable {
                     ranges.iter().for_each(|range| of.committed_reads.add(*range));
@@ -243,13 +243,7 @@ impl Audit {
             Fact::PositionReset { partition, offset } => self.groups(partition).for_each(|of| of.on_position(node, *offset, when)),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
-                    let PartitionAudit { groups, reads_without_group, .. } = self.partition(partition);
-                    let progress = groups.entry(group.clone()).or_default();
-                    // A transaction does not say which of several consumers with `assign` has read for it.
-                    let mut others = reads_without_group.values().filter(|_| progress.is_manual && producer_id.is_some());
-                    let has_rival = others.any(|read| !read.intersection(&progress.read).is_empty());
-                    progress.has_overlapping_readers |= has_rival;
-                    progress.on_commit(*offset, *producer_id, when);
+                    self.partition(partition).groups.entry(group.clone()).or_default().on_commit(*offset, *producer_id, when);
                 }
             }
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
@@ -273,9 +267,13 @@ impl Audit {
                 }
             }
             Fact::TopicDeleted { topic } => self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit))),
-            Fact::ConnectionLost { .. } | Fact::Disconnected | Fact::Stopped | Fact::RebalanceStarted { .. } => {
-                self.last_trouble = when.fact
+            Fact::Disconnected => {
+                self.last_trouble = when.fact;
+                for (_, of) in self.topics.iter_mut().flat_map(|(_, topic)| topic.partitions.iter_mut()) {
+                    of.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
+                }
             }
+            Fact::ConnectionLost { .. } | Fact::Stopped | Fact::RebalanceStarted { .. } => self.last_trouble = when.fact,
             fact if fact.kind() == FactKind::Fault => self.last_trouble = when.fact,
             _ => {}
         }
@@ -298,6 +296,7 @@ impl Audit {
                         producer_id,
                         sender,
                         is_external: client.is_some(),
+                        topic: partition.topic.clone(),
                         offsets,
                         digests: digests.clone(),
                         appended: when,

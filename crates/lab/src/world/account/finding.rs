@@ -67,6 +67,8 @@ pub enum Finding {
     KeyInSeveralPartitions,
     /// Several groups read a partition under one client id.
     SharedClientId,
+    /// A group whose consumers assign their partitions themselves read the same records as an external consumer whose group is unknown.
+    UnattributedReads,
     /// A group had not read records when the run ended.
     Unread,
     /// An external group that had never committed began anew, and did not go back to the records that it had fetched.
@@ -83,7 +85,7 @@ pub enum Finding {
     PendingReads,
     /// A pipeline may have processed input records twice or not at all, and its output does not show it.
     UncertainEffect,
-    /// After an abort, a pipeline neither read its input again nor had the usual number of outputs. It may filter or summarize records.
+    /// After an abort, a pipeline neither read its input again nor had the usual number of outputs. It may filter, merge or divert records.
     PossibleOmission,
     /// A pipeline committed offsets outside of its transactions.
     PlainCommit,

@@ -6,6 +6,7 @@ use super::report::{ClientWait, ReportedClient, Reread};
 use super::{ClientAccounting, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
+use crate::world::World;
 use crate::world::trace::TraceEntry;
 use std::ops::Range;
 use std::rc::Rc;
@@ -63,6 +64,24 @@ impl ReaderProgress {
 }
 
 impl ClientAccounting {
+    /// Takes over the simulated groups, and consumers without a group, from the accounting of the run so far. Their waits begin anew.
+    pub(super) fn continue_readers(&mut self, world: &World, earlier: ClientAccounting) {
+        for (partition, of) in &earlier.partitions {
+            for (client, before) in of.readers.iter().filter(|(client, _)| is_independent(&earlier.groups, client)) {
+                if before.owner.or(before.last.map(|(node, _)| node)).is_some_and(|node| earlier.outside.contains(&node)) {
+                    continue;
+                }
+                let readers = &mut self.partition(world, partition).readers;
+                let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress { since: world.now, ..before.clone() });
+                if reader.read_to < before.read_to {
+                    (reader.read_to, reader.furthest) = (before.read_to, before.furthest);
+                }
+            }
+        }
+        self.shared.extend(earlier.shared);
+        self.empty_groups = earlier.empty_groups;
+    }
+
     /// The readers that a read from `offset` counts for: the consumer itself and its group, if it has one.
     pub(super) fn readers_of(
         &self,
@@ -108,7 +127,7 @@ impl ClientAccounting {
             let own = readers.get(&ReportedClient::Consumer(node)).filter(|_| is_new).cloned().unwrap_or_default();
             let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress { is_done: true, ..Default::default() });
             // The consumer has read before its group was known.
-            let repeated = own.first.filter(|(first, _)| (reader.committed..reader.read_to).contains(first));
+            let repeated = own.first.filter(|(first, _)| *first < reader.read_to);
             let again = repeated.zip(reader.furthest).map(|((first, FactAt { at, fact }), (previous_reader, previous_read_at))| Reread {
                 partition: partition.clone(),
                 first,
@@ -118,7 +137,7 @@ impl ClientAccounting {
                 reader: node,
                 at,
                 is_owner: true,
-                was_committed: false,
+                was_committed: first < reader.committed,
                 fact,
             });
             (reader.read_to, reader.last) = (reader.read_to.max(own.read_to), own.last.or(reader.last));

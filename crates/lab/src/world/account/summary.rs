@@ -211,6 +211,10 @@ impl Summary<'_> {
         }
     }
 
+    pub(super) fn is_external(&self, node: NodeId) -> bool {
+        self.account.outside.contains(&node)
+    }
+
     pub(super) fn application_end(&self) -> Option<Micros> {
         self.account.application_end(self.world)
     }

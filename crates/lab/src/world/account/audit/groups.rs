@@ -6,6 +6,7 @@ use crate::world::account::history::FactAt;
 use crate::world::record_set::RecordSet;
 use std::collections::VecDeque;
 use std::ops::Range;
+use std::rc::Rc;
 
 /// Most groups use no transactions, and then their commits are never looked at. One is enough to raise a doubt.
 const MAX_PLAIN_COMMITS: usize = 100;
@@ -27,6 +28,20 @@ pub(super) struct TransactionalCommit {
     pub(super) follows_other_producer: bool,
     /// Whether the group had already fetched records beyond the new offset.
     pub(super) has_backlog: bool,
+}
+
+/// What a consumer outside of all groups has read.
+#[derive(Clone, Debug, Default)]
+pub(super) struct UngroupedReads {
+    pub(super) records: RecordSet,
+    fetches: Vec<(Rc<[OffsetRange]>, FactAt)>,
+}
+
+impl UngroupedReads {
+    pub(super) fn add(&mut self, ranges: &Rc<[OffsetRange]>, when: FactAt) {
+        ranges.iter().for_each(|range| self.records.add(*range));
+        self.fetches.push((ranges.clone(), when));
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -59,6 +74,8 @@ pub(super) struct GroupProgress {
     pub(super) transactional_commits: Vec<TransactionalCommit>,
     /// The commits outside of transactions that have moved the offset forward. Their producer id is -1.
     pub(super) plain_commits: Vec<TransactionalCommit>,
+    /// Whether the owner has disconnected since its latest read.
+    is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
     /// The owner's latest read: the reader, and the end of the read.
@@ -84,20 +101,23 @@ impl GroupProgress {
         GroupProgress { members: self.members.clone(), ..GroupProgress::assigned_at(0) }
     }
 
-    /// Makes a consumer that assigns its partitions itself the owner. `read` is what it has read before its group was known.
-    pub(super) fn adopt(&mut self, node: NodeId, read: &RecordSet) {
+    /// Makes a consumer that assigns its partitions itself the owner. `reads` is what it has read before its group was known.
+    pub(super) fn adopt(&mut self, node: NodeId, reads: &UngroupedReads) {
         self.assign(node, false);
         self.is_manual = true;
-        self.has_overlapping_readers |= !self.read.intersection(read).is_empty();
-        self.reading_from = read.lowest().map_or(self.reading_from, |first| first.offset);
-        self.read.add_all(read);
-        self.start = self.start.or(read.lowest().map(|first| first.offset));
-        self.position = read.last().map_or(self.position, |last| last.offset + 1);
+        reads.fetches.iter().for_each(|(ranges, when)| self.on_read(node, ranges, *when));
     }
 
-    /// Whether a consumer outside of the group must have read `read` for it, given that the group now commits `offset`.
-    pub(super) fn is_explained_by(&self, read: &RecordSet, offset: i64) -> bool {
-        (!self.was_assigned || self.is_empty || self.is_manual) && !read.within(self.position..offset).is_empty()
+    /// Whether a consumer outside of the group must have made `reads` for it, given that the group now commits `offset`.
+    pub(super) fn is_explained_by(&self, reads: &UngroupedReads, offset: i64) -> bool {
+        // What a former owner had fetched ahead does not explain the commit.
+        let committed = self.committed.map(|(offset, _)| offset).or(self.start).filter(|_| self.is_empty || self.is_owner_gone);
+        let unexplained = committed.unwrap_or(self.position)..offset;
+        (!self.was_assigned || self.is_empty || self.is_manual) && !reads.records.within(unexplained).is_empty()
+    }
+
+    pub(super) fn on_disconnected(&mut self, node: NodeId) {
+        self.is_owner_gone |= self.members.last() == Some(&node);
     }
 
     pub(super) fn assign(&mut self, node: NodeId, is_external: bool) {
@@ -106,7 +126,7 @@ impl GroupProgress {
         }
         self.members.retain(|member| *member != node);
         self.members.push(node);
-        (self.was_assigned, self.is_empty, self.is_manual) = (true, false, false);
+        (self.was_assigned, self.is_empty, self.is_manual, self.is_owner_gone) = (true, false, false, false);
     }
 
     /// Moves the position if `node` is the owner.
@@ -154,7 +174,7 @@ impl GroupProgress {
                 !offsets.is_empty()
             });
         }
-        self.last_read = Some((node, last.to));
+        (self.last_read, self.is_owner_gone) = (Some((node, last.to)), false);
         self.uncommitted_reads.extend(ranges.iter().map(|range| (range.from..range.to, when.fact)));
     }
 

@@ -19,6 +19,8 @@ pub(super) struct Input<'a> {
     partition: TopicPartition,
     group: &'a Rc<str>,
     pub(super) progress: &'a GroupProgress,
+    /// Whether a consumer whose group is unknown has read the same records. It may have repeated aborted work.
+    has_unattributed_reads: bool,
     /// The ids of the producers that have committed its offsets.
     producers: BTreeSet<i64>,
     /// The commits that move the offset forward, in their order, each with the producer whose output it stands for.
@@ -26,14 +28,19 @@ pub(super) struct Input<'a> {
 }
 
 impl<'a> Input<'a> {
-    pub(super) fn new(partition: TopicPartition, group: &'a Rc<str>, progress: &'a GroupProgress) -> Input<'a> {
+    pub(super) fn new(
+        partition: TopicPartition,
+        group: &'a Rc<str>,
+        progress: &'a GroupProgress,
+        has_unattributed_reads: bool,
+    ) -> Input<'a> {
         let producers: BTreeSet<i64> = progress.transactional_commits.iter().map(|commit| commit.producer_id).collect();
         // A commit outside of a transaction passes input whether or not its output is committed.
         let plain = progress.plain_commits.iter().flat_map(|commit| producers.iter().map(move |id| (*id, commit)));
         let transactional = progress.transactional_commits.iter().filter(|commit| !commit.offsets.is_empty());
         let mut advances: Vec<_> = plain.chain(transactional.map(|commit| (commit.producer_id, commit))).collect();
         advances.sort_by_cached_key(|(_, commit)| commit.when.fact);
-        Input { partition, group, progress, producers, advances }
+        Input { partition, group, progress, has_unattributed_reads, producers, advances }
     }
 
     fn report(&self, findings: &mut Findings, finding: Finding, offsets: Range<i64>, commit: &TransactionalCommit) {
@@ -122,17 +129,19 @@ impl<'a> Pipelines<'a> {
         for (number, batch) in events {
             // Another producer may take over the input. If the aborting one has never committed, any input can be its own.
             let aborting = batch.map(|batch| batch.producer_id).filter(|id| self.inputs.iter().any(|input| input.producers.contains(id)));
-            for input in self.inputs.iter().filter(|input| aborting.is_none_or(|id| input.producers.contains(&id))) {
+            let inputs = self.inputs.iter().filter(|input| !input.has_unattributed_reads);
+            for input in inputs.filter(|input| aborting.is_none_or(|id| input.producers.contains(&id))) {
                 let next = input.advances.get(input.advances.partition_point(|(_, commit)| commit.when.fact < number));
                 let Some((producer, commit)) = next.filter(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < number)) else {
                     continue;
                 };
                 let aborting = aborting.unwrap_or(*producer);
-                // A filter or a summarizer that repeats its work from memory also has few outputs. It would use the same keys again.
+                let (own, others) = sizes.compare(*producer, commit, aborting);
+                // A filter or a summarizer that repeats its work from memory also has few outputs, but it would use the same keys again.
                 let is_certain = |batch: &TransactionalBatch| {
-                    !batch.is_external
-                        || digests(batch).any(|digest| !committed_keys.contains(&digest.key))
-                        || sizes.proves_omission(*producer, commit, aborting, batch.offsets.to - batch.offsets.from)
+                    let has_lost_key = digests(batch).any(|digest| !committed_keys.contains(&digest.key));
+                    let is_smaller = own.outputs < (batch.offsets.to - batch.offsets.from) as u64;
+                    !own.has_other_topic && (!batch.is_external || has_lost_key || is_smaller || shows_ratio(others.clone()))
                 };
                 let finding = match (batch, sizes.lacks_output(*producer, commit, aborting)) {
                     (Some(batch), true) if batch.digests.is_some() && is_certain(batch) => Finding::NoEffect,
@@ -163,9 +172,11 @@ impl<'a> Pipelines<'a> {
                 size.has_backlog |= commit.has_backlog;
             }
         }
+        let aborted_topics: BTreeSet<_> = self.batches(TransactionOutcome::Aborted).map(|batch| &batch.topic).collect();
         for batch in self.batches(TransactionOutcome::Committed) {
             if let Some((_, size)) = sizes.range_mut((batch.producer_id, batch.appended.fact)..(batch.producer_id, u64::MAX)).next() {
                 size.outputs += (batch.offsets.to - batch.offsets.from) as u64;
+                size.has_other_topic |= !aborted_topics.contains(&batch.topic);
             }
         }
         TransactionSizes(sizes)
@@ -201,6 +212,8 @@ struct TransactionSize {
     inputs: u64,
     outputs: u64,
     has_backlog: bool,
+    /// Whether it wrote to a topic without aborted records, such as a dead-letter topic.
+    has_other_topic: bool,
 }
 
 /// The size of each committed transaction, by its producer id and the number of its commit's fact.
@@ -229,12 +242,9 @@ impl TransactionSizes {
             outputs => outputs < per_input * own.inputs && others.all(|other| other.outputs == per_input * other.inputs),
         }
     }
+}
 
-    /// Whether a transaction that lacks output can't have repeated `aborted` outputs. Either it has fewer, or the other transactions show
-    /// that the application neither filters nor summarizes. One that had only a single input to work with does not show that.
-    fn proves_omission(&self, producer: i64, commit: &TransactionalCommit, aborting: i64, aborted: i64) -> bool {
-        let (own, others) = self.compare(producer, commit, aborting);
-        let inputs: u64 = others.filter(|other| other.inputs > 1 || other.has_backlog).map(|other| other.inputs).sum();
-        own.outputs < aborted.unsigned_abs() || inputs >= MIN_INPUTS_FOR_RATIO
-    }
+/// Whether these transactions show that an application does not filter or summarize. One that had only a single input does not show it.
+fn shows_ratio<'a>(sizes: impl Iterator<Item = &'a TransactionSize>) -> bool {
+    sizes.filter(|size| size.inputs > 1 || size.has_backlog).map(|size| size.inputs).sum::<u64>() >= MIN_INPUTS_FOR_RATIO
 }

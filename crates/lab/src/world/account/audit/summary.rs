@@ -62,7 +62,10 @@ impl Audit {
                     summary.tallies.findings.add(Finding::HangingTransaction, fates.unmarked.len(), case);
                 }
                 let groups = fates.audit.groups.iter().filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member);
-                inputs.extend(groups.map(|(group, progress)| Input::new(fates.partition.clone(), group, progress)));
+                for (group, progress) in groups {
+                    let has_unattributed_reads = !fates.unattributed_reads(progress, summary).is_empty();
+                    inputs.push(Input::new(fates.partition.clone(), group, progress, has_unattributed_reads));
+                }
                 if !fates.losses.acknowledged.is_empty() {
                     let outputs: RecordSet = fates.audit.transactions.batches.iter().map(|batch| batch.offsets).collect();
                     let lost = fates.losses.acknowledged.intersection(&outputs);
@@ -263,6 +266,8 @@ impl<'a> Fates<'a> {
         if progress.has_shared_member {
             return summary.tallies.findings.add(Finding::SharedClientId, expected.len(), case(&expected, &|_| None));
         }
+        let unattributed = self.unattributed_reads(progress, summary);
+        summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
         let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();
         read.add_all(&progress.read);
         let unread = self.not_compacted(world, expected.without(&read));
@@ -293,6 +298,15 @@ impl<'a> Fates<'a> {
         summary.coverage.read_by_groups += progress.read.without(&self.aborted).without(&self.open).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
         summary.coverage.transactional_inputs += expected.within(0..committed).len();
+    }
+
+    /// The records that a group with `assign` has read, and also an external consumer whose group is unknown and may be the same.
+    fn unattributed_reads(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+        let mut records = RecordSet::default();
+        for (_, reads) in self.audit.reads_without_group.iter().filter(|(node, _)| progress.is_manual && summary.is_external(**node)) {
+            records.add_all(&reads.records.intersection(&progress.read));
+        }
+        records
     }
 
     /// Leaves out the records that compaction has removed. A consumer need not read those.

@@ -1,6 +1,6 @@
 //! The transactional batches of a partition, and what their markers made of them.
 
-use crate::kafka::record::{Digests, OffsetRange};
+use crate::kafka::record::{Digests, OffsetRange, Topic};
 use crate::sim::{NodeId, SortedMap};
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
@@ -10,6 +10,7 @@ pub(super) struct TransactionalBatch {
     pub(super) producer_id: i64,
     pub(super) sender: Option<NodeId>,
     pub(super) is_external: bool,
+    pub(super) topic: Topic,
     pub(super) offsets: OffsetRange,
     pub(super) digests: Digests,
     pub(super) appended: FactAt,
