@@ -10,6 +10,7 @@ mod layout;
 mod narration;
 mod outside_cards;
 mod outside_reports;
+mod overwritten;
 mod paste;
 mod questions;
 mod scene;

@@ -25,7 +25,7 @@ const PIPELINE: &str = "cluster brokers=3 · topic in replicas=1,2,3 · topic ou
     · produce seed in value=a · wait 1s · begin tx · produce tx out value=A";
 
 /// Runs a scenario whose lines are separated by ` · `.
-fn run(scenario: &str) -> Lab {
+pub(crate) fn run(scenario: &str) -> Lab {
     Player::open(&scenario.replace(" · ", "\n")).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
 }
 
@@ -35,7 +35,7 @@ fn report(lab: &Lab) -> String {
 }
 
 #[track_caller]
-fn assert_verdict(scenario: &str, promise: &str, expected: (Outcome, Option<Finding>)) -> u64 {
+pub(crate) fn assert_verdict(scenario: &str, promise: &str, expected: (Outcome, Option<Finding>)) -> u64 {
     let lab = run(&format!("{scenario} · promise {promise}"));
     let review = lab.review();
     let verdict = &review.verdicts[0];
@@ -45,7 +45,7 @@ fn assert_verdict(scenario: &str, promise: &str, expected: (Outcome, Option<Find
 }
 
 #[track_caller]
-fn assert_says(lab: &Lab, parts: &[&str]) {
+pub(crate) fn assert_says(lab: &Lab, parts: &[&str]) {
     let report = report(lab);
     parts.iter().for_each(|part| assert!(report.contains(part), "{part:?} is not in:\n{report}"));
 }
@@ -856,4 +856,19 @@ fn a_restart_under_another_client_id_hides_nothing() {
     assert_verdict(include_str!("runs/assign-from-start.txt"), "read-once", (Broken, Some(Finding::ReadTwice)));
     assert_verdict(include_str!("runs/assign-uncommitted.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
     assert_verdict(include_str!("runs/assign-after-abort.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn a_first_read_below_the_highest_offset_is_no_repetition() {
+    // Why: only the highest offset was remembered, so the report quoted a read that had never happened.
+    let scenario = format!(
+        "{A} · topic out · producer tx transactional.id=t · produce p1 orders value=old count=10 \
+         · consumer c topics=orders group=g enable.auto.commit=false max.poll.records=1 process=1s · wait 5s · produce p1 orders value=new · wait 2s"
+    );
+    let successor = "close c · consumer d topics=orders group=g auto.offset.reset=earliest max.poll.records=1 process=1s";
+    assert_verdict(&format!("{scenario} · {successor} · wait 6s"), "read-once", (Kept, None));
+    assert_eq!(assert_verdict(&format!("{scenario} · {successor} · wait 20s"), "read-once", (Broken, Some(Finding::ReadTwice))), 1);
+    let process = |value| format!("begin tx · produce tx out value={value} · offsets tx c · commit tx");
+    let backwards = format!("{scenario} · {} · seek c orders-0 0 · wait 700ms · poll c off · {}", process("NEW"), process("OLD"));
+    assert_verdict(&backwards, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }

@@ -158,6 +158,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The run ended while the leader of %1 was down or cut off, and some replica lacks %0 acknowledged record|s. Let it run until that is over.",
             "%1의 리더가 멈추거나 단절된 채로 실행이 끝났고, ack를 받은 레코드 %0개가 일부 복제본에 없습니다. 장애가 끝날 때까지 실행해 보세요.",
         ),
+        Finding::DivergedReplicas => (
+            "The replicas hold different records at %1. Which of them is lost depends on the leader.",
+            "복제본마다 %1의 레코드가 다릅니다. 어느 레코드가 유실되는지는 리더에 따라 달라집니다.",
+        ),
         Finding::UncertainLoss => (
             "%1 was acknowledged and is gone, but an equal record is stored. Unless both are the same record, it is lost. Give each record a unique value.",
             "%1|은 ack를 받았지만 사라졌고, 내용이 같은 레코드가 저장돼 있습니다. 둘이 같은 레코드가 아니라면 유실입니다. 레코드마다 값을 다르게 하세요.",

@@ -99,6 +99,8 @@ def key_order(history, first_copy, acked, aborted):
     for send in history.sends:
         if send.value not in aborted:
             by_key[send.producer, send.partition, send.key].append(send)
+    if all(sum(send.value in first_copy for send in sends) < 2 for sends in by_key.values()):
+        found.checked, found.unseen = 0, len(aborted)  # An aborted record that has no marker can still count in a report.
     for earlier, later in (pair for sends in by_key.values() for pair in combinations(sends, 2)):
         if earlier.value in first_copy:
             if later.value in first_copy and first_copy[later.value] < first_copy[earlier.value]:

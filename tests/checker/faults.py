@@ -8,8 +8,8 @@ ERRORS = "NOT_ENOUGH_REPLICAS NOT_ENOUGH_REPLICAS_AFTER_APPEND NOT_LEADER_OR_FOL
 class Cluster:
     """A cluster with the topic `t`. Its methods return commands."""
 
-    def __init__(self, random, session_ms):
-        self.random, self.session_ms = random, session_ms
+    def __init__(self, random, session_ms, has_zookeeper=False):
+        self.random, self.session_ms, self.has_zookeeper = random, session_ms, has_zookeeper
         self.brokers = range(1, random.choice([1, 2, 2, 3, 3, 3, 4]) + 1)
         self.partitions = range(random.choice([1, 1, 2, 3]))
         self.repairs = {}  # Broker: the command that brings it back.
@@ -19,8 +19,9 @@ class Cluster:
         replication, internal = random.randint(min(count, random.choice([1, 2, 2])), min(count, 3)), min(count, 3)
         self.replicas = [random.sample(self.brokers, replication) for _ in self.partitions]
         replicas = "/".join(",".join(map(str, brokers)) for brokers in self.replicas)
+        zookeeper = f" profile=3.9-zk zookeeper.session.timeout.ms={self.session_ms}" if self.has_zookeeper else ""
         return [
-            f"cluster brokers={count} seed={random.randrange(1000)} broker.session.timeout.ms={self.session_ms}"
+            f"cluster brokers={count} seed={random.randrange(1000)}{zookeeper} broker.session.timeout.ms={self.session_ms}"
             f" broker.heartbeat.interval.ms={self.session_ms // 4} replica.lag.time.max.ms={self.session_ms * 2}"
             " group.initial.rebalance.delay.ms=0 group.min.session.timeout.ms=500 min.insync.replicas=1"
             " group.consumer.min.session.timeout.ms=3000 group.consumer.session.timeout.ms=3000"
@@ -45,11 +46,12 @@ class Cluster:
             return [f"{fault} {broker}{keep}"]
         if kind == "link":
             others = [other for other in self.brokers if other != broker]
-            other = random.choice([*others, *others, 3001, *clients])
+            controller = "zookeeper" if self.has_zookeeper else 3001
+            other = random.choice([*others, *others, controller, *clients])
             return random.choice([
                 [f"cut {broker} {other}"],
                 [f"cut {broker} -> {other}"],
-                [f"cut {broker} {node}" for node in [*others, 3001]],
+                [f"cut {broker} {node}" for node in [*others, controller]],
                 [f"slow {broker} {other} latency={random.choice([20, 40, 200])}ms"],
                 ["heal"],
             ])
@@ -58,6 +60,11 @@ class Cluster:
         if not effect.startswith("error") and random.random() < 0.2:
             request = random.choice(["EndTxn", "OffsetCommit", f"Fetch t from={random.choice(clients)}"])
         return [f"on {request} nth={random.randint(1, 3)} times={random.choice([1, 1, 2])} {effect}"]
+
+    def blackout(self):
+        """All running brokers lose power together, and come back."""
+        running = [broker for broker in self.brokers if broker not in self.repairs]
+        return [*(f"power-loss {broker}" for broker in running), f"wait {self.session_ms * 2}ms", *(f"start {broker}" for broker in running)]
 
     def cut_off_follower(self):
         leader, *followers = self.replicas[0]

@@ -19,7 +19,7 @@ class Scenario:
 
     def __init__(self, seed):
         self.random = random = Random(seed)
-        self.cluster = cluster = Cluster(random, session_ms=2000)
+        self.cluster = cluster = Cluster(random, session_ms=2000, has_zookeeper=random.random() < 0.25)
         self.lines = cluster.create()
         self.producers = [self.start_producer() for _ in range(random.choice([0, 1, 1, 1, 2, 2]))]
         self.transactional = self.start_transactional() if not self.producers or random.random() < 0.4 else None
@@ -32,14 +32,15 @@ class Scenario:
                 f"topics=t group={group} auto.offset.reset={random.choice(['earliest', 'latest'])}"
                 f" isolation.level={random.choice(['read_committed', 'read_committed', 'read_uncommitted'])}"
                 f" auto.commit.interval.ms={random.choice([300, 5000])} enable.auto.commit={random.choice(['true', 'true', 'false'])}"
-                f" {random.choice(['session.timeout.ms=3000 heartbeat.interval.ms=1000'] * 3 + ['group.protocol=consumer'])}"
+                f" {random.choice(['session.timeout.ms=3000 heartbeat.interval.ms=1000'] * 3 + ['group.protocol=consumer'] * (not cluster.has_zookeeper))}"
                 " request.timeout.ms=4000 metadata.max.age.ms=3000"
             )
             self.start_consumer(group)
         self.lines.append("wait 2s")
         steps = [self.send, self.wait, self.fault, self.repair, self.outcomes, self.end_transaction, self.disturb_consumer, self.delete]
-        steps.append(self.lose_tail)
+        steps += [self.lose_tail, self.blackout]
         weights = [10, 5, random.choice([0, 2, 5, 8]), 0.7, 1.5, 3, random.choice([0, 0, 2]), random.choice([0, 0, 0, 1]), random.choice([0, 0, 1])]
+        weights.append(random.choice([0, 0, 1]))
         for step in random.choices(steps, weights, k=random.randint(5, 45)):
             step()
             if step != self.send:
@@ -99,6 +100,9 @@ class Scenario:
         self.lines += [*self.cluster.replace_leader(), "wait 3s"]
         self.send(self.transactional, [0])
         self.end_transaction()
+
+    def blackout(self):
+        self.lines += self.cluster.blackout()
 
     def repair(self):
         self.lines += self.cluster.repair()

@@ -190,7 +190,7 @@ fn is_deferred(command: &Command) -> bool {
 pub fn lost_at(lab: &Lab, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
     let search = CauseSearch { lab, facts: lab.facts() };
     let (number, appended) = search.appended(partition, position)?;
-    search.loss(number, partition, position).map(|(_, entry)| entry.at.max(appended.at))
+    search.loss((number, appended), partition, position.offset).map(|(_, entry)| entry.at.max(appended.at))
 }
 
 /// The root cause of a chain.
@@ -514,43 +514,41 @@ impl<'a> CauseSearch<'a> {
     /// Finds the fact that reports the leader's append of this record.
     fn appended(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<NumberedFact<'a>> {
         // A topic that is created again has the same positions. The record that needs an explanation is the lost one.
-        let until = self.lab.world().ledger.deletion_after_loss(partition, position).unwrap_or(Micros::MAX);
-        let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if *leader_epoch == position.epoch);
+        let overwritten_at = position.overwritten_at();
+        let until = overwritten_at.or(self.lab.world().ledger.deletion_after_loss(partition, position)).unwrap_or(Micros::MAX);
+        let has_epoch = |epoch: i32| epoch == position.epoch || overwritten_at.is_some();
+        let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if has_epoch(*leader_epoch));
         self.latest(self.facts.next_number(), |e| e.at <= until && is_it(&e.fact) && e.fact.is_about_record(partition, position.offset))
     }
 
     /// Finds the election of a leader that lacks the record. This election can precede the append, because a deposed leader keeps appending
     /// until it learns of the election.
-    fn loss(
-        &self,
-        appended: u64,
-        partition: &TopicPartition,
-        OffsetAndEpoch { epoch, offset }: OffsetAndEpoch,
-    ) -> Option<NumberedFact<'a>> {
-        let lacks_it = |fact: &Fact| match *fact {
-            Fact::BecameLeader { leader_epoch, start_offset, .. } => leader_epoch > epoch && start_offset <= offset,
+    fn loss(&self, (appended, entry): NumberedFact<'a>, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
+        let Fact::Appended { leader_epoch: epoch, .. } = entry.fact else { return None };
+        let lacks_it = |e: &TraceEntry, since: i32| match e.fact {
+            Fact::BecameLeader { leader_epoch, start_offset, .. } => leader_epoch >= since && start_offset <= offset,
             _ => false,
         };
         let is_same_topic = |(_, e): &NumberedFact| !matches!(&e.fact, Fact::TopicDeleted { topic } if *topic == partition.topic);
-        let earlier =
-            self.before(appended).take_while(is_same_topic).find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(&e.fact));
+        let mut earlier = self.before(appended).take_while(is_same_topic);
+        let earlier = earlier.find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(e, epoch.saturating_add(1)));
         let loses_topic = |e: &TraceEntry| matches!(&e.fact, Fact::MetadataLost { topics } if topics.contains(&partition.topic));
-        let later = earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(&e.fact)));
+        let later = earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(e, epoch)));
         later.or_else(|| self.latest(self.facts.next_number(), loses_topic))
     }
 
     /// The history of a record. For a lost record, the history includes the election that caused the loss and the removal of the last copy.
     fn record_history(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Vec<NumberedFact<'a>> {
-        let OffsetAndEpoch { epoch, offset } = position;
         let Some((appended, entry)) = self.appended(partition, position) else { return Vec::new() };
-        let id = match &entry.fact {
-            Fact::Appended { base_offset, records, .. } => records.get((offset - base_offset) as usize).copied(),
-            _ => None,
-        };
+        let Fact::Appended { base_offset, records, leader_epoch: epoch, .. } = &entry.fact else { return Vec::new() };
+        let (offset, until) = (position.offset, position.overwritten_at().unwrap_or(Micros::MAX));
+        let id = records.get((offset - base_offset) as usize).copied();
         let mut asked = vec![(appended, entry)];
         asked.extend(self.latest(self.facts.next_number(), |e| match (id, &e.fact) {
             (Some(id), fact) => is_outcome(fact, id),
-            (None, Fact::BatchAcknowledged { leader_epoch, .. }) => *leader_epoch == epoch && e.fact.is_about_record(partition, offset),
+            (None, Fact::BatchAcknowledged { leader_epoch, .. }) => {
+                leader_epoch == epoch && e.at <= until && e.fact.is_about_record(partition, offset)
+            }
             _ => false,
         }));
         let world = self.lab.world();
@@ -563,7 +561,7 @@ impl<'a> CauseSearch<'a> {
         }
         // The disk failures and power losses that destroyed a copy.
         let is_destroyed = |e: &TraceEntry| matches!(e.fact, Fact::DataLost { .. }) && e.fact.is_about_record(partition, offset);
-        let loss = self.loss(appended, partition, position);
+        let loss = self.loss((appended, entry), partition, offset);
         asked.extend(
             self.facts
                 .range(appended..loss.map_or(self.facts.next_number(), |(lost, _)| lost.max(appended)))

@@ -21,6 +21,7 @@ pub use report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientStats
 
 use super::command::SubscriptionSpec;
 use super::fate::Losses;
+use super::overwrite::Overwrite;
 use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
 use crate::kafka::errors::ErrorCode;
@@ -269,6 +270,9 @@ impl ClientAccounting {
         if let Fact::OffsetsCommitted { group, offsets, producer_id: Some(_) } = &entry.fact {
             self.find_readers_of_transaction(group, offsets);
         }
+        if let Some((partition, overwrite)) = Overwrite::of(at, &entry.fact) {
+            self.on_overwrite(partition, overwrite);
+        }
         self.holes.on_fact(number, entry);
         self.leaders.on_fact(when, entry);
         let first_sent = self.audit.on_fact(when, entry);
@@ -370,6 +374,18 @@ impl ClientAccounting {
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
             Fact::TopicDeleted { topic } => self.partitions.retain(|partition, _| partition.topic != *topic),
             _ => {}
+        }
+    }
+
+    fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
+        if let Some(Losses { gone, acknowledged, read }) =
+            self.lost_before.get_mut(partition).filter(|of| of.gone.overlaps(overwrite.offsets))
+        {
+            [gone, acknowledged, read].into_iter().for_each(|records| overwrite.rename_all(records));
+        }
+        if self.audit.on_overwrite(partition, overwrite) {
+            self.holes.on_overwrite(partition, overwrite);
+            self.partitions.entry(partition.clone()).or_default().history.on_overwrite(overwrite);
         }
     }
 

@@ -5,6 +5,7 @@
 mod metadata_loss;
 
 use super::Cluster;
+use super::overwrite::Overwrite;
 pub use super::record_set::OffsetAndEpoch;
 use super::record_set::{RecordSet, log_has};
 use super::trace::TraceEntry;
@@ -195,6 +196,9 @@ impl RecordLedger {
     pub(super) fn on_fact(&mut self, cluster: &Cluster, entry: &TraceEntry) {
         let node = entry.node;
         let log = |partition: &TopicPartition| cluster.brokers.get(&node.0)?.log(partition);
+        if let Some((partition, overwrite)) = Overwrite::of(entry.at, &entry.fact) {
+            self.on_overwrite(partition, overwrite);
+        }
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } => {
                 let sends = self.sends.entry(record.producer).or_default();
@@ -336,6 +340,22 @@ impl RecordLedger {
             }
             _ => {}
         }
+    }
+
+    fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
+        let Some(of) = self.partitions.get_mut(partition).filter(|of| of.written.overlaps(overwrite.offsets)) else { return };
+        let PartitionLedger { appended, written, acknowledged, failed, committed, read, duplicated, aborted, gone, lost, .. } = of;
+        let sets = [appended, written, acknowledged, failed, committed, read, duplicated, aborted, gone, lost];
+        sets.into_iter().chain(of.producers.iter_mut().map(|(_, sent)| sent)).for_each(|records| overwrite.rename_all(records));
+        of.twins.iter_mut().flatten().for_each(|copy| overwrite.rename(copy));
+        for sent in self.sends.iter_mut().flat_map(|(_, sends)| sends).filter(|sent| sent.partition == *partition) {
+            sent.appended.iter_mut().for_each(|position| overwrite.rename(position));
+            if let SendStatus::Appended(position) | SendStatus::Acknowledged(position) = &mut sent.status {
+                overwrite.rename(position);
+            }
+        }
+        let open = self.transactions.iter_mut().flat_map(|(_, transaction)| &mut transaction.acknowledged);
+        open.filter(|(of, _)| of == partition).for_each(|(_, batch)| overwrite.rename_batch(batch));
     }
 
     /// Ends the selected transactions, which their coordinator has forgotten without a decision. They can never commit.

@@ -11,6 +11,7 @@ pub mod error;
 pub mod fate;
 pub mod grammar;
 mod later;
+mod overwrite;
 pub mod paste;
 pub mod print;
 pub mod promise;

@@ -95,8 +95,10 @@ impl Promise {
     fn findings(&self) -> (&'static [Finding], &'static [Finding]) {
         use Finding as F;
         match self {
-            Promise::NothingLost => (&[F::Lost, F::Discarded], &[F::UncertainLoss, F::Unreplicated, F::HangingTransaction]),
-            Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated]),
+            Promise::NothingLost => {
+                (&[F::Lost, F::Discarded], &[F::UncertainLoss, F::Unreplicated, F::DivergedReplicas, F::HangingTransaction])
+            }
+            Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated, F::DivergedReplicas]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
             Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart]),

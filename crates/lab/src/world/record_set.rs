@@ -138,6 +138,10 @@ impl RecordSet {
         self.0.is_empty()
     }
 
+    pub(super) fn ranges(&self) -> impl Iterator<Item = OffsetRange> {
+        self.0.iter().copied()
+    }
+
     /// The records, ordered by epoch and then by offset.
     pub(super) fn iter(&self) -> impl Iterator<Item = OffsetAndEpoch> {
         self.0.iter().flat_map(|s| (s.from..s.to).map(|offset| OffsetAndEpoch { epoch: s.epoch, offset }))

@@ -13,6 +13,7 @@ use crate::kafka::protocol::{Api, Isolation};
 use crate::kafka::record::{OffsetRange, RecordDigest, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
 use crate::world::World;
+use crate::world::overwrite::Overwrite;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
 use groups::{GroupProgress, UngroupedReads};
@@ -24,6 +25,8 @@ use transactions::{Marker, TransactionalBatch, Transactions};
 #[derive(Clone, Debug, Default)]
 struct PartitionAudit {
     appended: RecordSet,
+    /// Like `appended`, with the transaction markers.
+    written: RecordSet,
     acknowledged: RecordSet,
     read: RecordSet,
     /// The acknowledgements of records that were never appended, each with the position of the other record that the ack names.
@@ -38,6 +41,8 @@ struct PartitionAudit {
     /// The offsets and the fact of each such read, in partitions that have transactions.
     committed_read_facts: Vec<(std::ops::Range<i64>, FactAt)>,
     was_compacted: bool,
+    /// The first position of each series that a leader has written for the second time.
+    overwritten: Vec<OffsetAndEpoch>,
     groups: SortedMap<Rc<str>, GroupProgress>,
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
     reads_without_group: SortedMap<NodeId, UngroupedReads>,
@@ -280,6 +285,23 @@ impl Audit {
         None
     }
 
+    /// Renames the records and markers whose positions an append takes. Returns whether there are any.
+    pub(super) fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) -> bool {
+        let Some(TopicAudit { records, partitions, .. }) = self.topics.get_mut(&partition.topic) else { return false };
+        let Some(of) = partitions.get_mut(&partition.partition).filter(|of| of.written.overlaps(overwrite.offsets)) else { return false };
+        let PartitionAudit { written, appended, acknowledged, read, unidentified, committed_reads, groups, reads_without_group, .. } = of;
+        let of_groups = groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.before_start]);
+        let of_others = reads_without_group.iter_mut().map(|(_, reads)| &mut reads.records);
+        let sets = [written, appended, acknowledged, read, unidentified, committed_reads];
+        sets.into_iter().chain(of_groups).chain(of_others).for_each(|set| overwrite.rename_all(set));
+        of.transactions.batches.iter_mut().for_each(|batch| overwrite.rename_batch(&mut batch.offsets));
+        let markers = of.transactions.markers.iter_mut().flat_map(|(_, markers)| markers).map(|marker| &mut marker.position);
+        let acks = of.mistaken_acks.iter_mut().map(|(_, position, _)| position);
+        markers.chain(acks).chain(records.positions_mut(partition.partition)).for_each(|position| overwrite.rename(position));
+        of.overwritten.push(OffsetAndEpoch { epoch: overwrite.offsets.epoch, offset: overwrite.offsets.from });
+        true
+    }
+
     /// Handles an appended batch or marker.
     fn on_written(&mut self, when: FactAt, fact: &Fact) {
         match fact {
@@ -287,6 +309,7 @@ impl Audit {
                 let (of, offsets) =
                     (self.partition(partition), OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
                 of.appended.add(offsets);
+                of.written.add(offsets);
                 if client.is_some() && digests.is_none() {
                     of.unidentified.add(offsets);
                 }
@@ -305,7 +328,9 @@ impl Audit {
             }
             Fact::MarkerAppended { partition, offset, leader_epoch, commit, producer_id } => {
                 let marker = Marker { position: OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }, commit: *commit, appended: when };
-                self.partition(partition).transactions.markers.entry(*producer_id).or_default().push(marker);
+                let of = self.partition(partition);
+                of.written.add(marker.position);
+                of.transactions.markers.entry(*producer_id).or_default().push(marker);
             }
             _ => {}
         }

@@ -55,6 +55,8 @@ pub enum Finding {
     // ---- doubts
     /// Acknowledged records are missing on some replica of a partition whose leader is missing or cut off at the end.
     Unreplicated,
+    /// Replicas hold different records with the same offset and leader epoch.
+    DivergedReplicas,
     /// Acknowledged records of an external client are gone, but an equal record of another write is stored.
     UncertainLoss,
     /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
@@ -100,7 +102,14 @@ pub enum Finding {
 impl Finding {
     /// Whether this doubt may hide the loss of an acknowledged record.
     pub(crate) fn may_be_loss(self) -> bool {
-        matches!(self, Finding::UncertainLoss | Finding::Unreplicated | Finding::HangingTransaction | Finding::PossibleOmission)
+        matches!(
+            self,
+            Finding::UncertainLoss
+                | Finding::Unreplicated
+                | Finding::DivergedReplicas
+                | Finding::HangingTransaction
+                | Finding::PossibleOmission
+        )
     }
 }
 

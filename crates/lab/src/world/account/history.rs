@@ -2,6 +2,7 @@
 
 use crate::sim::Micros;
 use crate::world::fate::OffsetAndEpoch;
+use crate::world::overwrite::Overwrite;
 use std::collections::VecDeque;
 
 /// How many stored batches, and how many lost batches, are kept per partition.
@@ -47,6 +48,14 @@ impl History {
         while let Some(batch) = self.log.back().copied().filter(|batch| batch.last >= end) {
             self.log.pop_back();
             push(&mut self.gone, BatchHistory { gone, ..batch });
+        }
+    }
+
+    pub(super) fn on_overwrite(&mut self, overwrite: Overwrite) {
+        for batch in &mut self.gone {
+            let mut first = OffsetAndEpoch { epoch: batch.epoch, offset: batch.first };
+            overwrite.rename(&mut first);
+            batch.epoch = first.epoch;
         }
     }
 

@@ -11,6 +11,7 @@ use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::NodeId;
 use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
+use crate::world::overwrite::Overwrite;
 use crate::world::trace::TraceEntry;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -73,6 +74,11 @@ impl Holes {
             Fact::Killed | Fact::Stopped => self.records.retain(|record, of| record.producer != entry.node.0 || of.given_up.is_some()),
             _ => {}
         }
+    }
+
+    pub(super) fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
+        let all = self.records.values_mut().chain(self.settled.iter_mut().map(|(_, of)| of));
+        all.filter(|of| of.partition == *partition).flat_map(|of| &mut of.appended).for_each(|position| overwrite.rename(position));
     }
 
     /// Returns a `WorstCase` for each hole. Each case points to the first record after its hole.

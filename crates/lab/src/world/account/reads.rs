@@ -7,6 +7,7 @@ use super::{ClientAccounting, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
 use crate::world::World;
+use crate::world::record_set::RecordSet;
 use crate::world::trace::TraceEntry;
 use std::ops::Range;
 use std::rc::Rc;
@@ -35,6 +36,8 @@ pub(super) struct ReaderProgress {
     pub(super) next: Option<i64>,
     /// One past the highest offset ever read.
     pub(super) read_to: i64,
+    /// The offsets below `read_to` that the reader has passed over. Their epoch is always 0.
+    gaps: RecordSet,
     /// The time at which the reader started waiting, or `None` if it is not waiting. A reader waits while records are available but it
     /// reads none.
     pub(super) waits_since: Option<Micros>,
@@ -49,9 +52,9 @@ pub(super) struct ReaderProgress {
     /// The consumer that read most recently, and the time of that read.
     pub(super) last: Option<(NodeId, Micros)>,
     read_count: u64,
-    /// The first offset that the reader read, and the fact of that read.
-    first: Option<(i64, FactAt)>,
-    /// The consumer and the time of the read that reached `read_to`.
+    /// The fact of the first read.
+    first: Option<FactAt>,
+    /// The consumer and the time of the latest read that returned new records.
     furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
     pub(super) owner: Option<NodeId>,
@@ -60,6 +63,23 @@ pub(super) struct ReaderProgress {
 impl ReaderProgress {
     pub(super) fn new(since: Micros) -> ReaderProgress {
         ReaderProgress { since, ..ReaderProgress::default() }
+    }
+
+    /// Notes that these records were read. Returns those among them whose offsets had been read before.
+    fn add_read(&mut self, ranges: impl Iterator<Item = OffsetRange>) -> RecordSet {
+        let read: RecordSet = ranges.map(|range| OffsetRange { epoch: 0, ..range }).collect();
+        let repeated = read.within(0..self.read_to).without(&self.gaps);
+        for range in read.ranges() {
+            self.gaps.add(OffsetRange { from: self.read_to, to: range.from, ..range });
+            self.gaps.remove(range);
+            self.read_to = self.read_to.max(range.to);
+        }
+        repeated
+    }
+
+    /// The offsets that have been read.
+    fn read_offsets(&self) -> RecordSet {
+        RecordSet::from_iter([OffsetRange { epoch: 0, from: 0, to: self.read_to }]).without(&self.gaps)
     }
 }
 
@@ -76,6 +96,7 @@ impl ClientAccounting {
                 if reader.read_to < before.read_to {
                     (reader.read_to, reader.furthest) = (before.read_to, before.furthest);
                 }
+                reader.gaps = before.gaps.clone();
             }
         }
         self.shared.extend(earlier.shared);
@@ -127,26 +148,27 @@ impl ClientAccounting {
             let own = readers.get(&ReportedClient::Consumer(node)).filter(|_| is_new).cloned().unwrap_or_default();
             let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress { is_done: true, ..Default::default() });
             // The consumer has read before its group was known.
-            let repeated = own.first.filter(|(first, _)| *first < reader.read_to);
-            let again = repeated.zip(reader.furthest).map(|((first, FactAt { at, fact }), (previous_reader, previous_read_at))| Reread {
+            let repeated = reader.add_read(own.read_offsets().ranges().filter(|_| own.first.is_some()));
+            let again = repeated.lowest().zip(repeated.last()).zip(own.first).zip(reader.furthest);
+            let again = again.map(|(((first, last), FactAt { at, fact }), (previous_reader, previous_read_at))| Reread {
                 partition: partition.clone(),
-                first,
-                last: own.read_to.min(reader.read_to) - 1,
+                first: first.offset,
+                last: last.offset,
                 previous_reader,
                 previous_read_at,
                 reader: node,
                 at,
                 is_owner: true,
-                was_committed: first < reader.committed,
+                was_committed: first.offset < reader.committed,
                 fact,
             });
-            (reader.read_to, reader.last) = (reader.read_to.max(own.read_to), own.last.or(reader.last));
+            reader.last = own.last.or(reader.last);
             reader.furthest = own.furthest.or(reader.furthest);
             // An external consumer reveals its group with every commit, and a simulated one when it starts.
             reader.is_resuming |= !self.outside.contains(&node);
             self.tallies.clients.entry(client.clone()).or_default().read += own.read_count;
             if let Some(again) = again {
-                self.tallies.add_reread(&client, again, own.read_count);
+                self.tallies.add_reread(&client, again, repeated.len());
             }
         }
     }
@@ -257,12 +279,12 @@ impl ClientAccounting {
                 let (partition, offset, client) = (partition.clone(), read_to.max(first), Some(client.clone()));
                 self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
             }
-            reader.read_to = read_to.max(last + 1);
+            let repeated = reader.add_read(ranges.iter().copied());
             reader.next = reader.next.max(Some(last + 1));
             reader.last = Some((node, at));
-            reader.first.get_or_insert((first, FactAt { at, fact }));
+            reader.first.get_or_insert(FactAt { at, fact });
             reader.read_count += records;
-            reader.furthest = if last >= read_to { reader.last } else { before };
+            reader.furthest = if repeated.len() < records { reader.last } else { before };
             if let Some(since) = reader.waits_since.take() {
                 self.tallies.add_stall(&client, is_primary, ClientWait::new(Some(partition), since, at));
             }
@@ -278,13 +300,13 @@ impl ClientAccounting {
             // A reread below the committed offset is not counted, because the consumer has sought on purpose, unless it is a former owner
             // that goes on from its old position. Share groups are skipped too, because the leader counts their redeliveries.
             let is_counted = matches!(&client, ReportedClient::Group(group) if !self.shared.contains(group));
-            if let (true, Some((before, before_at))) = (is_counted && first < read_to, before)
+            if let (true, Some((before, before_at)), Some(lowest), Some(highest)) = (is_counted, before, repeated.lowest(), repeated.last())
                 && (committed <= first || (is_member && !is_owner))
             {
                 let again = Reread {
                     partition: partition.clone(),
-                    first,
-                    last: last.min(read_to - 1),
+                    first: lowest.offset,
+                    last: highest.offset,
                     previous_reader: before,
                     previous_read_at: before_at,
                     reader: node,
@@ -293,7 +315,7 @@ impl ClientAccounting {
                     was_committed,
                     fact,
                 };
-                self.tallies.add_reread(&client, again, records);
+                self.tallies.add_reread(&client, again, repeated.len());
             }
             let unread = read_to.max(first);
             let latest = self.order.entry(client.clone()).or_default();
@@ -412,9 +434,9 @@ pub(super) fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &
 }
 
 impl Tallies {
-    /// Counts a group's repeated read, which has returned `records` records in all.
-    fn add_reread(&mut self, group: &ReportedClient, again: Reread, records: u64) {
-        let (count, reader) = (records.min((again.last - again.first + 1) as u64), ReportedClient::Consumer(again.reader));
+    /// Counts a group's repeated read of `count` records.
+    fn add_reread(&mut self, group: &ReportedClient, again: Reread, count: u64) {
+        let reader = ReportedClient::Consumer(again.reader);
         for client in [group.clone(), ReportedClient::Consumer(again.previous_reader), reader.clone()] {
             self.clients.entry(client).or_default().last_reread = Some(again.clone());
         }

@@ -191,14 +191,18 @@ fn find_overlapping_commits(input: &Input, duplicating: &BTreeSet<i64>, findings
     }
     // An offset that moves back does no harm as long as nothing is read again.
     let went_back = if *has_gone_back || *has_overlapping_readers { Finding::EffectTwice } else { Finding::UncertainEffect };
-    let mut committed_to = 0;
+    // No transaction has processed the input before the group's first position.
+    let (start, mut committed_to) = (input.progress.start.unwrap_or(0), 0);
     for commit in transactional_commits {
         let (before, after) = (commit.offsets.start, commit.offsets.end);
-        // The group's offset was reset in between.
-        input.report(findings, went_back, before..after.min(std::mem::replace(&mut committed_to, after)), commit);
+        // The group's offset has moved back since an earlier commit.
+        input.report(findings, went_back, before.max(start)..after.min(committed_to), commit);
+        committed_to = committed_to.max(after);
         let reread = commit.reading_from..before.min(after);
         if after < before {
-            input.report(findings, went_back, after..before, commit);
+            let repeated = commit.reading_from.max(start)..after;
+            let (finding, offsets) = if repeated.is_empty() { (Finding::UncertainEffect, after..before) } else { (went_back, repeated) };
+            input.report(findings, finding, offsets, commit);
         } else if (commit.is_reread || commit.follows_other_producer) && duplicating.contains(&commit.producer_id) {
             input.report(findings, Finding::EffectTwice, reread, commit);
         } else if commit.is_reread || (commit.follows_other_producer && *has_overlapping_readers) {

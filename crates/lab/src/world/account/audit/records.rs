@@ -152,6 +152,12 @@ impl Records {
         }
     }
 
+    /// The positions of all copies in a partition.
+    pub(super) fn positions_mut(&mut self, partition: i32) -> impl Iterator<Item = &mut OffsetAndEpoch> {
+        let copies = self.records.values_mut().flat_map(|record| &mut record.copies);
+        copies.filter(move |copy| copy.partition == partition).map(|copy| &mut copy.position)
+    }
+
     /// The second and later copies of each record, and whether each is certainly a duplicate. `counts` selects the copies that consumers
     /// can read.
     pub(super) fn extra_copies<'a>(&'a self, counts: &'a impl Fn(&StoredCopy) -> bool) -> impl Iterator<Item = (&'a StoredCopy, bool)> {

@@ -13,7 +13,7 @@ use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
 use crate::world::account::summary::{Summary, has_unsubscribed};
 use crate::world::fate::Losses;
-use crate::world::record_set::RecordSet;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::rc::Rc;
 
 /// A record that was sent or stored less than this long ago may still be on its way.
@@ -104,6 +104,13 @@ fn uncertain_loss<'a>(copies: &'a [StoredCopy], fates: &SortedMap<i32, Fates>) -
     let is_other_write = |copy: &StoredCopy, of: &Fates| copy.appended.fact > lost.appended.fact || of.acknowledged.has(copy.position);
     let mut others = copies.iter().filter_map(|copy| Some((copy, fates.get(&copy.partition)?)));
     others.any(|(copy, of)| of.stored.has(copy.position) && is_other_write(copy, of)).then_some(lost)
+}
+
+/// Whether two replicas hold different records at this position. Kafka compares only offsets and epochs, so it never notices.
+fn replicas_differ(world: &World, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> bool {
+    let batches = world.brokers.values().filter_map(|broker| broker.log(partition)?.batches(offset, offset + 1).next());
+    let mut batches = batches.filter(|batch| batch.leader_epoch == epoch);
+    batches.next().is_some_and(|first| batches.any(|other| other != first))
 }
 
 /// Makes the copies of one record count as one acknowledged or read record, which is lost only if all of them are.
@@ -237,6 +244,14 @@ impl<'a> Fates<'a> {
         summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
         summary.coverage.aborted_before_readers += self.aborted.without(&self.losses.gone).within(0..audit.committed_reads_end).len();
+
+        for first in audit.overwritten.iter().filter(|first| !self.is_deleted && replicas_differ(summary.world, partition, **first)) {
+            summary.tallies.findings.add(
+                Finding::DivergedReplicas,
+                1,
+                Some(WorstCase::of_record(partition, first.offset, None, summary.now)),
+            );
+        }
 
         let open = self.open.intersection(&audit.acknowledged);
         let case = open.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));

@@ -52,7 +52,7 @@ impl Transactions {
             let later = &markers[markers.partition_point(|marker| marker.appended.fact < batch.appended.fact)..];
             // A deposed leader can append the marker of an earlier transaction late.
             let last = OffsetAndEpoch { epoch: batch.offsets.epoch, offset: batch.offsets.to - 1 };
-            let following = || later.iter().filter(|marker| marker.position > last);
+            let following = || later.iter().filter(|marker| marker.position > last || marker.position.overwritten_at().is_some());
             let in_log = following().find(|marker| !gone.has(marker.position));
             let outcome = match (following().next().map(|marker| marker.commit), in_log.map(|marker| marker.commit)) {
                 (None, _) => TransactionOutcome::Open,

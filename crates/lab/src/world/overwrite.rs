@@ -1,0 +1,60 @@
+//! Keeps lost records apart from new ones that take their offsets within the same leader epoch.
+//!
+//! That happens in ZooKeeper mode if a leader loses the end of its log while no controller is running, because the next controller finds the
+//! leader alive and elects no new one (`KafkaController.onControllerFailover`). The lost records then get a negative epoch, which no log has.
+
+use super::record_set::{OffsetAndEpoch, RecordSet};
+use crate::kafka::fact::Fact;
+use crate::kafka::record::{OffsetRange, TopicPartition};
+use crate::sim::{EPOCH, Micros, SECOND};
+
+/// Leaves the other negative epochs to the records of topics that the controllers have lost.
+const MAX_SECONDS: i32 = i32::MAX / 2;
+
+/// An append that may take the position of an earlier record or marker.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Overwrite {
+    /// The offsets of the leader epoch from the append on. The leader has lost all that it had written there.
+    pub(super) offsets: OffsetRange,
+    /// The epoch that the lost records get: the second of the append, counted from `i32::MIN`.
+    former_epoch: i32,
+}
+
+impl Overwrite {
+    /// Returns `None` if the fact is no append.
+    pub(super) fn of(at: Micros, fact: &Fact) -> Option<(&TopicPartition, Overwrite)> {
+        let (Fact::Appended { partition, base_offset: from, leader_epoch, .. }
+        | Fact::MarkerAppended { partition, offset: from, leader_epoch, .. }) = fact
+        else {
+            return None;
+        };
+        let former_epoch = i32::MIN + ((at - EPOCH) / SECOND).clamp(0, MAX_SECONDS.into()) as i32;
+        Some((partition, Overwrite { offsets: OffsetRange { epoch: *leader_epoch, from: *from, to: i64::MAX }, former_epoch }))
+    }
+
+    pub(super) fn rename(&self, position: &mut OffsetAndEpoch) {
+        if position.epoch == self.offsets.epoch && position.offset >= self.offsets.from {
+            position.epoch = self.former_epoch;
+        }
+    }
+
+    /// Renames the records of one batch. A log loses only whole batches.
+    pub(super) fn rename_batch(&self, batch: &mut OffsetRange) {
+        if batch.epoch == self.offsets.epoch && batch.from >= self.offsets.from {
+            batch.epoch = self.former_epoch;
+        }
+    }
+
+    pub(super) fn rename_all(&self, records: &mut RecordSet) {
+        let former = records.intersection(&RecordSet::from_iter([self.offsets]));
+        records.remove(self.offsets);
+        former.ranges().for_each(|range| records.add(OffsetRange { epoch: self.former_epoch, ..range }));
+    }
+}
+
+impl OffsetAndEpoch {
+    /// The beginning of the second in which a new record took this position, or `None` if none has.
+    pub(crate) fn overwritten_at(self) -> Option<Micros> {
+        (self.epoch <= i32::MIN + MAX_SECONDS).then(|| EPOCH + Micros::from(self.epoch - i32::MIN) * SECOND)
+    }
+}

@@ -1,0 +1,45 @@
+//! Tests the verdicts on runs in which a leader loses records and writes new ones at the same offsets, in the same leader epoch.
+
+use crate::verdicts::{assert_says, assert_verdict, run};
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
+
+const ONE_BROKER: &str = "cluster brokers=1 profile=3.9-zk · topic t replicas=1 · producer p enable.idempotence=false";
+const OUTAGE: &str = "power-loss 1 · wait 30s · start 1 · wait 30s";
+
+#[test]
+fn a_new_record_does_not_stand_for_the_lost_one_at_its_offset() {
+    // Why: records were told apart by offset and epoch alone, and the report said that all promises were kept.
+    let scenario = format!("{ONE_BROKER} · produce p t value=old · {OUTAGE} · on Produce t lose response · produce p t value=new");
+    assert_eq!(assert_verdict(&scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+    assert_verdict(&scenario, "stored-once", (Broken, Some(Finding::StoredTwice)));
+    assert_says(&run(&scenario), &["value=old", "power-loss 1"]);
+    let twice = format!("{ONE_BROKER} · produce p t value=a · {OUTAGE} · produce p t value=b · {OUTAGE} · produce p t value=c");
+    assert_eq!(assert_verdict(&twice, "nothing-lost", (Broken, Some(Finding::Lost))), 2);
+}
+
+#[test]
+fn a_new_record_does_not_inherit_the_loss_at_its_offset() {
+    // Why: the report called an acknowledged record lost that was in the log.
+    let scenario = format!("{ONE_BROKER} · producer q acks=0 · produce q t value=old · wait 1s · {OUTAGE} · produce p t value=new");
+    assert_eq!(assert_verdict(&scenario, "nothing-lost", (Kept, None)), 1);
+}
+
+#[test]
+fn a_group_has_not_read_the_new_records_at_offsets_that_it_has_passed() {
+    // Why: its committed offset is still valid, so it skips them without any error.
+    let scenario = format!(
+        "{ONE_BROKER} · consumer c topics=t group=g · wait 5s · produce p t value=old count=2 · wait 6s · close c · {OUTAGE} \
+         · produce p t value=new count=2 · consumer d topics=t group=g auto.offset.reset=latest · wait 20s · produce p t value=last · wait 1s"
+    );
+    assert_eq!(assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped))), 2);
+}
+
+#[test]
+fn replicas_that_differ_are_no_all_clear() {
+    // Why: a follower that kept the old record never notices the new one, which is lost once that follower leads.
+    let scenario = "cluster brokers=2 profile=3.9-zk · topic t replicas=1,2 · producer q acks=0 · producer p acks=1 · produce q t value=old \
+        · wait 1s · kill 2 · power-loss 1 · wait 30s · on Fetch t from=2 delay request 10s · after 1ms start 2 · start 1 \
+        · produce p t value=new · wait 1m";
+    assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::DivergedReplicas)));
+}
