@@ -190,6 +190,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 and another group read %1 with the same `client.id`, so their reads can't be told apart.",
             "그룹 %3|과 다른 그룹이 같은 `client.id`로 %1|을 읽어, 어느 그룹이 읽었는지 구별할 수 없습니다.",
         ),
+        Finding::PossibleSkip => (
+            "Group %3 passed %1, which only a consumer with an unknown group has read. Unless that consumer works for the group, it was skipped.",
+            "그룹 %3|이 지나친 %1|은 그룹을 알 수 없는 컨슈머만 읽었습니다. 같은 그룹의 컨슈머가 아니라면 건너뛴 것입니다.",
+        ),
         Finding::UnattributedReads => (
             "Group %3 read %1, and so did a consumer whose group is unknown. It may belong to the same group.",
             "그룹 %3|이 읽은 %1|을, 그룹을 알 수 없는 컨슈머도 읽었습니다. 같은 그룹의 컨슈머일 수 있습니다.",

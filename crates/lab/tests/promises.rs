@@ -82,14 +82,14 @@ fn a_failed_record_followed_by_a_stored_one_leaves_a_gap() {
     let scenario = |fault: &str, key: &str, apart: &str| {
         format!(
             "cluster brokers=1\ntopic orders replicas=1\nproducer p1 linger.ms=0 enable.idempotence=false retries=0 max.in.flight.requests.per.connection=1
-             produce p1 orders value=first\nslow p1 1 latency=20ms\non Produce orders {fault}\nsend p1 orders key=apple value=created\nwait {apart}
+             produce p1 orders key=cherry value=first count=2\nslow p1 1 latency=20ms\non Produce orders {fault}\nsend p1 orders key=apple value=created\nwait {apart}
              send p1 orders key={key} value=paid\nwait 5s"
         )
     };
     let refused = "error NOT_ENOUGH_REPLICAS";
     let broken = verdict_for("key-order", &scenario(refused, "apple", "10ms"));
     assert!(broken.outcome == Broken && broken.finding == Some(Finding::Gap) && broken.worst_case_fact().is_some(), "{broken:?}");
-    assert_eq!((broken.records, broken.worst.map(|worst| worst.offset)), (1, Some(1)));
+    assert_eq!((broken.records, broken.worst.map(|worst| worst.offset)), (1, Some(2)));
     assert!(verdict_for("key-order", &scenario(refused, "lemon", "10ms")).outcome == Kept, "it is another key");
     assert!(verdict_for("key-order", &scenario(refused, "apple", "1s")).outcome == Kept, "the failure was reported before the next send");
     assert!(verdict_for("key-order", &scenario("lose response", "apple", "10ms")).outcome == Kept, "it was stored");
@@ -169,7 +169,7 @@ fn a_promise_can_match_the_output_of_a_command() {
 
 #[test]
 fn a_run_without_promises_gets_the_default_promises() {
-    let review = review("cluster brokers=1\ntopic orders replicas=1\nproducer p1\nproduce p1 orders value=a");
+    let review = review("cluster brokers=1\ntopic orders replicas=1\nproducer p1\nproduce p1 orders value=a count=2");
     let promises: Vec<String> = review.verdicts.iter().map(|verdict| verdict.promise.to_string()).collect();
     assert_eq!(promises, ["promise nothing-lost", "promise key-order"], "the others have nothing to check");
     assert!(review.has_passed());

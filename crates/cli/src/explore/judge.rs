@@ -248,6 +248,7 @@ impl Judge<'_> {
             Finding::MissingWithoutAck,
             Finding::StoredTwice,
             Finding::Unread,
+            Finding::PossibleSkip,
             Finding::PossibleOmission,
             Finding::UncertainEffect,
         ];

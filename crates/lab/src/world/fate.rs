@@ -343,7 +343,7 @@ impl RecordLedger {
     }
 
     fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
-        let Some(of) = self.partitions.get_mut(partition).filter(|of| of.written.overlaps(overwrite.offsets)) else { return };
+        let Some(of) = self.partitions.get_mut(partition).filter(|of| of.gone.overlaps(overwrite.offsets)) else { return };
         let PartitionLedger { appended, written, acknowledged, failed, committed, read, duplicated, aborted, gone, lost, .. } = of;
         let sets = [appended, written, acknowledged, failed, committed, read, duplicated, aborted, gone, lost];
         sets.into_iter().chain(of.producers.iter_mut().map(|(_, sent)| sent)).for_each(|records| overwrite.rename_all(records));

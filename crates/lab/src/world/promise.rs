@@ -101,18 +101,20 @@ impl Promise {
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated, F::DivergedReplicas]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
-            Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart]),
+            Promise::ReadAll => (&[F::Skipped], &[F::PossibleSkip, F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart]),
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
             Promise::EffectOnce => (
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],
-                &[F::PossibleOmission, F::PlainCommit, F::UncertainEffect, F::SharedClientId, F::UnattributedReads],
+                &[F::PossibleOmission, F::PossibleSkip, F::PlainCommit, F::UncertainEffect, F::SharedClientId, F::UnattributedReads],
             ),
             Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads]),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
                 &[F::HiddenWait, F::DelayedStart, F::OpenTransaction, F::PendingWrites],
             ),
-            Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId, F::NeverStarted, F::PendingReads]),
+            Promise::ReadWithin(_) => {
+                (&[F::Skipped, F::ReadDelay], &[F::PossibleSkip, F::SharedClientId, F::NeverStarted, F::PendingReads])
+            }
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),
         }

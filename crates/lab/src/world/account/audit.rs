@@ -41,6 +41,8 @@ struct PartitionAudit {
     /// The offsets and the fact of each such read, in partitions that have transactions.
     committed_read_facts: Vec<(std::ops::Range<i64>, FactAt)>,
     was_compacted: bool,
+    /// Whether the leader lacks records of its own epoch. Otherwise, an append at a used position comes from the leader of a deleted topic.
+    has_leader_lost_records: bool,
     /// The first position of each series that a leader has written for the second time.
     overwritten: Vec<OffsetAndEpoch>,
     groups: SortedMap<Rc<str>, GroupProgress>,
@@ -218,8 +220,9 @@ impl Audit {
             Fact::TransactionDecided { commit: true, .. } => self.last_commit_at = when.at,
             Fact::TransactionDecided { commit: false, .. } => self.aborts.push(when.fact),
             Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
-            Fact::BecameLeader { partition, start_offset, .. } => {
-                let PartitionAudit { groups, appended, .. } = self.partition(partition);
+            Fact::BecameLeader { partition, start_offset, leader_epoch, .. } => {
+                let PartitionAudit { groups, appended, written, has_leader_lost_records, .. } = self.partition(partition);
+                *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }
             Fact::LogCompacted { partition, .. } => self.partition(partition).was_compacted = true,
@@ -288,7 +291,8 @@ impl Audit {
     /// Renames the records and markers whose positions an append takes. Returns whether there are any.
     pub(super) fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) -> bool {
         let Some(TopicAudit { records, partitions, .. }) = self.topics.get_mut(&partition.topic) else { return false };
-        let Some(of) = partitions.get_mut(&partition.partition).filter(|of| of.written.overlaps(overwrite.offsets)) else { return false };
+        let of = partitions.get_mut(&partition.partition);
+        let Some(of) = of.filter(|of| of.has_leader_lost_records && of.written.overlaps(overwrite.offsets)) else { return false };
         let PartitionAudit { written, appended, acknowledged, read, unidentified, committed_reads, groups, reads_without_group, .. } = of;
         let of_groups = groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.before_start]);
         let of_others = reads_without_group.iter_mut().map(|(_, reads)| &mut reads.records);

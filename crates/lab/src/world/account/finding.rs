@@ -71,6 +71,8 @@ pub enum Finding {
     SharedClientId,
     /// A group whose consumers assign their partitions themselves read the same records as an external consumer whose group is unknown.
     UnattributedReads,
+    /// A group passed records that only an external consumer with an unknown group has read.
+    PossibleSkip,
     /// A group had not read records when the run ended.
     Unread,
     /// An external group that had never committed began anew, and did not go back to the records that it had fetched.
@@ -108,6 +110,7 @@ impl Finding {
                 | Finding::Unreplicated
                 | Finding::DivergedReplicas
                 | Finding::HangingTransaction
+                | Finding::PossibleSkip
                 | Finding::PossibleOmission
         )
     }

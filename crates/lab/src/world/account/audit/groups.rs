@@ -42,6 +42,11 @@ impl UngroupedReads {
         ranges.iter().for_each(|range| self.records.add(*range));
         self.fetches.push((ranges.clone(), when));
     }
+
+    /// The records that were read before the fact with this number.
+    pub(super) fn before(&self, fact: u64) -> RecordSet {
+        self.fetches.iter().take_while(|(_, when)| when.fact < fact).flat_map(|(ranges, _)| ranges.iter().copied()).collect()
+    }
 }
 
 #[derive(Clone, Debug, Default)]

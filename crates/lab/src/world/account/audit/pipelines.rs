@@ -62,6 +62,10 @@ fn digests(batch: &TransactionalBatch) -> impl Iterator<Item = &RecordDigest> {
     batch.digests.iter().flat_map(|digests| digests.iter())
 }
 
+fn record_count(batch: &TransactionalBatch) -> u64 {
+    (batch.offsets.to - batch.offsets.from) as u64
+}
+
 fn contents(batch: &TransactionalBatch) -> impl Iterator<Item = u64> {
     digests(batch).map(|digest| digest.content)
 }
@@ -97,6 +101,7 @@ impl<'a> Pipelines<'a> {
             .map(|(producer, _)| *producer)
             .collect();
 
+        let mut suspects = Vec::new();
         for input in self.inputs {
             find_overlapping_commits(input, &duplicating, findings);
             // A group that goes back after a crash may only repeat what it had fetched ahead, unless a transaction commits no new offset.
@@ -109,9 +114,12 @@ impl<'a> Pipelines<'a> {
                     || (input.progress.has_gone_back && (is_idle || omitting_offsets.contains(&commit.producer_id)))
                     || (is_idle && (commit.follows_other_producer || with_output.contains(&commit.when.fact)))
             };
-            if let Some(commit) = input.progress.transactional_commits.iter().find(is_suspect) {
-                input.report(findings, Finding::UncertainEffect, commit.offsets.start..commit.offsets.start + 1, commit);
-            }
+            suspects.extend(input.progress.transactional_commits.iter().find(is_suspect).map(|commit| (input, commit)));
+        }
+        // The report should name a partition that was read again, if there is one.
+        let has_gone_back = suspects.iter().any(|(input, _)| input.progress.has_gone_back);
+        for (input, commit) in suspects.into_iter().filter(|(input, _)| input.progress.has_gone_back == has_gone_back) {
+            input.report(findings, Finding::UncertainEffect, commit.offsets.start..commit.offsets.start + 1, commit);
         }
     }
 
@@ -140,7 +148,9 @@ impl<'a> Pipelines<'a> {
                 // A filter or a summarizer that repeats its work from memory also has few outputs, but it would use the same keys again.
                 let is_certain = |batch: &TransactionalBatch| {
                     let has_lost_key = digests(batch).any(|digest| !committed_keys.contains(&digest.key));
-                    let is_smaller = own.outputs < (batch.offsets.to - batch.offsets.from) as u64;
+                    // The retry may be split into several transactions, and some of them may have no output.
+                    let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
+                    let is_smaller = later.map(record_count).sum::<u64>() < record_count(batch);
                     !own.has_other_topic && (!batch.is_external || has_lost_key || is_smaller || shows_ratio(others.clone()))
                 };
                 let finding = match (batch, sizes.lacks_output(*producer, commit, aborting)) {
@@ -175,7 +185,7 @@ impl<'a> Pipelines<'a> {
         let aborted_topics: BTreeSet<_> = self.batches(TransactionOutcome::Aborted).map(|batch| &batch.topic).collect();
         for batch in self.batches(TransactionOutcome::Committed) {
             if let Some((_, size)) = sizes.range_mut((batch.producer_id, batch.appended.fact)..(batch.producer_id, u64::MAX)).next() {
-                size.outputs += (batch.offsets.to - batch.offsets.from) as u64;
+                size.outputs += record_count(batch);
                 size.has_other_topic |= !aborted_topics.contains(&batch.topic);
             }
         }

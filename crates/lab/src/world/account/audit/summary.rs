@@ -1,6 +1,6 @@
 //! Turns the audit into the findings and the statistics of a report.
 
-use super::groups::GroupProgress;
+use super::groups::{GroupProgress, UngroupedReads};
 use super::pipelines::{Input, Pipelines};
 use super::records::{Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
@@ -291,6 +291,9 @@ impl<'a> Fates<'a> {
         let mut skipped = unread.within(0..position);
         skipped.add_all(&from_start(&self.losses.acknowledged).without(&read));
         let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
+        let delegated = self.possibly_read_for(progress, &skipped, summary);
+        summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
+        let skipped = skipped.without(&delegated);
         summary.tallies.findings.add(Finding::Skipped, skipped.len(), case(&skipped, &jump));
         if !progress.transactional_commits.is_empty() {
             summary.tallies.findings.add(Finding::SkippedInput, skipped.len(), case(&skipped, &jump));
@@ -318,10 +321,28 @@ impl<'a> Fates<'a> {
     /// The records that a group with `assign` has read, and also an external consumer whose group is unknown and may be the same.
     fn unattributed_reads(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
         let mut records = RecordSet::default();
-        for (_, reads) in self.audit.reads_without_group.iter().filter(|(node, _)| progress.is_manual && summary.is_external(**node)) {
+        for reads in self.reads_of_unknown_groups(summary).filter(|_| progress.is_manual) {
             records.add_all(&reads.records.intersection(&progress.read));
         }
         records
+    }
+
+    /// The skipped records that an external consumer may have read for the group, such as an instance that ended before its first commit.
+    /// If the group's coordinator assigns the partition, only a read before the group passed the record counts.
+    fn possibly_read_for(&self, progress: &GroupProgress, skipped: &RecordSet, summary: &Summary) -> RecordSet {
+        let mut records = RecordSet::default();
+        for reads in self.reads_of_unknown_groups(summary).filter(|reads| !reads.records.intersection(skipped).is_empty()) {
+            if progress.is_manual {
+                records.add_all(&reads.records);
+            } else {
+                progress.jumps.iter().for_each(|(offsets, when)| records.add_all(&reads.before(when.fact).within(offsets.clone())));
+            }
+        }
+        records.intersection(skipped)
+    }
+
+    fn reads_of_unknown_groups(&self, summary: &Summary) -> impl Iterator<Item = &UngroupedReads> {
+        self.audit.reads_without_group.iter().filter(|(node, _)| summary.is_external(**node)).map(|(_, reads)| reads)
     }
 
     /// Leaves out the records that compaction has removed. A consumer need not read those.
