@@ -1,7 +1,7 @@
 //! All tests that need no browser, in one binary, because each additional test binary would link the library again.
 
+mod attribution;
 mod captions;
-mod doubts;
 mod grammar;
 mod incident;
 mod inside;

@@ -140,7 +140,7 @@ kinds! { Fact, FACTS, fact_name:
     RecordSent RecordAcknowledged BatchSent BatchAcknowledged RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset PartitionsRevoked PartitionsAssigned
     PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty OffsetsCommitted RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced HighWatermarkLearned BecameLeader BecameFollower RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
-    TransactionBegun CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
+    TransactionBegun CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
     BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
     BrokerFenced DirectoriesOffline BrokerUnfenced ShutdownStarted SessionEnded BrokerNodeExists ControllerElected ControllerResigned
     BrokerUnregistered LeaderElected IsrChanged TopicCreated TopicDeleted PartitionsAdded ConfigChanged ConfigNotSimulated AdminRefused Started
@@ -156,6 +156,7 @@ const SCENES: &[&str] = &[
     // Faults of an application.
     "cluster brokers=1 seed=1
      consumer own assign=t-0 group=g
+     reset idle t-0@0
      outside 1 connect app 1
      expire app
      stop app

@@ -218,6 +218,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 may have processed %1 twice or not at all. Its output doesn't show which.",
             "그룹 %3|이 %1|을 두 번 처리했거나 처리하지 않았을 수 있습니다. 출력만으로는 알 수 없습니다.",
         ),
+        Finding::AbortedInput => (
+            "Group %3 read %1, which was aborted, and may have processed it. Set `isolation.level=read_committed`.",
+            "그룹 %3|은 중단된 트랜잭션의 %1|을 읽었고, 처리했을 수 있습니다. `isolation.level=read_committed`로 설정하세요.",
+        ),
         Finding::PossibleOmission => (
             "After an abort, group %3 committed past %1 without reading it again, and with few outputs. Unless the application filtered, merged or diverted it, that input had no effect.",
             "그룹 %3|은 트랜잭션을 중단한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했고, 출력도 적습니다. 애플리케이션이 걸러 내거나 합치거나 다른 곳으로 보낸 것이 아니라면 그 입력은 반영되지 않았습니다.",

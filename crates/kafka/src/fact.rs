@@ -121,6 +121,8 @@ pub enum Fact {
     ConsumerStarted,
     /// A consumer that assigns its partitions itself keeps their offsets in a group.
     ReadsForGroup { group: Rc<str>, partitions: Vec<TopicPartition> },
+    /// An operator, or a client that does not read these partitions, asked to set a group's offsets.
+    ResetRequested { group: Rc<str>, offsets: Vec<(TopicPartition, i64)> },
     /// A producer's transaction failed and must be aborted. If `fatal`, the producer can no longer be used.
     TransactionFailed { id: Rc<str>, error: Exception, fatal: bool },
     // ---- consumers
@@ -481,7 +483,9 @@ impl Fact {
             | Fact::RebalanceStarted { group, .. }
             | Fact::GroupStable { group, .. }
             | Fact::GroupEmpty { group } => (Some(FactSubject::Group(group)), FactKind::Cluster),
-            Fact::OffsetsCommitted { group, .. } | Fact::ReadsForGroup { group, .. } => (Some(FactSubject::Group(group)), FactKind::Detail),
+            Fact::OffsetsCommitted { group, .. } | Fact::ReadsForGroup { group, .. } | Fact::ResetRequested { group, .. } => {
+                (Some(FactSubject::Group(group)), FactKind::Detail)
+            }
             Fact::TransactionBegun { id } | Fact::TransactionFailed { id, .. } | Fact::TransactionDecided { id, .. } => {
                 (Some(FactSubject::Transaction(id)), FactKind::Records)
             }

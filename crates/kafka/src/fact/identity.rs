@@ -87,6 +87,7 @@ impl Fact {
             | Fact::CommitConfirmed { id: _ }
             | Fact::ConsumerStarted
             | Fact::ReadsForGroup { group: _, partitions: _ }
+            | Fact::ResetRequested { group: _, offsets: _ }
             | Fact::TransactionFailed { id: _, error: _, fatal: _ }
             | Fact::PartitionsRevoked { group: _, partitions: _ }
             | Fact::PollingStopped

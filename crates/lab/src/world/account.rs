@@ -331,21 +331,8 @@ impl ClientAccounting {
                 }
             }
             Fact::MemberJoined { group, .. } => _ = self.empty_groups.remove(group),
-            Fact::OffsetsCommitted { group, offsets, producer_id } => {
-                let is_manual = self.offset_groups.values().any(|other| other == group);
-                let is_memberless = producer_id.is_none() && (is_manual || self.empty_groups.contains(group));
-                for (partition, offset) in offsets {
-                    let client = ReportedClient::Group(group.clone());
-                    if let Some(reader) = self.partitions.get_mut(partition).and_then(|partition| partition.readers.get_mut(&client)) {
-                        // The commits of a consumer with `assign` look like resets, except that they do not move back.
-                        let is_reset = is_memberless && *offset < if is_manual { reader.committed } else { reader.read_to };
-                        reader.committed = reader.committed.max(*offset);
-                        if is_reset {
-                            (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
-                        }
-                    }
-                }
-            }
+            Fact::ResetRequested { group, offsets } => self.on_reset_requested(group, offsets),
+            Fact::OffsetsCommitted { group, offsets, producer_id } => self.on_committed(at, group, offsets, producer_id.is_some()),
             Fact::RecordsShared { group, first_offset, last_offset, change: ShareChange::Acquired { deliveries }, .. } => {
                 if !self.shared.contains(group) {
                     self.shared.push(group.clone());

@@ -96,6 +96,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::TransactionBegun { id } => write!(f, "TransactionBegun id={id}"),
         Fact::CommitRequested { id } => write!(f, "CommitRequested id={id}"),
         Fact::CommitConfirmed { id } => write!(f, "CommitConfirmed id={id}"),
+        Fact::ResetRequested { group, .. } => write!(f, "ResetRequested group={group}"),
         Fact::ReadsForGroup { group, .. } => write!(f, "ReadsForGroup group={group}"),
         Fact::ConsumerStarted => f.write_str("ConsumerStarted"),
         Fact::TransactionFailed { id, error, fatal } => write!(f, "TransactionFailed id={id} error={error} fatal={fatal}"),

@@ -105,7 +105,15 @@ impl Promise {
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
             Promise::EffectOnce => (
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],
-                &[F::PossibleOmission, F::PossibleSkip, F::PlainCommit, F::UncertainEffect, F::SharedClientId, F::UnattributedReads],
+                &[
+                    F::PossibleOmission,
+                    F::PossibleSkip,
+                    F::AbortedInput,
+                    F::PlainCommit,
+                    F::UncertainEffect,
+                    F::SharedClientId,
+                    F::UnattributedReads,
+                ],
             ),
             Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads]),
             Promise::WriteWithin(_) => (

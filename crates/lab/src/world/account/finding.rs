@@ -91,6 +91,8 @@ pub enum Finding {
     UncertainEffect,
     /// After an abort, a pipeline neither read its input again nor had the usual number of outputs. It may filter, merge or divert records.
     PossibleOmission,
+    /// A pipeline read aborted records, and a transaction committed past them.
+    AbortedInput,
     /// A pipeline committed offsets outside of its transactions.
     PlainCommit,
     /// A fault struck a request that an external producer must complete before it writes.

@@ -45,6 +45,8 @@ pub(super) struct ReaderProgress {
     pub(super) was_caught_up: bool,
     /// The group's committed offset.
     pub(super) committed: i64,
+    /// The offset to which an operator has asked to reset the group, until it is committed.
+    requested_reset: Option<i64>,
     /// Whether the reader has not read since it was given its position. A lost commit can make that position lower than `committed`.
     is_resuming: bool,
     /// The highest committed offset that the group has not resumed from.
@@ -169,6 +171,32 @@ impl ClientAccounting {
             self.tallies.clients.entry(client.clone()).or_default().read += own.read_count;
             if let Some(again) = again {
                 self.tallies.add_reread(&client, again, repeated.len());
+            }
+        }
+    }
+
+    fn group_reader(&mut self, group: &Rc<str>, partition: &TopicPartition) -> Option<&mut ReaderProgress> {
+        self.partitions.get_mut(partition)?.readers.get_mut(&ReportedClient::Group(group.clone()))
+    }
+
+    pub(super) fn on_reset_requested(&mut self, group: &Rc<str>, offsets: &[(TopicPartition, i64)]) {
+        for (partition, offset) in offsets {
+            if let Some(reader) = self.group_reader(group, partition) {
+                reader.requested_reset = Some(*offset);
+            }
+        }
+    }
+
+    /// Handles a commit. After an operator has moved the offset back, the group is meant to read the records again.
+    pub(super) fn on_committed(&mut self, at: Micros, group: &Rc<str>, offsets: &[(TopicPartition, i64)], is_transactional: bool) {
+        // The coordinator refuses a reset while the group has members.
+        let is_memberless = self.empty_groups.contains(group) || self.offset_groups.values().any(|other| other == group);
+        for (partition, offset) in offsets {
+            let Some(reader) = self.group_reader(group, partition) else { continue };
+            let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && is_memberless && !is_transactional;
+            reader.committed = reader.committed.max(*offset);
+            if is_reset && *offset < reader.read_to {
+                (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
             }
         }
     }

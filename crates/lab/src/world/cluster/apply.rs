@@ -132,6 +132,7 @@ impl Cluster {
             }
             Command::Reset { group, partition, offset } => {
                 let (group, partition, offset) = (group.clone(), partition.clone(), *offset);
+                self.add_fact(ADMIN, Fact::ResetRequested { group: group.clone(), offsets: vec![(partition.clone(), offset)] });
                 let request = match self.share_group(&group) {
                     Some(_) => AdminRequest::AlterShareGroupOffsets { group, partition, offset },
                     None => AdminRequest::AlterConsumerGroupOffsets { group, partition, offset },

@@ -264,8 +264,15 @@ impl<'a> Fates<'a> {
         let case = exposed.lowest().map(|first| WorstCase::of_record(partition, first.offset, read_in(first.offset), summary.now));
         summary.tallies.findings.add(Finding::AbortedRead, exposed.len(), case);
 
-        for (group, progress) in audit.groups.iter().filter(|(_, progress)| progress.was_assigned) {
-            self.summarize_group(group, progress, summary);
+        for (group, progress) in &audit.groups {
+            if progress.was_assigned {
+                self.summarize_group(group, progress, summary);
+            } else if let Some(first) = audit.read.lowest().filter(|_| !progress.transactional_commits.is_empty()) {
+                // The transactions commit the offsets of another group than the one that reads their input.
+                let case = WorstCase::of_record(partition, first.offset, None, summary.now);
+                let client = Some(ReportedClient::Group(group.clone()));
+                summary.tallies.findings.add(Finding::UncertainEffect, 1, Some(WorstCase { client, ..case }));
+            }
         }
     }
 
@@ -316,6 +323,8 @@ impl<'a> Fates<'a> {
         summary.coverage.read_by_groups += progress.read.without(&self.aborted).without(&self.open).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
         summary.coverage.transactional_inputs += expected.within(0..committed).len();
+        let aborted = self.aborted.intersection(&progress.read).within(0..committed);
+        summary.tallies.findings.add(Finding::AbortedInput, aborted.len(), case(&aborted, &|_| None));
     }
 
     /// The records that a group with `assign` has read, and also an external consumer whose group is unknown and may be the same.

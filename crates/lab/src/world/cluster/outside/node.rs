@@ -3,7 +3,7 @@
 use crate::kafka::effect::{Effects, Reply};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
-use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
+use crate::kafka::protocol::group::{GroupRequest, GroupResponse, OffsetAndMetadata};
 use crate::kafka::protocol::share::{ShareRequest, ShareResponse};
 use crate::kafka::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, decode_assignment};
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
@@ -187,15 +187,8 @@ impl OutsideNode {
                 self.group = Some(heartbeat.group.clone());
             }
             Request::Share(ShareRequest::Heartbeat { group, epoch: 0.., .. }) => self.group = Some(group.clone()),
-            // An offset commit also reveals the group of a consumer with manual assignment. Ignore commits from clients that read no
-            // partitions, because those are tools that reset offsets.
-            Request::Group(GroupRequest::OffsetCommit { group, generation, offsets, .. }) if !self.reads.is_empty() => {
-                self.group = Some(group.clone());
-                if *generation < 0 && self.members.is_empty() {
-                    let partitions =
-                        offsets.iter().map(|(partition, _)| partition.clone()).filter(|of| self.reads.contains_key(of)).collect();
-                    return vec![Fact::ReadsForGroup { group: group.clone(), partitions }];
-                }
+            Request::Group(GroupRequest::OffsetCommit { group, generation, offsets, .. }) => {
+                return self.on_commit(group, *generation, offsets);
             }
             Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id),
             Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id),
@@ -205,6 +198,25 @@ impl OutsideNode {
             _ => {}
         }
         Vec::new()
+    }
+
+    /// A commit reveals the group of a consumer with manual assignment. A client that does not read the partitions is a tool that resets
+    /// their offsets.
+    fn on_commit(&mut self, group: &Rc<str>, generation: i32, offsets: &[(TopicPartition, OffsetAndMetadata)]) -> Vec<Fact> {
+        let mut facts = Vec::new();
+        if !self.reads.is_empty() {
+            self.group = Some(group.clone());
+            if generation < 0 && self.members.is_empty() {
+                let partitions = offsets.iter().map(|(partition, _)| partition.clone()).filter(|of| self.reads.contains_key(of)).collect();
+                facts.push(Fact::ReadsForGroup { group: group.clone(), partitions });
+            }
+        }
+        let unread = offsets.iter().filter(|(partition, _)| generation < 0 && !self.is_reading(partition));
+        let offsets: Vec<_> = unread.map(|(partition, committed)| (partition.clone(), committed.offset)).collect();
+        if !offsets.is_empty() {
+            facts.push(Fact::ResetRequested { group: group.clone(), offsets });
+        }
+        facts
     }
 
     fn count_repeat(&mut self, request: &Request) {

@@ -1,0 +1,59 @@
+//! Tests the verdicts that depend on knowing which client has read or committed for a group, and on what it did with the records.
+
+use crate::verdicts::{assert_verdict, run};
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
+
+#[test]
+fn a_consumer_that_never_commits_may_have_read_for_the_group() {
+    // Why: an application that processed every record was told that it had skipped some.
+    for recording in [include_str!("runs/assign-pods.txt"), include_str!("runs/assign-worker.txt")] {
+        assert_verdict(recording, "read-all", (NotTested, Some(Finding::PossibleSkip)));
+        assert_verdict(recording, "read-within 1m", (NotTested, Some(Finding::PossibleSkip)));
+        assert!(!run(recording).review().has_passed(), "the other consumer may only be watching");
+    }
+}
+
+#[test]
+fn a_retry_may_take_several_transactions() {
+    // Why: the transaction for the filtered record has no output, and was compared with the whole aborted one.
+    assert_verdict(include_str!("runs/split-retry.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}
+
+#[test]
+fn a_consumers_own_lower_commit_is_no_reset() {
+    // Why: a consumer with `assign` is no member, so its stale commit passed for an operator's reset and excused the records read again.
+    assert_eq!(assert_verdict(include_str!("runs/assign-stale-commit.txt"), "read-once", (Broken, Some(Finding::ReadTwice))), 2);
+    assert_verdict(include_str!("runs/assign-reset.txt"), "read-once", (Kept, None));
+    let consumer = |name| format!("consumer {name} assign=in-0 group=g auto.offset.reset=earliest enable.auto.commit=false · wait 2s");
+    let scenario = |lower| {
+        format!(
+            "cluster brokers=1 · topic in · producer p · produce p in value=v count=4 · {} · commit c · {lower} · {}",
+            consumer("c"),
+            consumer("d")
+        )
+    };
+    assert_verdict(&scenario("poll c off · seek c in-0 2 · commit c · kill c"), "read-once", (Broken, Some(Finding::ReadTwice)));
+    assert_verdict(&scenario("kill c · reset g in-0@2"), "read-once", (Kept, None));
+}
+
+#[test]
+fn a_pipeline_that_reads_aborted_input_gets_no_all_clear() {
+    // Why: `read_uncommitted` is the default of the Java client, and a record that is aborted and sent again then takes effect twice.
+    let scenario = |isolation| {
+        format!(
+            "cluster brokers=3 · topic in · topic out · producer source transactional.id=s · producer tx transactional.id=t \
+             · begin source · produce source in value=a · abort source · begin source · produce source in value=a · commit source \
+             · consumer c topics=in group=g auto.offset.reset=earliest enable.auto.commit=false isolation.level={isolation} · wait 5s \
+             · begin tx · produce tx out value=A · offsets tx c · commit tx · wait 1s"
+        )
+    };
+    assert_verdict(&scenario("read_uncommitted"), "effect-once", (NotTested, Some(Finding::AbortedInput)));
+    assert_verdict(&scenario("read_committed"), "effect-once", (Kept, None));
+}
+
+#[test]
+fn offsets_for_the_wrong_group_get_no_all_clear() {
+    // Why: neither group looked like a pipeline, so the report left the promise out and said that all were kept.
+    assert_verdict(include_str!("runs/wrong-group.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
