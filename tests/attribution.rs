@@ -1,4 +1,4 @@
-//! Tests the verdicts that depend on knowing which client has read or committed for a group, and on what it did with the records.
+//! Tests the verdicts for which the cluster has to infer what clients did: who read or committed for a group, and what waited or was stored.
 
 use crate::verdicts::{assert_verdict, run};
 use kafka_playground::world::account::Finding;
@@ -56,4 +56,36 @@ fn a_pipeline_that_reads_aborted_input_gets_no_all_clear() {
 fn offsets_for_the_wrong_group_get_no_all_clear() {
     // Why: neither group looked like a pipeline, so the report left the promise out and said that all were kept.
     assert_verdict(include_str!("runs/wrong-group.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn an_input_whose_offsets_are_never_committed_gets_no_all_clear() {
+    // Why: only partitions with transactional commits were checked, so the other topic was processed twice unnoticed.
+    assert_verdict(include_str!("runs/one-input-committed.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn a_wait_inside_the_client_gets_no_all_clear() {
+    // Why: the time counted from the first request, which a client sends only once it has reached the broker.
+    for recording in [include_str!("runs/held-commit.txt"), include_str!("runs/held-write.txt")] {
+        assert_verdict(recording, "write-within 3s", (NotTested, Some(Finding::HeldBack)));
+        assert_verdict(recording, "write-within 20s", (Kept, None));
+    }
+}
+
+#[test]
+fn a_group_is_not_late_for_a_topic_that_it_has_left() {
+    // Why: the subscription was looked up at the end of the run, when the group had no members.
+    assert_verdict(include_str!("runs/unsubscribed.txt"), "read-within 2s", (NotTested, Some(Finding::PendingReads)));
+}
+
+#[test]
+fn a_record_that_is_stored_long_after_it_failed_leaves_no_gap() {
+    // Why: the independent checker found the record in the log. Its append had come after the judge had stopped looking for it.
+    let scenario = "cluster brokers=2 broker.session.timeout.ms=2000 broker.heartbeat.interval.ms=500 · topic t replicas=1,2 \
+        · producer p acks=1 enable.idempotence=false retries=0 batch.size=1 request.timeout.ms=3000 max.in.flight.requests.per.connection=1 \
+        · produce p t key=a value=first · wait 1s · pause 1 · send p t key=a value=failed · wait 100ms · send p t key=a value=next · wait 8s";
+    assert_verdict(scenario, "key-order", (Broken, Some(Finding::Gap)));
+    let revived = "produce p t key=b value=later · kill 2 · wait 5s · resume 1 · wait 10s · elect unclean t-0 · wait 5s";
+    assert_verdict(&format!("{scenario} · {revived}"), "key-order", (Kept, None));
 }

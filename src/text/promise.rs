@@ -229,6 +229,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::StillOffline => {
             ("%1 still had no leader when the run ended, after %2.", "실행이 끝날 때까지 %2 동안 %1에 리더가 없었습니다.")
         }
+        Finding::HeldBack => (
+            "A write or a commit of %3 may have taken %2. The cluster can't see how long it waited inside the client.",
+            "%3의 쓰기나 커밋이 %2 걸렸을 수 있습니다. 클라이언트 안에서 기다린 시간은 클러스터가 볼 수 없습니다.",
+        ),
         Finding::HiddenWait => (
             "%1 had no leader for %2. The cluster can't see records that waited inside an external client meanwhile.",
             "%1에 %2 동안 리더가 없었습니다. 그동안 외부 클라이언트 안에서 기다린 레코드는 클러스터가 볼 수 없습니다.",

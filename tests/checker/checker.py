@@ -63,7 +63,9 @@ def check(history):
             else:
                 copies.setdefault(value, set()).add(offset)
                 marker[value] = following if sends[value].transaction else None
-    deleted = {value for log in history.deleted for value in log.values()}  # These come first, even if their offsets are used again.
+    # Deleted records come first, in the order of the deletions, even if their offsets are used again.
+    deletion = {value: number for number, log in reversed(list(enumerate(history.deleted))) for value in log.values()}
+    first_copy = {value: (deletion.get(value, len(history.deleted)), min(offsets)) for value, offsets in copies.items()}
     # An ABORT marker doesn't settle an unanswered commit: a COMMIT marker before it may have been lost.
     unknown = {value for value, send in sends.items() if send.transaction == "unknown" and marker.get(value) != "COMMIT"}
     aborted = {value for value, send in sends.items() if send.transaction in ("aborted", "abandoned")}
@@ -84,7 +86,7 @@ def check(history):
         "nothing-lost": finding(acked - inferred, acked - stored, unseen_acks),
         "nothing-read-lost": finding(read, read - stored, len(sends.keys() - read) if history.prefetches else 0),
         "stored-once": finding(stored, {f"{value}@{offset}" for value in stored for offset in sorted(copies[value])[1:]}, hanging),
-        "key-order": key_order(history, {value: (value not in deleted, min(copies[value])) for value in stored}, acked, aborted | unknown - stored),
+        "key-order": key_order(history, {value: first_copy[value] for value in stored}, acked, aborted | unknown - stored),
         "read-all": read_all(history, sends, copies, stored, acked, unknown, len(read)),
         "no-aborted-read": finding(aborted | unknown, read_committed & (aborted | unknown)),
     }

@@ -88,7 +88,7 @@ pub enum Fact {
         connection: u64,
         producer_id: i64,
         max_timestamp_ms: i64,
-        /// How long ago that timestamp was, by the client's clock. Never negative.
+        /// How long ago the smallest timestamp was. Never negative.
         age: Micros,
         digests: Digests,
     },

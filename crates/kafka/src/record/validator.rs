@@ -41,7 +41,7 @@ impl RecordBatch {
     }
 
     /// The smallest record timestamp, or `None` if the batch has no records.
-    pub(crate) fn min_timestamp_ms(&self) -> Option<i64> {
+    pub fn min_timestamp_ms(&self) -> Option<i64> {
         match &self.records {
             BatchRecords::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).min(),
             BatchRecords::Raw(sent) => Some(sent.header.base_timestamp_ms),

@@ -100,10 +100,12 @@ pub struct ClientAccounting {
     offset_groups: SortedMap<NodeId, Rc<str>>,
     /// The start of each simulated consumer that has not been assigned a partition yet. Records wait for it from then on.
     starting: SortedMap<NodeId, Micros>,
-    /// The groups without members. A commit for such a group resets its offsets.
+    /// The groups without members. Only the offsets of such a group can be reset.
     empty_groups: BTreeSet<Rc<str>>,
     /// The time at which each producer first asked for a commit that has not been confirmed.
     committing: SortedMap<(NodeId, Rc<str>), Micros>,
+    /// The time of the latest ack in the open transaction of each external producer.
+    transaction_acks: SortedMap<(NodeId, Rc<str>), Micros>,
     /// The clients for which a fault has struck a request that precedes writes.
     delayed_starts: BTreeSet<NodeId>,
     /// The names of the share groups. In a share group, several members read the same partition.
@@ -175,7 +177,7 @@ impl ClientAccounting {
             for (partition, write) in &client.writes {
                 account.partition(world, partition);
                 account.tallies.clients.entry(ReportedClient::Producer(*node)).or_default();
-                let writes = ExternalWrites { open: write.open, waits_since: write.waits_since.map(|_| world.now), cut_off_at: None };
+                let writes = ExternalWrites { open: write.open, waits_since: write.waits_since.map(|_| world.now), ..Default::default() };
                 account.writes.insert((*node, partition.clone()), writes);
             }
             if !client.reads.is_empty() {

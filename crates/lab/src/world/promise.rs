@@ -62,7 +62,7 @@ impl Promise {
         let (harms, doubts) = self.findings();
         let is_found = |finding: &Finding| match (self.wait_limit(), finding) {
             (Some((wait, limit)), _) if wait == *finding => findings.longest(wait) > limit,
-            (Some((_, limit)), Finding::CommitDelay) => findings.longest(*finding) > limit,
+            (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack) => findings.longest(*finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
             _ => findings.count(*finding) > 0,
         };
@@ -118,7 +118,7 @@ impl Promise {
             Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads]),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
-                &[F::HiddenWait, F::DelayedStart, F::OpenTransaction, F::PendingWrites],
+                &[F::HiddenWait, F::DelayedStart, F::HeldBack, F::OpenTransaction, F::PendingWrites],
             ),
             Promise::ReadWithin(_) => {
                 (&[F::Skipped, F::ReadDelay], &[F::PossibleSkip, F::SharedClientId, F::NeverStarted, F::PendingReads])

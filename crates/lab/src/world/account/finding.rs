@@ -101,6 +101,8 @@ pub enum Finding {
     StillOffline,
     /// A partition was offline for longer than promised, and an external client may have held records back meanwhile.
     HiddenWait,
+    /// The longest time that a write or a commit of an external client may have taken, if it waited inside the client.
+    HeldBack,
 }
 
 impl Finding {

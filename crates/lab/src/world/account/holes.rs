@@ -32,7 +32,7 @@ struct Unacknowledged {
 pub(super) struct Holes {
     records: BTreeMap<RecordId, Unacknowledged>,
     /// The holes that later acks need not look at, because a record that was sent after the failure has been acknowledged.
-    settled: Vec<(RecordId, Unacknowledged)>,
+    settled: BTreeMap<RecordId, Unacknowledged>,
 }
 
 impl Holes {
@@ -45,7 +45,8 @@ impl Holes {
             }
             Fact::Appended { base_offset, leader_epoch, records, .. } => {
                 for (offset, record) in (*base_offset..).zip(records.iter()) {
-                    if let Some(known) = self.records.get_mut(record) {
+                    // A paused broker can append a record long after its producer has given up.
+                    if let Some(known) = self.records.get_mut(record).or_else(|| self.settled.get_mut(record)) {
                         known.appended.push(OffsetAndEpoch { epoch: *leader_epoch, offset });
                     }
                 }
@@ -77,13 +78,13 @@ impl Holes {
     }
 
     pub(super) fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
-        let all = self.records.values_mut().chain(self.settled.iter_mut().map(|(_, of)| of));
+        let all = self.records.values_mut().chain(self.settled.values_mut());
         all.filter(|of| of.partition == *partition).flat_map(|of| &mut of.appended).for_each(|position| overwrite.rename(position));
     }
 
     /// Returns a `WorstCase` for each hole. Each case points to the first record after its hole.
     pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = WorstCase> {
-        self.records.iter().chain(self.settled.iter().map(|(record, of)| (record, of))).filter_map(|(record, of)| {
+        self.records.iter().chain(&self.settled).filter_map(|(record, of)| {
             let (given_up, offset) = of.given_up.zip(of.successor)?;
             let is_stored = of.appended.iter().any(|position| !world.ledger.fate(&of.partition, *position).lost);
             // A transaction with a failed record can only be aborted, which also discards the later records.

@@ -32,6 +32,8 @@ pub(super) struct ReaderProgress {
     pub(super) since: Micros,
     /// Whether the group left after reading everything, so that new records count as unread only if it comes back.
     pub(super) is_done: bool,
+    /// Whether an external owner has got an assignment without this partition. If no other member takes it, the group has unsubscribed.
+    is_given_up: bool,
     /// The next offset to read, or `None` until the position is known.
     pub(super) next: Option<i64>,
     /// One past the highest offset ever read.
@@ -134,6 +136,7 @@ impl ClientAccounting {
         let client = ReportedClient::Group(group.clone());
         for (_, of) in self.partitions.iter_mut() {
             if let Some(reader) = of.readers.get_mut(&client) {
+                reader.waits_since.take_if(|_| reader.is_given_up && reader.was_caught_up);
                 reader.is_done = reader.waits_since.is_none();
             }
         }
@@ -413,6 +416,11 @@ impl ClientAccounting {
         self.join(node, Some(group));
         let is_shared = self.shared.contains(group);
         let started_at = if partitions.is_empty() { at } else { self.starting.remove(&node).unwrap_or(at) };
+        if self.outside.contains(&node) && !partitions.is_empty() {
+            let client = ReportedClient::Group(group.clone());
+            let readers = self.partitions.iter_mut().filter_map(|(_, of)| of.readers.get_mut(&client));
+            readers.filter(|reader| reader.owner == Some(node)).for_each(|reader| reader.is_given_up = true);
+        }
         for partition in partitions {
             if !is_shared {
                 self.audit.on_assigned(node, self.outside.contains(&node), group, partition);
@@ -420,7 +428,7 @@ impl ClientAccounting {
             let group = ReportedClient::Group(group.clone());
             let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
             let reader = readers.entry(group).or_insert_with(|| ReaderProgress::new(started_at));
-            (reader.is_done, reader.is_resuming) = (false, true);
+            (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
             let next = reader.next;
             if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
                 self.release(at, former, |other| other == partition);

@@ -8,7 +8,7 @@ use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::{Micros, NodeId, SECOND};
+use crate::sim::{EPOCH, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
 use std::ops::Range;
@@ -33,6 +33,9 @@ pub(super) struct ExternalWrites {
     pub(super) waits_since: Option<Micros>,
     /// The time at which the client's connection to the leader broke. The client's next send resets this to `None`.
     pub(super) cut_off_at: Option<Micros>,
+    /// When the application handed the oldest waiting record to the client, if its timestamp can be believed.
+    pub(super) created_at: Option<Micros>,
+    pub(super) acknowledged_at: Micros,
 }
 
 impl ClientAccounting {
@@ -70,14 +73,25 @@ impl ClientAccounting {
                 self.tallies.producer(node);
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 writes.open += 1;
-                // A batch that was created after the connection broke has not waited since then.
-                let since = writes.cut_off_at.take().map_or(at, |cut_off_at| cut_off_at.max(at - age));
+                // A batch that was created after the connection broke has waited for a new one. An earlier timestamp may be an event time.
+                let since = writes.cut_off_at.take().filter(|cut_off_at| *cut_off_at <= at - age).map_or(at, |_| at - age);
+                if writes.waits_since.is_none() {
+                    // A timestamp from before the run is an event time. Each ack ends the time without one.
+                    writes.created_at = (at - age >= self.since.max(EPOCH)).then(|| writes.acknowledged_at.max(at - age));
+                }
                 writes.waits_since.get_or_insert(since);
             }
-            Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } => {
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, .. } => {
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 writes.open = writes.open.saturating_sub(1);
                 let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
+                writes.acknowledged_at = at;
+                if let Some(created_at) = writes.created_at.take() {
+                    self.tallies.add_producer_wait(Finding::HeldBack, node, created_at..at, Some(when.fact));
+                }
+                if let Some(id) = transaction {
+                    self.transaction_acks.insert((node, id.clone()), at);
+                }
                 self.on_ack(node, partition, since.min(first_sent.unwrap_or(at)), when, (last_offset - base_offset + 1) as u64);
             }
             Fact::RequestFailed { request: Api::Produce, partition: Some(partition), error } => {
@@ -133,11 +147,16 @@ impl ClientAccounting {
             Fact::CommitRequested { id } => _ = self.committing.entry((node, id.clone())).or_insert(at),
             Fact::CommitConfirmed { id } => {
                 if let Some(from) = self.committing.remove(&(node, id.clone())) {
-                    self.tallies.add_commit_wait(node, from..at, Some(when.fact));
+                    self.tallies.add_producer_wait(Finding::CommitDelay, node, from..at, Some(when.fact));
+                }
+                // A client that can't reach a coordinator sends no EndTxn, so the commit may have begun right after the last ack.
+                if let Some(from) = self.transaction_acks.remove(&(node, id.clone())).filter(|_| !self.faults.is_empty()) {
+                    self.tallies.add_producer_wait(Finding::HeldBack, node, from..at, Some(when.fact));
                 }
             }
             Fact::TransactionBegun { id } | Fact::TransactionDecided { id, commit: false, .. } => {
-                self.committing.retain(|(_, other), _| other != id)
+                self.committing.retain(|(_, other), _| other != id);
+                self.transaction_acks.retain(|(_, other), _| other != id);
             }
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
                 self.committing.retain(|(producer, _), _| *producer != node);
@@ -197,7 +216,7 @@ impl ClientAccounting {
         for (node, wait) in pending.into_iter().chain(failing) {
             tallies.add_ack_wait(node, wait.ongoing(), None);
         }
-        self.committing.iter().for_each(|((node, _), from)| tallies.add_commit_wait(*node, *from..now, None));
+        self.committing.iter().for_each(|((node, _), from)| tallies.add_producer_wait(Finding::CommitDelay, *node, *from..now, None));
         let delayed = self.delayed_starts.iter().filter(|node| self.outside.contains(node));
         let delayed = delayed.filter(|node| self.tallies.clients.contains_key(&ReportedClient::Producer(**node)));
         tallies.findings.add(Finding::DelayedStart, delayed.count() as u64, None);
@@ -218,9 +237,9 @@ impl Tallies {
         self.findings.add(Finding::PendingWrites, u64::from(wait.duration() > SECOND), Some(case));
     }
 
-    fn add_commit_wait(&mut self, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {
+    fn add_producer_wait(&mut self, finding: Finding, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {
         let (partition, client) = (no_partition(), Some(ReportedClient::Producer(node)));
-        self.findings.add_wait(Finding::CommitDelay, WorstCase { partition, offset: -1, client, from: wait.start, to: wait.end, fact });
+        self.findings.add_wait(finding, WorstCase { partition, offset: -1, client, from: wait.start, to: wait.end, fact });
     }
 
     fn add_ack_wait(&mut self, node: NodeId, wait: ClientWait, fact: Option<u64>) {

@@ -36,7 +36,7 @@ impl Cluster {
             Outside::Killed { client } => return self.client(client).into_iter().for_each(|node| self.add_fact(node, Fact::ProcessKilled)),
         };
         let known = self.connections.get(&connection).copied();
-        let (now, offset_ms) = (self.now, self.outside_clock_offset_ms());
+        let now = self.now;
         match (input, known) {
             (Outside::Connect { client, broker, library, .. }, None) => self.accept(connection, client, NodeId(*broker), library.as_ref()),
             (Outside::Connect { .. } | Outside::Killed { .. }, Some(_)) | (_, None) => {}
@@ -45,7 +45,7 @@ impl Cluster {
                 self.defer(client, DeferredInput::Outside(self.origin, input.clone()))
             }
             (Outside::Request { call, request, .. }, Some((client, broker))) => {
-                let told = self.outside_mut(client).map(|node| node.on_request(now, offset_ms, connection, request)).unwrap_or_default();
+                let told = self.outside_mut(client).map(|node| node.on_request(now, connection, request)).unwrap_or_default();
                 told.into_iter().for_each(|fact| self.add_fact(client, fact));
                 // Real clients enforce their own timeouts, and close the connection when one expires.
                 let timeout = Some(NO_TIMEOUT).filter(|_| !matches!(**request, Request::Produce { acks: 0, .. }));

@@ -101,17 +101,21 @@ impl<'a> Pipelines<'a> {
             .map(|(producer, _)| *producer)
             .collect();
 
+        let sizes = self.transaction_sizes();
+        let with_surplus: BTreeSet<i64> = by_producer.keys().copied().filter(|producer| sizes.has_surplus(*producer)).collect();
         let mut suspects = Vec::new();
         for input in self.inputs {
             find_overlapping_commits(input, &duplicating, findings);
             // A group that goes back after a crash may only repeat what it had fetched ahead, unless a transaction commits no new offset.
             // Equal outputs are suspect even without that, because an application can repeat a batch from memory when its commit times out.
-            // If no transaction has any output, the effects are elsewhere.
+            // A surplus of outputs may belong to input whose offset the transaction left out. If no transaction has any output, the effects
+            // are elsewhere.
             let is_suspect = |commit: &&TransactionalCommit| {
                 let is_idle = !advancing.contains(&commit.when.fact);
                 self.outputs.is_empty()
                     || duplicating.contains(&commit.producer_id)
                     || (input.progress.has_gone_back && (is_idle || omitting_offsets.contains(&commit.producer_id)))
+                    || (with_surplus.contains(&commit.producer_id) && self.has_gone_back(input.group))
                     || (is_idle && (commit.follows_other_producer || with_output.contains(&commit.when.fact)))
             };
             suspects.extend(input.progress.transactional_commits.iter().find(is_suspect).map(|commit| (input, commit)));
@@ -171,6 +175,10 @@ impl<'a> Pipelines<'a> {
                 input.report(findings, Finding::UncertainEffect, commit.offsets.clone(), commit);
             }
         }
+    }
+
+    fn has_gone_back(&self, group: &Rc<str>) -> bool {
+        self.inputs.iter().any(|input| input.group == group && input.progress.has_gone_back)
     }
 
     fn transaction_sizes(&self) -> TransactionSizes {
@@ -244,6 +252,12 @@ impl TransactionSizes {
         let own = (producer, commit.when.fact);
         let others = self.0.iter().filter(move |(key, _)| **key != own && [producer, aborting].contains(&key.0));
         (self.0.get(&own).copied().unwrap_or_default(), others.map(|(_, size)| size))
+    }
+
+    /// Whether a transaction of this producer has more outputs than inputs, and more per input than some other transaction.
+    fn has_surplus(&self, producer: i64) -> bool {
+        let mut own = self.0.range((producer, 0)..(producer, u64::MAX)).map(|(_, size)| size).filter(|size| size.outputs > size.inputs);
+        own.any(|size| self.0.values().any(|other| other.outputs > 0 && size.outputs * other.inputs > other.outputs * size.inputs))
     }
 
     /// Whether a transaction has too few outputs for its inputs. An application may have repeated aborted work from memory, with outputs

@@ -152,15 +152,15 @@ impl OutsideNode {
         Some(self.last_ack.map_or(first, |last| last.max(first)))
     }
 
-    /// Processes a request from the client, and returns the facts to emit. `clock_offset_ms` is how far the client's clock is ahead.
-    pub(super) fn on_request(&mut self, now: Micros, clock_offset_ms: i64, connection: u64, request: &Request) -> Vec<Fact> {
+    /// Processes a request from the client, and returns the facts to emit.
+    pub(super) fn on_request(&mut self, now: Micros, connection: u64, request: &Request) -> Vec<Fact> {
         self.last_request_at = now;
         self.count_repeat(request);
         match request {
             Request::Produce { acks, batches, .. } => {
                 return batches
                     .iter()
-                    .flat_map(|(partition, batch)| self.on_batch_sent(now, clock_offset_ms, connection, partition, *acks, batch))
+                    .flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, batch))
                     .collect();
             }
             Request::Fetch(fetch) => {
@@ -237,17 +237,10 @@ impl OutsideNode {
     }
 
     /// Records a batch that the client sends. Returns the facts to emit, including `BatchRetried` for a retry.
-    fn on_batch_sent(
-        &mut self,
-        now: Micros,
-        clock_offset_ms: i64,
-        connection: u64,
-        partition: &TopicPartition,
-        acks: i16,
-        batch: &RecordBatch,
-    ) -> Vec<Fact> {
+    fn on_batch_sent(&mut self, now: Micros, connection: u64, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
         let (records, producer_id, max_timestamp_ms) =
             (batch.records.len() as i32, batch.producer_id, batch.max_timestamp_ms().unwrap_or(-1));
+        let min_timestamp_ms = batch.min_timestamp_ms().unwrap_or(-1);
         let mut told = vec![Fact::BatchSent {
             partition: partition.clone(),
             records,
@@ -255,8 +248,7 @@ impl OutsideNode {
             connection,
             producer_id,
             max_timestamp_ms,
-            age: (now / MILLISECOND).saturating_add(clock_offset_ms).saturating_sub(max_timestamp_ms).clamp(0, now / MILLISECOND)
-                * MILLISECOND,
+            age: (now / MILLISECOND).saturating_sub(min_timestamp_ms).clamp(0, now / MILLISECOND) * MILLISECOND,
             digests: batch.digests(),
         }];
         if !self.writes.contains_key(partition) && self.writes.len() >= MAX_TRACKED_PARTITIONS {
