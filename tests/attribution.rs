@@ -89,3 +89,15 @@ fn a_record_that_is_stored_long_after_it_failed_leaves_no_gap() {
     let revived = "produce p t key=b value=later · kill 2 · wait 5s · resume 1 · wait 10s · elect unclean t-0 · wait 5s";
     assert_verdict(&format!("{scenario} · {revived}"), "key-order", (Kept, None));
 }
+
+#[test]
+fn a_transaction_that_repeats_the_previous_outputs_gets_no_all_clear() {
+    // Why: the offsets were in order and no two outputs were equal, although five inputs had taken effect twice.
+    assert_verdict(include_str!("runs/kept-buffer.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn a_generated_key_that_never_comes_again_proves_no_omission() {
+    // Why: a correct pipeline that gives each output a new UUID was called broken.
+    assert_verdict(include_str!("runs/generated-keys.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}

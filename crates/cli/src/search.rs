@@ -471,6 +471,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| format!("writes to {name}")));
     let latest = report.squares.iter().map(|square| square.at).max().filter(|_| report.found.is_none());
     left_out.extend(latest.map(|at| format!("a first fault after {}", format_clock(at))));
+    left_out.push("harm after the cluster has recovered, such as from the automatic return to preferred leaders".into());
     left_out.extend(
         ["more faults", "other durations", "other traffic, also from producers and to partitions that resemble these"].map(String::from),
     );

@@ -21,6 +21,8 @@ pub(super) struct Input<'a> {
     pub(super) progress: &'a GroupProgress,
     /// Whether a consumer whose group is unknown has read the same records. It may have repeated aborted work.
     has_unattributed_reads: bool,
+    /// The digests of the keys in the input topic.
+    keys: Rc<BTreeSet<u64>>,
     /// The ids of the producers that have committed its offsets.
     producers: BTreeSet<i64>,
     /// The commits that move the offset forward, in their order, each with the producer whose output it stands for.
@@ -33,6 +35,7 @@ impl<'a> Input<'a> {
         group: &'a Rc<str>,
         progress: &'a GroupProgress,
         has_unattributed_reads: bool,
+        keys: Rc<BTreeSet<u64>>,
     ) -> Input<'a> {
         let producers: BTreeSet<i64> = progress.transactional_commits.iter().map(|commit| commit.producer_id).collect();
         // A commit outside of a transaction passes input whether or not its output is committed.
@@ -40,7 +43,7 @@ impl<'a> Input<'a> {
         let transactional = progress.transactional_commits.iter().filter(|commit| !commit.offsets.is_empty());
         let mut advances: Vec<_> = plain.chain(transactional.map(|commit| (commit.producer_id, commit))).collect();
         advances.sort_by_cached_key(|(_, commit)| commit.when.fact);
-        Input { partition, group, progress, has_unattributed_reads, producers, advances }
+        Input { partition, group, progress, has_unattributed_reads, keys, producers, advances }
     }
 
     fn report(&self, findings: &mut Findings, finding: Finding, offsets: Range<i64>, commit: &TransactionalCommit) {
@@ -103,6 +106,7 @@ impl<'a> Pipelines<'a> {
 
         let sizes = self.transaction_sizes();
         let with_surplus: BTreeSet<i64> = by_producer.keys().copied().filter(|producer| sizes.has_surplus(*producer)).collect();
+        let repeating: BTreeSet<i64> = with_surplus.iter().copied().filter(|producer| sizes.repeats_keys(*producer)).collect();
         let mut suspects = Vec::new();
         for input in self.inputs {
             find_overlapping_commits(input, &duplicating, findings);
@@ -114,6 +118,7 @@ impl<'a> Pipelines<'a> {
                 let is_idle = !advancing.contains(&commit.when.fact);
                 self.outputs.is_empty()
                     || duplicating.contains(&commit.producer_id)
+                    || repeating.contains(&commit.producer_id)
                     || (input.progress.has_gone_back && (is_idle || omitting_offsets.contains(&commit.producer_id)))
                     || (with_surplus.contains(&commit.producer_id) && self.has_gone_back(input.group))
                     || (is_idle && (commit.follows_other_producer || with_output.contains(&commit.when.fact)))
@@ -151,7 +156,9 @@ impl<'a> Pipelines<'a> {
                 let (own, others) = sizes.compare(*producer, commit, aborting);
                 // A filter or a summarizer that repeats its work from memory also has few outputs, but it would use the same keys again.
                 let is_certain = |batch: &TransactionalBatch| {
-                    let has_lost_key = digests(batch).any(|digest| !committed_keys.contains(&digest.key));
+                    // A key that no input has may be generated anew for each attempt.
+                    let has_lost_key =
+                        digests(batch).any(|digest| input.keys.contains(&digest.key) && !committed_keys.contains(&digest.key));
                     // The retry may be split into several transactions, and some of them may have no output.
                     let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
                     let is_smaller = later.map(record_count).sum::<u64>() < record_count(batch);
@@ -194,6 +201,7 @@ impl<'a> Pipelines<'a> {
         for batch in self.batches(TransactionOutcome::Committed) {
             if let Some((_, size)) = sizes.range_mut((batch.producer_id, batch.appended.fact)..(batch.producer_id, u64::MAX)).next() {
                 size.outputs += record_count(batch);
+                size.keys.extend(digests(batch).map(|digest| digest.key));
                 size.has_other_topic |= !aborted_topics.contains(&batch.topic);
             }
         }
@@ -229,10 +237,12 @@ fn find_overlapping_commits(input: &Input, duplicating: &BTreeSet<i64>, findings
     }
 }
 
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Default)]
 struct TransactionSize {
     inputs: u64,
     outputs: u64,
+    /// The digests of the outputs' keys.
+    keys: BTreeSet<u64>,
     has_backlog: bool,
     /// Whether it wrote to a topic without aborted records, such as a dead-letter topic.
     has_other_topic: bool,
@@ -251,13 +261,24 @@ impl TransactionSizes {
     ) -> (TransactionSize, impl Iterator<Item = &TransactionSize> + Clone) {
         let own = (producer, commit.when.fact);
         let others = self.0.iter().filter(move |(key, _)| **key != own && [producer, aborting].contains(&key.0));
-        (self.0.get(&own).copied().unwrap_or_default(), others.map(|(_, size)| size))
+        (self.0.get(&own).cloned().unwrap_or_default(), others.map(|(_, size)| size))
     }
 
     /// Whether a transaction of this producer has more outputs than inputs, and more per input than some other transaction.
     fn has_surplus(&self, producer: i64) -> bool {
         let mut own = self.0.range((producer, 0)..(producer, u64::MAX)).map(|(_, size)| size).filter(|size| size.outputs > size.inputs);
         own.any(|size| self.0.values().any(|other| other.outputs > 0 && size.outputs * other.inputs > other.outputs * size.inputs))
+    }
+
+    /// Whether a transaction of this producer may have written the outputs of the previous one again, besides its own. It then has all of
+    /// their keys, and more outputs per input.
+    fn repeats_keys(&self, producer: i64) -> bool {
+        let own = self.0.range((producer, 0)..(producer, u64::MAX)).map(|(_, size)| size).filter(|size| size.outputs > 0);
+        own.clone().zip(own.skip(1)).any(|(previous, size)| {
+            size.outputs > previous.outputs
+                && size.outputs * previous.inputs > previous.outputs * size.inputs
+                && previous.keys.is_subset(&size.keys)
+        })
     }
 
     /// Whether a transaction has too few outputs for its inputs. An application may have repeated aborted work from memory, with outputs

@@ -204,6 +204,11 @@ impl Records {
         found
     }
 
+    /// The digests of all keys that were stored.
+    pub(super) fn key_digests(&self) -> BTreeSet<u64> {
+        self.keys.keys().map(|(_, key, _)| *key).collect()
+    }
+
     /// Whether a producer has stored two records with the same key in a partition.
     pub(super) fn has_repeated_key(&self, counts: &impl Fn(&StoredCopy) -> bool) -> bool {
         self.keys.values().filter(|history| history.appends.len() > 1).any(|history| {

@@ -55,6 +55,7 @@ impl Audit {
                 count_once(copies, &mut fates);
             }
             topic.summarize_records(name, &fates, summary);
+            let keys = Rc::new(topic.records.key_digests());
             for (_, fates) in fates {
                 fates.summarize(summary);
                 if summary.now - self.last_commit_at > IN_FLIGHT_DURATION {
@@ -64,7 +65,7 @@ impl Audit {
                 let groups = fates.audit.groups.iter().filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member);
                 for (group, progress) in groups {
                     let has_unattributed_reads = !fates.unattributed_reads(progress, summary).is_empty();
-                    inputs.push(Input::new(fates.partition.clone(), group, progress, has_unattributed_reads));
+                    inputs.push(Input::new(fates.partition.clone(), group, progress, has_unattributed_reads, keys.clone()));
                 }
                 if !fates.losses.acknowledged.is_empty() {
                     let outputs: RecordSet = fates.audit.transactions.batches.iter().map(|batch| batch.offsets).collect();
