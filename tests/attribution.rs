@@ -67,7 +67,7 @@ fn an_input_whose_offsets_are_never_committed_gets_no_all_clear() {
 #[test]
 fn a_wait_inside_the_client_gets_no_all_clear() {
     // Why: the time counted from the first request, which a client sends only once it has reached the broker.
-    for recording in [include_str!("runs/held-commit.txt"), include_str!("runs/held-write.txt")] {
+    for recording in [include_str!("runs/held-commit.txt"), include_str!("runs/held-write.txt"), include_str!("runs/late-timestamp.txt")] {
         assert_verdict(recording, "write-within 3s", (NotTested, Some(Finding::HeldBack)));
         assert_verdict(recording, "write-within 20s", (Kept, None));
     }

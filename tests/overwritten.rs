@@ -51,3 +51,11 @@ fn the_leader_of_a_deleted_topic_overwrites_nothing() {
         · topic t replicas=2,3 · producer p · produce p t value=new count=5 · produce q t value=stale · wait 1s · heal · wait 20s · stop 2 · wait 20s";
     assert_eq!(assert_verdict(scenario, "nothing-lost", (Kept, None)), 5);
 }
+
+#[test]
+fn an_ack_from_the_leader_of_a_deleted_topic_is_no_all_clear() {
+    // Why: the new topic had another record at the same offset and epoch, which hid the loss.
+    let scenario = "cluster brokers=3 · topic t replicas=3 · producer q acks=1 · produce q t value=old · cut 3 3001 · delete t \
+        · topic t replicas=2 · producer p · produce p t value=new count=5 · produce q t value=stale · heal · wait 20s";
+    assert_eq!(assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::WrittenToDeletedTopic))), 1);
+}

@@ -272,6 +272,17 @@ fn a_promise_about_time_gets_remedies_about_time() {
 }
 
 #[test]
+fn a_shorter_session_comes_with_the_heartbeats_that_it_needs() {
+    // Why: Kafka refused the proposed session timeout, because it was below the heartbeat interval.
+    let consumer = |name| format!("consumer {name} topics=orders group=g heartbeat.interval.ms=12000\n");
+    let scenario = format!("{SAFE}{}{}wait 20s\n", consumer("c"), consumer("d"));
+    let (nodes, lasts) = (["c", "d"].map(|name| NodeSelector::Name(name.into())).into(), vec![FaultDuration::For(60 * SECOND)]);
+    let all =
+        remedies(&search(SearchSpec { promise: Promise::ReadWithin(20 * SECOND), nodes, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "session.timeout.ms=10000 heartbeat.interval.ms=2500").helps(), Some(true));
+}
+
+#[test]
 fn a_run_goes_on_until_a_removed_member_has_noticed() {
     // Why: random schedules found this reread, and the search did not. It ended the run while the consumer still held its old positions.
     let scenario = "cluster brokers=4 offsets.topic.num.partitions=1 group.initial.rebalance.delay.ms=0\ntopic t replicas=4\nproducer p\n\

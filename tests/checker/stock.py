@@ -160,7 +160,7 @@ class Driver:
         finally:
             self.workload.kill()
             listener.join()
-        time.sleep(0.5)  # Requests may still be on a slow link.
+        self.ask("wait 3s")  # Requests may still be delayed, or on a slow link.
         self.history.logs = {partition: leader_log(self.ask(f"describe log t-{partition}")) for partition in cluster.partitions}
         return self.history
 

@@ -90,6 +90,8 @@ pub enum Fact {
         max_timestamp_ms: i64,
         /// How long ago the smallest timestamp was. Never negative.
         age: Micros,
+        /// Whether the client's library may have set the timestamps only after a wait.
+        may_be_older: bool,
         digests: Digests,
     },
     /// An external client received the acknowledgement for a batch.

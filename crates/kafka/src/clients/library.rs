@@ -17,13 +17,23 @@ impl Library {
     pub fn disconnect_error_name(&self) -> Option<&'static str> {
         match &*self.name {
             "apache-kafka-java" => Some("NETWORK_EXCEPTION"),
-            // Clients built on librdkafka can be recognized by their name or version.
-            name if name == "librdkafka" || name.starts_with("confluent-kafka-") || self.version.contains("rdkafka") => Some("_TRANSPORT"),
+            _ if self.is_librdkafka() => Some("_TRANSPORT"),
             // Both libraries log Go's `io.EOF`. The name `kgo` is reported by franz-go.
             "kgo" | "sarama" => Some("EOF"),
             "platformatic-kafka" => Some("PLT_KFK_NETWORK"),
             _ => None,
         }
+    }
+
+    /// Whether this library is known to give a record its timestamp as soon as the application hands the record over. The Java client and
+    /// kafka-python first wait for the metadata of a new topic (`KafkaProducer.doSend`). Sarama and KafkaJS always find the leader first.
+    pub fn sets_timestamp_at_once(&self, is_new_topic: bool) -> bool {
+        self.is_librdkafka() || (!is_new_topic && matches!(&*self.name, "apache-kafka-java" | "kafka-python" | "kgo"))
+    }
+
+    /// Clients built on librdkafka can be recognized by their name or version.
+    fn is_librdkafka(&self) -> bool {
+        &*self.name == "librdkafka" || self.name.starts_with("confluent-kafka-") || self.version.contains("rdkafka")
     }
 }
 

@@ -21,8 +21,6 @@ const USUAL_QUORUM_SIZE: usize = 3;
 /// No remedy proposes a shorter timeout, because a brief pause of a process would already count as a failure.
 const MIN_TIMEOUT: Micros = 2 * SECOND;
 const HEARTBEATS_PER_SESSION: Micros = 4;
-/// The default of `group.min.session.timeout.ms`.
-const MIN_MEMBER_SESSION_TIMEOUT: Micros = 6 * SECOND;
 /// The internal topics, each with the configuration of its replication factor.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
     ("__consumer_offsets", "offsets.topic.replication.factor"),
@@ -138,10 +136,13 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
             settings.push(format!("request.timeout.ms={ms}"));
         }
     }
-    let member_ms = ms.max(MIN_MEMBER_SESSION_TIMEOUT / MILLISECOND);
-    let mut members = world.consumers().map(|(_, consumer)| consumer.client.config()).filter(|config| !config.uses_consumer_protocol);
-    if matches!(promise, Promise::ReadWithin(_)) && members.any(|config| config.session_timeout > member_ms * MILLISECOND) {
-        settings.push(format!("session.timeout.ms={member_ms}"));
+    let member_ms = world.brokers.values().map(|broker| broker.settings.groups.min_session_timeout_ms.into()).fold(ms, i64::max);
+    let members = || world.consumers().map(|(_, consumer)| consumer.client.config()).filter(|config| !config.uses_consumer_protocol);
+    if matches!(promise, Promise::ReadWithin(_)) && members().any(|config| config.session_timeout > member_ms * MILLISECOND) {
+        // A session must outlast several heartbeats, and Kafka refuses one that is not longer than their interval.
+        let is_too_slow = members().any(|config| config.heartbeat_interval * 2 > member_ms * MILLISECOND);
+        let heartbeat = if is_too_slow { format!(" heartbeat.interval.ms={}", member_ms / HEARTBEATS_PER_SESSION) } else { String::new() };
+        settings.push(format!("session.timeout.ms={member_ms}{heartbeat}"));
     }
     let mut new_members = world.consumers().filter(|(_, consumer)| consumer.client.config().uses_consumer_protocol);
     if matches!(promise, Promise::ReadWithin(_)) && new_members.next().is_some() {

@@ -43,11 +43,25 @@ struct PartitionAudit {
     was_compacted: bool,
     /// Whether the leader lacks records of its own epoch. Otherwise, an append at a used position comes from the leader of a deleted topic.
     has_leader_lost_records: bool,
+    /// The brokers that have led the partition. Any other one that appends to it still leads a deleted topic of the same name.
+    leaders: BTreeSet<NodeId>,
+    /// What each producer has written to such a broker, and the part of it that was acknowledged.
+    misdirected: SortedMap<NodeId, RecordSet>,
+    misdirected_acks: RecordSet,
     /// The first position of each series that a leader has written for the second time.
     overwritten: Vec<OffsetAndEpoch>,
     groups: SortedMap<Rc<str>, GroupProgress>,
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
     reads_without_group: SortedMap<NodeId, UngroupedReads>,
+}
+
+impl PartitionAudit {
+    fn on_acknowledged(&mut self, producer: NodeId, offsets: OffsetRange) {
+        self.acknowledged.add(offsets);
+        if self.misdirected.get(&producer).is_some_and(|records| records.overlaps(offsets)) {
+            self.misdirected_acks.add(offsets);
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -164,7 +178,9 @@ impl Audit {
                 );
             }
             Fact::RecordAcknowledged { record, partition, offset, leader_epoch, .. } => match offset {
-                Some(offset) => self.partition(partition).acknowledged.add(OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }),
+                Some(offset) => {
+                    self.partition(partition).on_acknowledged(node, OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }.into())
+                }
                 None => self.topic(partition).records.on_sent_without_ack(*record),
             },
             Fact::BatchSent { partition, acks, connection, producer_id, max_timestamp_ms, digests: Some(digests), .. } => {
@@ -181,7 +197,8 @@ impl Audit {
                 digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble));
             }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, digests, .. } => {
-                self.partition(partition).acknowledged.add(OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
+                self.partition(partition)
+                    .on_acknowledged(node, OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
                 let (TopicAudit { records, partitions, .. }, digests) = (self.topic(partition), digests.as_ref()?);
                 let of = partitions.get_mut(&partition.partition)?;
                 // A leader recognizes a duplicate by its sequence number alone (`ProducerStateEntry.findDuplicateBatch`).
@@ -201,8 +218,13 @@ impl Audit {
                     self.topic(partition).has_failed_writes = true;
                 }
             }
-            Fact::Appended { partition, base_offset, leader_epoch, records, client, transactional_producer_id, digests, .. } => {
+            Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {
                 self.on_written(when, fact);
+                if self.deleted.iter().any(|(name, ..)| *name == partition.topic) && !self.partition(partition).leaders.contains(&node) {
+                    let offsets = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
+                    let sender = client.or(records.first().map(|record| NodeId(record.producer)));
+                    sender.into_iter().for_each(|sender| self.partition(partition).misdirected.entry(sender).or_default().add(offsets));
+                }
                 let simulated = records.iter().map(|record| (Identity::Simulated(*record), NodeId(record.producer)));
                 let digests = digests.iter().flat_map(|digests| digests.iter());
                 let external = digests.filter_map(|digest| Some((Identity::Content(digest.content), (*client)?)));
@@ -221,7 +243,8 @@ impl Audit {
             Fact::TransactionDecided { commit: false, .. } => self.aborts.push(when.fact),
             Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
             Fact::BecameLeader { partition, start_offset, leader_epoch, .. } => {
-                let PartitionAudit { groups, appended, written, has_leader_lost_records, .. } = self.partition(partition);
+                let PartitionAudit { groups, appended, written, has_leader_lost_records, leaders, .. } = self.partition(partition);
+                leaders.insert(node);
                 *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }

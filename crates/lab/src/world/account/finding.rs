@@ -57,6 +57,8 @@ pub enum Finding {
     Unreplicated,
     /// Replicas hold different records with the same offset and leader epoch.
     DivergedReplicas,
+    /// The leader of a deleted topic acknowledged records, and a new topic with the same name has records at their offsets.
+    WrittenToDeletedTopic,
     /// Acknowledged records of an external client are gone, but an equal record of another write is stored.
     UncertainLoss,
     /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
@@ -113,6 +115,7 @@ impl Finding {
             Finding::UncertainLoss
                 | Finding::Unreplicated
                 | Finding::DivergedReplicas
+                | Finding::WrittenToDeletedTopic
                 | Finding::HangingTransaction
                 | Finding::PossibleSkip
                 | Finding::PossibleOmission

@@ -33,7 +33,7 @@ pub(super) struct ExternalWrites {
     pub(super) waits_since: Option<Micros>,
     /// The time at which the client's connection to the leader broke. The client's next send resets this to `None`.
     pub(super) cut_off_at: Option<Micros>,
-    /// When the application handed the oldest waiting record to the client, if its timestamp can be believed.
+    /// The earliest time at which the application may have handed the oldest waiting record to the client.
     pub(super) created_at: Option<Micros>,
     pub(super) acknowledged_at: Micros,
 }
@@ -68,7 +68,7 @@ impl ClientAccounting {
             } => {
                 self.delayed_starts.insert(*client);
             }
-            Fact::BatchSent { partition, age, .. } => {
+            Fact::BatchSent { partition, age, may_be_older, .. } => {
                 self.has_external_writes = true;
                 self.tallies.producer(node);
                 let writes = self.writes.entry((node, partition.clone())).or_default();
@@ -76,8 +76,11 @@ impl ClientAccounting {
                 // A batch that was created after the connection broke has waited for a new one. An earlier timestamp may be an event time.
                 let since = writes.cut_off_at.take().filter(|cut_off_at| *cut_off_at <= at - age).map_or(at, |_| at - age);
                 if writes.waits_since.is_none() {
-                    // A timestamp from before the run is an event time. Each ack ends the time without one.
-                    writes.created_at = (at - age >= self.since.max(EPOCH)).then(|| writes.acknowledged_at.max(at - age));
+                    // A timestamp from before the run is an event time. Without a reliable one, any fault may have held the record back.
+                    let timestamp = Some(at - age).filter(|timestamp| *timestamp >= self.since.max(EPOCH));
+                    let first_fault = self.faults.first().map(|fault| fault.at).filter(|_| *may_be_older || timestamp.is_none());
+                    // Each ack ends the time without one.
+                    writes.created_at = timestamp.into_iter().chain(first_fault).min().map(|from| from.max(writes.acknowledged_at));
                 }
                 writes.waits_since.get_or_insert(since);
             }

@@ -254,6 +254,11 @@ impl<'a> Fates<'a> {
             );
         }
 
+        // The new topic may have other records at these positions, which would hide the loss.
+        let hidden = audit.misdirected_acks.intersection(&self.stored);
+        let case = hidden.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));
+        summary.tallies.findings.add(Finding::WrittenToDeletedTopic, if audit.leaders.is_empty() { 0 } else { hidden.len() }, case);
+
         let open = self.open.intersection(&audit.acknowledged);
         let case = open.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));
         summary.tallies.findings.add(Finding::OpenTransaction, open.len(), case);

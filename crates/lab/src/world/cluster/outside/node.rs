@@ -241,6 +241,7 @@ impl OutsideNode {
         let (records, producer_id, max_timestamp_ms) =
             (batch.records.len() as i32, batch.producer_id, batch.max_timestamp_ms().unwrap_or(-1));
         let min_timestamp_ms = batch.min_timestamp_ms().unwrap_or(-1);
+        let is_new_topic = !self.writes.contains_key(partition) && self.writes.keys().all(|known| known.topic != partition.topic);
         let mut told = vec![Fact::BatchSent {
             partition: partition.clone(),
             records,
@@ -249,6 +250,7 @@ impl OutsideNode {
             producer_id,
             max_timestamp_ms,
             age: (now / MILLISECOND).saturating_sub(min_timestamp_ms).clamp(0, now / MILLISECOND) * MILLISECOND,
+            may_be_older: !self.library.as_ref().is_some_and(|library| library.sets_timestamp_at_once(is_new_topic)),
             digests: batch.digests(),
         }];
         if !self.writes.contains_key(partition) && self.writes.len() >= MAX_TRACKED_PARTITIONS {
