@@ -448,7 +448,7 @@ fn a_stock_consumer_does_not_read_aborted_records() {
     let Request::Fetch(request) = fetch(&server, 0) else { panic!("not a fetch") };
     server.request(1, 1, Request::Fetch(FetchRequest { isolation: Isolation::LastStable, ..request }));
     server.run(SECOND);
-    assert_says(&server.open_recording(), &["1 aborted record stayed hidden.", "Based on 1 record acknowledged and 1 read"]);
+    assert_says(&server.open_recording(), &["The brokers marked 1 record as aborted.", "Based on 1 record acknowledged and 1 read"]);
 }
 
 #[test]

@@ -252,7 +252,10 @@ fn kept_template(promise: &Promise, has_wait: bool) -> Template {
         Promise::StoredOnce => ("%0 record|s stored, each once.", "레코드 %0개가 한 번씩 저장됐습니다."),
         Promise::KeyOrder => ("%0 record|s in order.", "레코드 %0개의 순서가 맞습니다."),
         Promise::ReadAll => ("%0 record|s read, none skipped.", "레코드 %0개를 빠짐없이 읽었습니다."),
-        Promise::NoAbortedRead => ("%0 aborted record|s stayed hidden.", "중단된 레코드 %0개가 전달되지 않았습니다."),
+        Promise::NoAbortedRead => (
+            "The brokers marked %0 record|s as aborted. The client has to drop them.",
+            "브로커가 레코드 %0개를 중단된 것으로 표시했습니다. 걸러 내는 일은 클라이언트가 합니다.",
+        ),
         Promise::EffectOnce => {
             ("%0 input record|s committed, each by one transaction.", "입력 레코드 %0개를 각각 트랜잭션 하나가 커밋했습니다.")
         }

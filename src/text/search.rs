@@ -299,6 +299,10 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 클러스터나 클라이언트가 복구되지 않아 조건을 판정할 수 없음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::ElectionRace => plain(
+            "most controllers can lose their disks together, and chance then decides whether the metadata survives",
+            "컨트롤러 과반이 함께 디스크를 잃을 수 있고, 그러면 메타데이터가 남을지는 우연에 달려 있음",
+        ),
         NotTestedReason::NotExercised => {
             plain("nothing that the promise is about happened in any run", "어느 실행에서도 이 조건과 관련된 일이 일어나지 않음")
         }

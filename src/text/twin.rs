@@ -26,7 +26,7 @@ pub struct ComparedStat {
     pub is_loss: [bool; 2],
 }
 
-/// The statistics of both runs. Skipped and reordered records and losses with acks=0 are listed only if a run has any.
+/// The statistics of both runs. The rarer kinds of harm are listed only if a run has any.
 pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat> {
     let count = |en, ko, of: fn(&RunMetrics) -> u64| ComparedStat {
         label: lang.pick(en, ko),
@@ -40,6 +40,7 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
         differs: durations_differ_significantly(of(a), of(b)),
         is_loss: [false; 2],
     };
+    let if_any = |en, ko, of: fn(&RunMetrics) -> u64| (of(a) + of(b) > 0).then(|| count(en, ko, of));
     let skipped = ComparedStat {
         is_loss: [a.skipped > 0, b.skipped > 0],
         ..count("never read by a group", "그룹이 읽지 못한 레코드", |of| of.skipped)
@@ -47,12 +48,15 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
     let stats = [
         Some(count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged)),
         Some(ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) }),
-        (a.missing_without_ack + b.missing_without_ack > 0)
-            .then(|| count("lost with acks=0", "acks=0 유실", |of| of.missing_without_ack)),
+        if_any("may still be lost", "아직 유실될 수 있음", |of| of.maybe_lost),
+        if_any("lost with acks=0", "acks=0 유실", |of| of.missing_without_ack),
         (a.skipped + b.skipped > 0).then_some(skipped),
         Some(count("stored twice", "중복 저장", |outcome| outcome.stored_twice)),
-        (a.out_of_order + b.out_of_order > 0).then(|| count("out of order", "순서 뒤바뀜", |outcome| outcome.out_of_order)),
+        if_any("out of order", "순서 뒤바뀜", |of| of.out_of_order),
         Some(count("read twice", "중복 읽기", |outcome| outcome.read_twice)),
+        if_any("read although not committed", "커밋되지 않았는데 읽힘", |of| of.aborted_reads),
+        if_any("processed twice or not at all", "두 번 처리 또는 미처리", |of| of.wrong_effects),
+        (a.slowest_read + b.slowest_read > 0).then(|| time("slowest read", "가장 느린 읽기", |of| of.slowest_read)),
         Some(time("longest time without a leader", "리더 부재 최장 시간", |outcome| outcome.leaderless)),
         Some(time("slowest ack", "가장 느린 ack", |outcome| outcome.slowest_ack)),
     ];

@@ -113,7 +113,7 @@ pub enum Fact {
     BatchRetried { partition: TopicPartition, records: i32, error: ErrorCode },
     /// An idempotent producer got its id.
     ProducerIdAssigned { producer_id: i64, epoch: i16 },
-    /// A producer began a transaction.
+    /// A producer began a transaction. That of an external client begins with its first batch.
     TransactionBegun { id: Rc<str> },
     /// A producer asked for the commit of its transaction.
     CommitRequested { id: Rc<str> },

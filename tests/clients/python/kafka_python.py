@@ -5,7 +5,7 @@ import traceback
 import kafka
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType, OffsetSpec, OffsetTimestamp
-from kafka.errors import UnknownBrokerIdError
+from kafka.errors import KafkaConnectionError, UnknownBrokerIdError
 from kafka.structs import OffsetAndMetadata
 from steps import BOOTSTRAP, FAULT_TOPIC, HOUR_AGO, RECORDS, check, eventually, input_records, new_name, report, run
 
@@ -177,9 +177,10 @@ def consume():
         try:
             for record in consumer:
                 report("read", record.partition, record.value.decode(), record.offset)
-        except UnknownBrokerIdError:
+        except (UnknownBrokerIdError, KafkaConnectionError):
             # A Fetch response has named a new leader (KIP-951) that was down at the last metadata refresh. The client fetches from it
             # without waiting for its address, and after this error never fetches from it again. Only a new consumer recovers.
+            # A refused connection can also escape from its search for the coordinator.
             traceback.print_exc()
             consumer.close()
 

@@ -39,6 +39,8 @@ pub struct RunMetrics {
     pub acknowledged: u64,
     /// Acknowledged records that were lost.
     pub lost: u64,
+    /// Acknowledged records whose loss the run can't rule out, for example because the failover is not over.
+    pub maybe_lost: u64,
     /// Records that were sent with acks=0 and are not stored.
     pub missing_without_ack: u64,
     /// Records that a group passed without reading them.
@@ -47,10 +49,16 @@ pub struct RunMetrics {
     pub out_of_order: u64,
     /// Records that a group consumed more than once.
     pub read_twice: u64,
+    /// Uncommitted records that a `read_committed` consumer read.
+    pub aborted_reads: u64,
+    /// Input records of a pipeline that took effect twice or not at all.
+    pub wrong_effects: u64,
     /// The longest time for which a partition had no leader.
     pub leaderless: Micros,
     /// The longest time without an acknowledgement.
     pub slowest_ack: Micros,
+    /// The longest time for which a record waited for its reader, or 0 if that was less than a second.
+    pub slowest_read: Micros,
 }
 
 impl RunMetrics {
@@ -58,6 +66,10 @@ impl RunMetrics {
         RunMetrics {
             acknowledged: report.total(|tally| tally.acknowledged),
             lost: report.lost_count(),
+            maybe_lost: Finding::LOSS_DOUBTS.iter().map(|doubt| report.findings.count(*doubt)).sum(),
+            aborted_reads: report.findings.count(Finding::AbortedRead),
+            wrong_effects: report.findings.count(Finding::EffectTwice) + report.findings.count(Finding::NoEffect),
+            slowest_read: Some(report.findings.longest(Finding::ReadDelay)).filter(|delay| *delay >= SECOND).unwrap_or(0),
             missing_without_ack: report.findings.count(Finding::MissingWithoutAck),
             skipped: report.findings.count(Finding::Skipped),
             stored_twice: report.findings.count(Finding::StoredTwice),
@@ -70,12 +82,11 @@ impl RunMetrics {
 
     /// Whether the two sets of metrics have equal record counts, and none of their durations differ significantly.
     pub fn is_similar_to(&self, other: &RunMetrics) -> bool {
-        let counts = |of: &RunMetrics| {
-            (of.acknowledged, of.lost, of.missing_without_ack, of.skipped, of.stored_twice, of.out_of_order, of.read_twice)
-        };
+        let counts = |of: &RunMetrics| RunMetrics { leaderless: 0, slowest_ack: 0, slowest_read: 0, ..*of };
         counts(self) == counts(other)
             && !durations_differ_significantly(self.leaderless, other.leaderless)
             && !durations_differ_significantly(self.slowest_ack, other.slowest_ack)
+            && !durations_differ_significantly(self.slowest_read, other.slowest_read)
     }
 }
 

@@ -60,6 +60,8 @@ pub enum NotTestedReason {
     Undecided {
         faults: Vec<String>,
     },
+    /// Most controllers lost their disks together. Whether the metadata survives is then a matter of chance.
+    ElectionRace,
     /// Nothing that the promise is about happened in any run.
     NotExercised,
 }
@@ -97,6 +99,9 @@ pub struct Evidence {
     pub open_runs: u64,
     /// The faults of the first run that left the promise in doubt although all of them had ended.
     undecided: Option<Vec<String>>,
+    /// Whether a run had a race between controllers with and without the metadata.
+    #[serde(default)]
+    has_election_race: bool,
     /// The largest number of records that were sent with acks=0 and not stored, in any one run.
     missing_without_ack: u64,
 }
@@ -155,6 +160,7 @@ impl Evidence {
             return;
         }
         self.idle_lines.retain(|line| idle_lines(run).contains(line));
+        self.has_election_race |= run.has_election_race();
         match SearchOutcome::of(verdict) {
             SearchOutcome::Kept => self.kept_runs += 1,
             SearchOutcome::NotTested(_) => self.open_runs += 1,
@@ -167,6 +173,7 @@ impl Evidence {
         self.idle_lines.retain(|line| other.idle_lines.contains(line));
         self.struck.extend(other.struck);
         self.undecided = self.undecided.take().or(other.undecided);
+        self.has_election_race |= other.has_election_race;
         self.kept_runs += other.kept_runs;
         self.open_runs += other.open_runs;
         self.missing_without_ack = self.missing_without_ack.max(other.missing_without_ack);
@@ -193,6 +200,8 @@ impl Evidence {
     pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
         if let Some(faults) = &self.undecided {
             Some(NotTestedReason::Undecided { faults: faults.clone() })
+        } else if self.has_election_race {
+            Some(NotTestedReason::ElectionRace)
         } else if let Some(line) = self.idle_lines.first() {
             Some(NotTestedReason::IdleLine(line.clone()))
         } else if self.struck.is_empty() {

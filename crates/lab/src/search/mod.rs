@@ -367,6 +367,10 @@ impl FaultSearch {
         let wait = verdict.worst.as_ref().map(WorstCase::duration).filter(|_| self.best.is_none() && !run.injections.is_empty());
         let broken = match (SearchOutcome::of(&verdict), wait) {
             (SearchOutcome::Broken, _) => Some(schedule(self)),
+            (SearchOutcome::Kept, _) if self.best.is_none() && run.has_election_race() => {
+                let schedule = schedule(self);
+                self.phase_trials.find_lost_election(&self.scope, schedule)
+            }
             (SearchOutcome::Kept, Some(wait)) => {
                 let schedule = schedule(self);
                 self.phase_trials.find_delay(&self.scope, schedule, wait)

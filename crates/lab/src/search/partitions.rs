@@ -46,8 +46,9 @@ pub(super) struct PartitionClass {
     pub(super) is_offline: bool,
     in_sync: usize,
     min_in_sync: i32,
-    /// For each replica: whether it leads, whether it is in the ISR, and whether it lacks records that another replica has.
-    replicas: Vec<[bool; 3]>,
+    /// For each replica: whether it leads, whether it is in the ISR, whether it lacks records that another replica has, and whether it has
+    /// records that are not flushed.
+    replicas: Vec<[bool; 4]>,
     /// For each replica, a hash of its broker's own settings and of the faults that are already in force there.
     conditions: Vec<u64>,
     /// For each word of the scenario's waiting `after` and `on` lines that can be a name: whether it names the partition, and which replicas.
@@ -137,7 +138,9 @@ impl<'a> Classifier<'a> {
     pub(super) fn class_of(&self, partition: &TopicPartition) -> Option<PartitionClass> {
         let image = self.world.metadata()?;
         let state = image.partition(partition)?;
-        let log_end = |id: &i32| self.world.brokers.get(id).and_then(|broker| broker.log(partition)).map(|log| log.end_offset());
+        let log = |id: &i32| self.world.brokers.get(id).and_then(|broker| broker.log(partition));
+        let log_end = |id: &i32| log(id).map(|log| log.end_offset());
+        let is_dirty = |id: &i32| log(id).is_some_and(|log| log.flushed_to < log.end_offset());
         let longest = state.replicas.iter().map(log_end).max().flatten();
         let faults = state.replicas.iter().filter_map(|id| self.faults_by_node.get(&NodeId(*id))).flatten();
         let mention = |(word, nodes): &(String, Vec<NodeId>)| {
@@ -149,7 +152,11 @@ impl<'a> Classifier<'a> {
             is_offline: state.leader == NO_LEADER,
             in_sync: state.isr.len(),
             min_in_sync: self.world.min_insync_replicas(&partition.topic),
-            replicas: state.replicas.iter().map(|id| [*id == state.leader, state.isr.contains(id), log_end(id) < longest]).collect(),
+            replicas: state
+                .replicas
+                .iter()
+                .map(|id| [*id == state.leader, state.isr.contains(id), log_end(id) < longest, is_dirty(id)])
+                .collect(),
             conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
             mentions: self.deferred_words.iter().map(mention).collect(),
             configs: DURABILITY_CONFIGS.map(|name| image.topic_config(&partition.topic, name).cloned()),

@@ -344,6 +344,20 @@ impl SearchRun {
         !self.is_settling || self.changed_at == self.world.now
     }
 
+    /// Whether most controllers, but not all, came back with empty disks. Chance then decides whether they elect one of themselves before
+    /// they hear of a controller that still has the metadata.
+    pub(super) fn has_election_race(&self) -> bool {
+        let world = &self.world;
+        let wipes = || self.injections.iter().filter(|injection| injection.fault.kind == FaultKind::LoseDisk);
+        wipes().any(|latest| {
+            let is_concurrent = |other: &&Injection| other.when.at <= latest.when.at && other.ends_at() >= Some(latest.when.at);
+            let nodes = wipes().filter(is_concurrent).flat_map(|injection| &injection.fault.nodes);
+            let wiped: BTreeSet<NodeId> = nodes.map(|node| world.combined_controller(*node).unwrap_or(*node)).collect();
+            let count = wiped.iter().filter(|node| world.controllers.contains_key(&node.0)).count();
+            count * 2 > world.controllers.len() && count < world.controllers.len()
+        })
+    }
+
     /// What the clients have experienced since the search began.
     pub(super) fn report(&self) -> ClientImpactReport {
         self.account.report(&self.world)

@@ -309,7 +309,8 @@ impl RecordLedger {
                     records_of(&mut self.partitions, partition).new_leader(log, *leader_epoch, elected_in);
                 }
             }
-            Fact::TransactionBegun { id } => {
+            // An external client can stand for several producers.
+            Fact::TransactionBegun { id } if cluster.producer(node).is_some() => {
                 self.abort_undecided(|producer, _| producer == node);
                 self.transactions.retain(|(producer, _), _| *producer != node);
                 self.transactions.insert((node, id.clone()), OpenTransaction::default());
@@ -321,8 +322,7 @@ impl RecordLedger {
             Fact::TransactionDecided { id, commit: true, .. } => self.transactions.retain(|(_, other), _| other != id),
             Fact::TransactionDecided { id, commit: false, .. } => {
                 for ((producer, _), transaction) in self.transactions.iter_mut().filter(|((_, other), _)| other == id) {
-                    // Set the flag only for a simulated producer. An external client never emits `TransactionBegun`, so its flag would
-                    // never be cleared.
+                    // Set the flag only for a simulated producer. That of an external client would never be cleared.
                     transaction.aborted = cluster.producer(*producer).is_some();
                     for (partition, acknowledged) in std::mem::take(&mut transaction.acknowledged) {
                         records_of(&mut self.partitions, &partition).abort(acknowledged);

@@ -20,7 +20,7 @@ use groups::{GroupProgress, UngroupedReads};
 use records::{Attempt, Identity, Origin, Records, StoredCopy};
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use transactions::{Marker, TransactionalBatch, Transactions};
+use transactions::{Marker, ProducerTransaction, TransactionalBatch, Transactions};
 
 #[derive(Clone, Debug, Default)]
 struct PartitionAudit {
@@ -55,15 +55,6 @@ struct PartitionAudit {
     reads_without_group: SortedMap<NodeId, UngroupedReads>,
 }
 
-impl PartitionAudit {
-    fn on_acknowledged(&mut self, producer: NodeId, offsets: OffsetRange) {
-        self.acknowledged.add(offsets);
-        if self.misdirected.get(&producer).is_some_and(|records| records.overlaps(offsets)) {
-            self.misdirected_acks.add(offsets);
-        }
-    }
-}
-
 #[derive(Clone, Debug, Default)]
 struct TopicAudit {
     records: Records,
@@ -84,6 +75,8 @@ pub(super) struct Audit {
     last_commit_at: Micros,
     /// The fact number of each decision to abort. A transaction may abort without having stored a record.
     aborts: Vec<u64>,
+    /// The latest transaction of each producer and transactional id, until its commit is confirmed.
+    producer_transactions: SortedMap<(NodeId, Rc<str>), ProducerTransaction>,
 }
 
 impl Audit {
@@ -179,7 +172,8 @@ impl Audit {
             }
             Fact::RecordAcknowledged { record, partition, offset, leader_epoch, .. } => match offset {
                 Some(offset) => {
-                    self.partition(partition).on_acknowledged(node, OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }.into())
+                    let id = self.producer_transactions.keys().find(|(producer, _)| *producer == node).map(|(_, id)| id.clone());
+                    self.on_acknowledged(node, id, partition, OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }.into());
                 }
                 None => self.topic(partition).records.on_sent_without_ack(*record),
             },
@@ -196,9 +190,9 @@ impl Audit {
                 let (last_trouble, records) = (self.last_trouble, &mut self.topic(partition).records);
                 digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble));
             }
-            Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, digests, .. } => {
-                self.partition(partition)
-                    .on_acknowledged(node, OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, digests, .. } => {
+                let offsets = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
+                self.on_acknowledged(node, transaction.clone(), partition, offsets);
                 let (TopicAudit { records, partitions, .. }, digests) = (self.topic(partition), digests.as_ref()?);
                 let of = partitions.get_mut(&partition.partition)?;
                 // A leader recognizes a duplicate by its sequence number alone (`ProducerStateEntry.findDuplicateBatch`).
@@ -238,6 +232,22 @@ impl Audit {
             Fact::MarkerAppended { commit, .. } => {
                 self.on_written(when, fact);
                 self.last_trouble = if *commit { self.last_trouble } else { when.fact };
+            }
+            Fact::TransactionBegun { id } => {
+                self.producer_transactions.insert((node, id.clone()), ProducerTransaction::default());
+            }
+            Fact::CommitRequested { id } => {
+                let transaction = self.producer_transactions.get_mut(&(node, id.clone()))?;
+                transaction.is_commit_requested = true;
+                for (partition, offsets) in &transaction.acknowledged {
+                    let of = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(&partition.partition));
+                    of.into_iter().for_each(|of| of.transactions.unrequested.remove(*offsets));
+                }
+            }
+            Fact::CommitConfirmed { id } => {
+                for (partition, offsets) in self.producer_transactions.remove(&(node, id.clone()))?.acknowledged {
+                    self.partition(&partition).transactions.confirmed.add(offsets);
+                }
             }
             Fact::TransactionDecided { commit: true, .. } => self.last_commit_at = when.at,
             Fact::TransactionDecided { commit: false, .. } => self.aborts.push(when.fact),
@@ -297,7 +307,12 @@ impl Audit {
                     self.topics.entry(topic.clone()).or_default().partitions.entry(*index).or_default().groups = groups;
                 }
             }
-            Fact::TopicDeleted { topic } => self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit))),
+            Fact::TopicDeleted { topic } => {
+                self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit)));
+                self.producer_transactions
+                    .iter_mut()
+                    .for_each(|(_, of)| of.acknowledged.retain(|(partition, _)| partition.topic != *topic));
+            }
             Fact::Disconnected => {
                 self.last_trouble = when.fact;
                 for (_, of) in self.topics.iter_mut().flat_map(|(_, topic)| topic.partitions.iter_mut()) {
@@ -311,20 +326,50 @@ impl Audit {
         None
     }
 
+    /// Handles an acknowledgement. `id` is the transactional id under which the records were sent.
+    fn on_acknowledged(&mut self, producer: NodeId, id: Option<Rc<str>>, partition: &TopicPartition, offsets: OffsetRange) {
+        let transaction = id.and_then(|id| self.producer_transactions.get_mut(&(producer, id)));
+        let of = self.topics.entry(partition.topic.clone()).or_default().partitions.entry(partition.partition).or_default();
+        of.acknowledged.add(offsets);
+        if of.misdirected.get(&producer).is_some_and(|records| records.overlaps(offsets)) {
+            of.misdirected_acks.add(offsets);
+        }
+        if let Some(transaction) = transaction {
+            transaction.acknowledged.push((partition.clone(), offsets));
+            if !transaction.is_commit_requested {
+                of.transactions.unrequested.add(offsets);
+            }
+        }
+    }
+
     /// Renames the records and markers whose positions an append takes. Returns whether there are any.
     pub(super) fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) -> bool {
         let Some(TopicAudit { records, partitions, .. }) = self.topics.get_mut(&partition.topic) else { return false };
         let of = partitions.get_mut(&partition.partition);
         let Some(of) = of.filter(|of| of.has_leader_lost_records && of.written.overlaps(overwrite.offsets)) else { return false };
-        let PartitionAudit { written, appended, acknowledged, read, unidentified, committed_reads, groups, reads_without_group, .. } = of;
+        let PartitionAudit {
+            written,
+            appended,
+            acknowledged,
+            read,
+            unidentified,
+            committed_reads,
+            groups,
+            reads_without_group,
+            transactions,
+            ..
+        } = of;
         let of_groups = groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.before_start]);
         let of_others = reads_without_group.iter_mut().map(|(_, reads)| &mut reads.records);
-        let sets = [written, appended, acknowledged, read, unidentified, committed_reads];
+        let Transactions { unrequested, confirmed, .. } = transactions;
+        let sets = [written, appended, acknowledged, read, unidentified, committed_reads, unrequested, confirmed];
         sets.into_iter().chain(of_groups).chain(of_others).for_each(|set| overwrite.rename_all(set));
         of.transactions.batches.iter_mut().for_each(|batch| overwrite.rename_batch(&mut batch.offsets));
         let markers = of.transactions.markers.iter_mut().flat_map(|(_, markers)| markers).map(|marker| &mut marker.position);
         let acks = of.mistaken_acks.iter_mut().map(|(_, position, _)| position);
         markers.chain(acks).chain(records.positions_mut(partition.partition)).for_each(|position| overwrite.rename(position));
+        let open = self.producer_transactions.iter_mut().flat_map(|(_, transaction)| &mut transaction.acknowledged);
+        open.filter(|(of, _)| of == partition).for_each(|(_, offsets)| overwrite.rename_batch(offsets));
         of.overwritten.push(OffsetAndEpoch { epoch: overwrite.offsets.epoch, offset: overwrite.offsets.from });
         true
     }

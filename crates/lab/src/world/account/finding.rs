@@ -108,18 +108,18 @@ pub enum Finding {
 }
 
 impl Finding {
-    /// Whether this doubt may hide the loss of an acknowledged record.
+    /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
+    pub(crate) const LOSS_DOUBTS: [Finding; 5] = [
+        Finding::UncertainLoss,
+        Finding::Unreplicated,
+        Finding::DivergedReplicas,
+        Finding::WrittenToDeletedTopic,
+        Finding::HangingTransaction,
+    ];
+
+    /// Whether this doubt may hide the loss of an acknowledged record, or of its effect.
     pub(crate) fn may_be_loss(self) -> bool {
-        matches!(
-            self,
-            Finding::UncertainLoss
-                | Finding::Unreplicated
-                | Finding::DivergedReplicas
-                | Finding::WrittenToDeletedTopic
-                | Finding::HangingTransaction
-                | Finding::PossibleSkip
-                | Finding::PossibleOmission
-        )
+        Finding::LOSS_DOUBTS.contains(&self) || matches!(self, Finding::PossibleSkip | Finding::PossibleOmission)
     }
 }
 

@@ -158,6 +158,9 @@ impl ClientAccounting {
                 }
             }
             Fact::TransactionBegun { id } | Fact::TransactionDecided { id, commit: false, .. } => {
+                // An external client that begins anew has given up on its commit.
+                let has_given_up = self.outside.contains(&node) && self.committing.contains_key(&(node, id.clone()));
+                self.tallies.findings.add(Finding::TransactionFailed, u64::from(has_given_up), None);
                 self.committing.retain(|(_, other), _| other != id);
                 self.transaction_acks.retain(|(_, other), _| other != id);
             }

@@ -70,8 +70,8 @@ pub(super) struct GroupProgress {
     pub(super) read: RecordSet,
     /// The offsets that the position has jumped over.
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
-    /// Whether a read has begun below the end of the previous one.
-    pub(super) has_gone_back: bool,
+    /// The fact numbers of the reads that began below the end of the previous one.
+    pub(super) rewinds: Vec<u64>,
     /// Whether two consumers may have read the same record.
     pub(super) has_overlapping_readers: bool,
     /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
@@ -99,6 +99,10 @@ impl GroupProgress {
     /// The progress of a group that is expected to read from `offset` on.
     pub(super) fn assigned_at(offset: i64) -> GroupProgress {
         GroupProgress { was_assigned: true, ..GroupProgress::starting_at(offset) }
+    }
+
+    pub(super) fn has_gone_back(&self) -> bool {
+        !self.rewinds.is_empty()
     }
 
     /// The progress of the same members in a new topic with the same name.
@@ -173,7 +177,8 @@ impl GroupProgress {
             (self.reading_from, self.is_reread) = (first.from, first.from < committed);
         }
         if is_rewind {
-            (self.has_gone_back, self.fetched_before_restart) = (true, None);
+            self.rewinds.push(when.fact);
+            self.fetched_before_restart = None;
             self.uncommitted_reads.retain_mut(|(offsets, _)| {
                 offsets.end = offsets.end.min(first.from);
                 !offsets.is_empty()

@@ -119,15 +119,15 @@ impl<'a> Pipelines<'a> {
                 self.outputs.is_empty()
                     || duplicating.contains(&commit.producer_id)
                     || repeating.contains(&commit.producer_id)
-                    || (input.progress.has_gone_back && (is_idle || omitting_offsets.contains(&commit.producer_id)))
+                    || (input.progress.has_gone_back() && (is_idle || omitting_offsets.contains(&commit.producer_id)))
                     || (with_surplus.contains(&commit.producer_id) && self.has_gone_back(input.group))
                     || (is_idle && (commit.follows_other_producer || with_output.contains(&commit.when.fact)))
             };
             suspects.extend(input.progress.transactional_commits.iter().find(is_suspect).map(|commit| (input, commit)));
         }
         // The report should name a partition that was read again, if there is one.
-        let has_gone_back = suspects.iter().any(|(input, _)| input.progress.has_gone_back);
-        for (input, commit) in suspects.into_iter().filter(|(input, _)| input.progress.has_gone_back == has_gone_back) {
+        let has_gone_back = suspects.iter().any(|(input, _)| input.progress.has_gone_back());
+        for (input, commit) in suspects.into_iter().filter(|(input, _)| input.progress.has_gone_back() == has_gone_back) {
             input.report(findings, Finding::UncertainEffect, commit.offsets.start..commit.offsets.start + 1, commit);
         }
     }
@@ -154,17 +154,27 @@ impl<'a> Pipelines<'a> {
                 };
                 let aborting = aborting.unwrap_or(*producer);
                 let (own, others) = sizes.compare(*producer, commit, aborting);
+                // A key that no input has may be generated anew for each attempt.
+                let has_lost_key =
+                    |batch| digests(batch).any(|digest| input.keys.contains(&digest.key) && !committed_keys.contains(&digest.key));
                 // A filter or a summarizer that repeats its work from memory also has few outputs, but it would use the same keys again.
-                let is_certain = |batch: &TransactionalBatch| {
-                    // A key that no input has may be generated anew for each attempt.
-                    let has_lost_key =
-                        digests(batch).any(|digest| input.keys.contains(&digest.key) && !committed_keys.contains(&digest.key));
+                let is_certain = |batch: &'a TransactionalBatch| {
                     // The retry may be split into several transactions, and some of them may have no output.
                     let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
                     let is_smaller = later.map(record_count).sum::<u64>() < record_count(batch);
-                    !own.has_other_topic && (!batch.is_external || has_lost_key || is_smaller || shows_ratio(others.clone()))
+                    !own.has_other_topic && (!batch.is_external || has_lost_key(batch) || is_smaller || shows_ratio(others.clone()))
                 };
+                // The aborted transaction may have processed only another partition, which the group then read again.
+                let next_abort = aborts.get(aborts.partition_point(|abort| *abort < number) + 1).copied().unwrap_or(u64::MAX);
+                let has_rewound = |other: &Input| other.progress.rewinds.iter().any(|rewind| (number..next_abort).contains(rewind));
                 let finding = match (batch, sizes.lacks_output(*producer, commit, aborting)) {
+                    (Some(batch), true)
+                        if batch.is_external
+                            && !has_lost_key(batch)
+                            && self.inputs.iter().any(|other| other.group == input.group && has_rewound(other)) =>
+                    {
+                        Finding::UncertainEffect
+                    }
                     (Some(batch), true) if batch.digests.is_some() && is_certain(batch) => Finding::NoEffect,
                     (Some(batch), true) if batch.digests.is_some() => Finding::PossibleOmission,
                     (None, false) => continue,
@@ -185,7 +195,7 @@ impl<'a> Pipelines<'a> {
     }
 
     fn has_gone_back(&self, group: &Rc<str>) -> bool {
-        self.inputs.iter().any(|input| input.group == group && input.progress.has_gone_back)
+        self.inputs.iter().any(|input| input.group == group && input.progress.has_gone_back())
     }
 
     fn transaction_sizes(&self) -> TransactionSizes {
@@ -211,12 +221,13 @@ impl<'a> Pipelines<'a> {
 
 /// Finds the commits that cover input which an earlier commit had covered. `duplicating` holds the producers with equal outputs.
 fn find_overlapping_commits(input: &Input, duplicating: &BTreeSet<i64>, findings: &mut Findings) {
-    let GroupProgress { has_gone_back, has_overlapping_readers, plain_commits, transactional_commits, .. } = input.progress;
+    let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, .. } = input.progress;
     for commit in plain_commits.iter().filter(|_| !transactional_commits.is_empty()) {
         input.report(findings, Finding::PlainCommit, commit.offsets.clone(), commit);
     }
     // An offset that moves back does no harm as long as nothing is read again.
-    let went_back = if *has_gone_back || *has_overlapping_readers { Finding::EffectTwice } else { Finding::UncertainEffect };
+    let went_back =
+        if input.progress.has_gone_back() || *has_overlapping_readers { Finding::EffectTwice } else { Finding::UncertainEffect };
     // No transaction has processed the input before the group's first position.
     let (start, mut committed_to) = (input.progress.start.unwrap_or(0), 0);
     for commit in transactional_commits {

@@ -6,7 +6,7 @@
 use crate::kafka::record::{RecordDigest, RecordId};
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::account::history::FactAt;
-use crate::world::record_set::OffsetAndEpoch;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An application may send a record again if its acknowledgement takes this long.
@@ -202,6 +202,17 @@ impl Records {
             }
         }
         found
+    }
+
+    /// For each key with several of the `stored` records of a partition, their positions in ascending order.
+    pub(super) fn versions(&self, partition: i32, stored: &RecordSet) -> Vec<Vec<OffsetAndEpoch>> {
+        let mut by_key = BTreeMap::<u64, Vec<OffsetAndEpoch>>::new();
+        for record in self.records.values() {
+            let copies = record.copies.iter().filter(|copy| copy.partition == partition && stored.has(copy.position));
+            by_key.entry(record.key).or_default().extend(copies.map(|copy| copy.position));
+        }
+        by_key.values_mut().for_each(|positions| positions.sort_unstable());
+        by_key.into_values().filter(|positions| positions.len() > 1).collect()
     }
 
     /// The digests of all keys that were stored.

@@ -36,6 +36,8 @@ struct Fates<'a> {
     read: RecordSet,
     /// For each group, the copies of the records of which it has read another copy.
     read_elsewhere: SortedMap<Rc<str>, RecordSet>,
+    /// If the partition was compacted, the positions of the stored records of each key that has several, in their order.
+    versions: Vec<Vec<OffsetAndEpoch>>,
     is_deleted: bool,
 }
 
@@ -56,7 +58,10 @@ impl Audit {
             }
             topic.summarize_records(name, &fates, summary);
             let keys = Rc::new(topic.records.key_digests());
-            for (_, fates) in fates {
+            for (index, mut fates) in fates {
+                if fates.audit.was_compacted {
+                    fates.versions = topic.records.versions(index, &fates.stored.without(&fates.open));
+                }
                 fates.summarize(summary);
                 if summary.now - self.last_commit_at > IN_FLIGHT_DURATION {
                     let case = fates.unmarked.lowest().map(|first| WorstCase::of_record(&fates.partition, first.offset, None, summary.now));
@@ -233,6 +238,7 @@ impl<'a> Fates<'a> {
             acknowledged,
             read,
             read_elsewhere: SortedMap::new(),
+            versions: Vec::new(),
             is_deleted: deleted_at.is_some(),
         }
     }
@@ -265,6 +271,7 @@ impl<'a> Fates<'a> {
 
         let mut uncommitted = self.aborted.clone();
         uncommitted.add_all(&self.open);
+        uncommitted.add_all(&audit.transactions.unrequested);
         let exposed = uncommitted.intersection(&audit.committed_reads);
         let read_in = |offset| audit.committed_read_facts.iter().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
         let case = exposed.lowest().map(|first| WorstCase::of_record(partition, first.offset, read_in(first.offset), summary.now));
@@ -298,7 +305,11 @@ impl<'a> Fates<'a> {
         summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
         let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();
         read.add_all(&progress.read);
-        let unread = self.not_compacted(world, expected.without(&read));
+        let mut unread = self.not_compacted(world, expected.without(&read));
+        // Compaction removes the last record of a key only if it is a tombstone. A group that misses it keeps the deleted value for good.
+        let known_keys = self.versions.iter().filter(|versions| versions.iter().any(|version| read.has(*version)));
+        let latest = known_keys.filter_map(|versions| versions.last()).filter(|last| expected.has(**last) && !read.has(**last));
+        latest.for_each(|last| unread.add(*last));
         let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
         let position = progress.position.max(furthest_read);
         let mut skipped = unread.within(0..position);

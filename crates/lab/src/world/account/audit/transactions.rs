@@ -1,6 +1,6 @@
 //! The transactional batches of a partition, and what their markers made of them.
 
-use crate::kafka::record::{Digests, OffsetRange, Topic};
+use crate::kafka::record::{Digests, OffsetRange, Topic, TopicPartition};
 use crate::sim::{NodeId, SortedMap};
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
@@ -28,8 +28,16 @@ pub(super) enum TransactionOutcome {
     Open,
     Committed,
     Aborted,
-    /// The transaction was committed, but its marker was lost and the next one aborts it.
+    /// The producer was told that the transaction is committed, but a marker aborts the batch.
     Undone,
+}
+
+/// A transaction as its producer sees it. The coordinator may see two, because a delayed EndTxn ends the next transaction if the producer's
+/// epoch stays the same (KAFKA-17754).
+#[derive(Clone, Debug, Default)]
+pub(super) struct ProducerTransaction {
+    pub(super) acknowledged: Vec<(TopicPartition, OffsetRange)>,
+    pub(super) is_commit_requested: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -37,6 +45,9 @@ pub(super) struct Transactions {
     pub(super) batches: Vec<TransactionalBatch>,
     /// The markers of each producer id, in the order in which they were appended.
     pub(super) markers: SortedMap<i64, Vec<Marker>>,
+    /// The acknowledged records whose producer has not asked for their commit, and those whose commit was confirmed to it.
+    pub(super) unrequested: RecordSet,
+    pub(super) confirmed: RecordSet,
 }
 
 impl Transactions {
@@ -56,7 +67,9 @@ impl Transactions {
             let in_log = following().find(|marker| !gone.has(marker.position));
             let outcome = match (following().next().map(|marker| marker.commit), in_log.map(|marker| marker.commit)) {
                 (None, _) => TransactionOutcome::Open,
+                (Some(false), _) if self.confirmed.has(last) => TransactionOutcome::Undone,
                 (Some(false), _) => TransactionOutcome::Aborted,
+                // The commit marker was lost, and the marker of the next transaction takes its place.
                 (Some(true), Some(false)) if !gone.has(last) => TransactionOutcome::Undone,
                 (Some(true), _) => TransactionOutcome::Committed,
             };

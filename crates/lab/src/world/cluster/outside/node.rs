@@ -12,6 +12,7 @@ use crate::kafka::record::{BatchRecords, RecordBatch, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, PortableHasher, SECOND, SortedMap};
 use crate::world::command::Library;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
@@ -45,6 +46,8 @@ pub struct OutsideNode {
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
     /// The fingerprints and errors of failed batches, which the client may retry.
     failed: SortedMap<TopicPartition, Vec<(u64, OutsideFailure)>>,
+    /// The transactional ids under which the client has written since it last asked to end their transaction.
+    open_transactions: BTreeSet<Rc<str>>,
     /// How often the client has repeated its latest request of each API. Requests that clients repeat by design are left out.
     pub(crate) repeats: Vec<RepeatedRequest>,
 }
@@ -132,6 +135,7 @@ impl OutsideNode {
             group: None,
             members: SortedMap::new(),
             failed: before.map(|before| before.failed.clone()).unwrap_or_default(),
+            open_transactions: before.map(|before| before.open_transactions.clone()).unwrap_or_default(),
             repeats: before.map(|before| before.repeats.clone()).unwrap_or_default(),
         }
     }
@@ -157,11 +161,10 @@ impl OutsideNode {
         self.last_request_at = now;
         self.count_repeat(request);
         match request {
-            Request::Produce { acks, batches, .. } => {
-                return batches
-                    .iter()
-                    .flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, batch))
-                    .collect();
+            Request::Produce { acks, batches, transactional_id, .. } => {
+                let begun = transactional_id.clone().filter(|id| self.open_transactions.insert(id.clone()));
+                let sent = batches.iter().flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, batch));
+                return begun.map(|id| Fact::TransactionBegun { id }).into_iter().chain(sent).collect();
             }
             Request::Fetch(fetch) => {
                 let (mut told, has_group) = (Vec::new(), self.group.is_some());
@@ -177,9 +180,11 @@ impl OutsideNode {
                 }
                 return told;
             }
-            Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }) => {
-                return vec![Fact::CommitRequested { id: id.clone() }];
+            Request::Transaction(TransactionRequest::EndTxn { id, commit, .. }) => {
+                self.open_transactions.remove(id);
+                return Vec::from_iter(commit.then(|| Fact::CommitRequested { id: id.clone() }));
             }
+            Request::Transaction(TransactionRequest::InitProducerId { id, .. }) => _ = self.open_transactions.remove(id),
             Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER_PROTOCOL_TYPE => {
                 self.group = Some(join.group.clone())
             }
