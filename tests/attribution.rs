@@ -1,6 +1,6 @@
 //! Tests the verdicts for which the cluster has to infer what clients did: who read or committed for a group, and what waited or was stored.
 
-use crate::verdicts::{assert_verdict, run};
+use crate::verdicts::{assert_says, assert_verdict, run};
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
@@ -100,4 +100,31 @@ fn a_transaction_that_repeats_the_previous_outputs_gets_no_all_clear() {
 fn a_generated_key_that_never_comes_again_proves_no_omission() {
     // Why: a correct pipeline that gives each output a new UUID was called broken.
     assert_verdict(include_str!("runs/generated-keys.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}
+
+#[test]
+fn a_transaction_is_judged_as_its_producer_saw_it() {
+    // Why: a delayed EndTxn ends the next transaction (KAFKA-17754). The markers alone made that look like the application's decision.
+    let late_abort = include_str!("runs/late-abort.txt");
+    assert_eq!(assert_verdict(late_abort, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+    assert_says(&run(late_abort), &["ABORT", "is committed"]);
+    assert_eq!(assert_verdict(include_str!("runs/late-commit.txt"), "no-aborted-read", (Broken, Some(Finding::AbortedRead))), 1);
+    // A simulated producer gets a new epoch with each transaction (KIP-890), so the coordinator rejects the late request.
+    let scenario = "cluster brokers=3 · topic t · producer p transactional.id=x request.timeout.ms=1000 · begin p · produce p t value=a \
+        · on EndTxn delay request 8s · abort p · begin p · produce p t value=debit · wait 10s · produce p t value=credit · commit p · wait 1s";
+    assert_eq!(assert_verdict(scenario, "nothing-lost", (Kept, None)), 2);
+}
+
+#[test]
+fn a_missed_tombstone_is_a_skip() {
+    // Why: every record that compaction had removed was excused, although no later record replaces a tombstone.
+    assert_eq!(assert_verdict(include_str!("runs/missed-tombstone.txt"), "read-all", (Broken, Some(Finding::Skipped))), 1);
+}
+
+#[test]
+fn an_abort_is_not_blamed_on_one_input_if_another_is_read_again() {
+    // Why: a correct pipeline was called broken, because the transaction after the abort was for a topic that it filters.
+    let recording = include_str!("runs/two-inputs.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert!(run(recording).review().has_passed());
 }

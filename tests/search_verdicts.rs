@@ -492,3 +492,20 @@ fn a_run_waits_for_a_consumer_that_is_too_slow_for_its_poll_interval() {
     let report = search(SearchSpec { promise: Promise::ReadOnce, ..spec(scenario, &[FaultKind::Kill], 1) });
     assert_eq!((report.outcome(), found_faults(&report)), (SearchOutcome::Broken, vec![]));
 }
+
+#[test]
+fn controllers_with_empty_disks_may_win_the_election() {
+    // Why: they do so in one run of twenty, and the search tried too few to see it.
+    let scenario = "cluster brokers=3 racks=a,a,b combined=1,2,3\ntopic orders replicas=1,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
+    assert_eq!(found_faults(&search(spec(scenario, &[FaultKind::LoseDisk], 1))), ["lose-disk rack a"]);
+    let unharmed = SearchSpec { promise: Promise::StoredOnce, ..spec(scenario, &[FaultKind::LoseDisk], 1) };
+    assert_eq!(search(unharmed).outcome(), SearchOutcome::NotTested(NotTestedReason::ElectionRace));
+}
+
+#[test]
+fn a_flushed_partition_does_not_stand_for_one_with_unflushed_records() {
+    // Why: both had the same settings, so the only broker with something to lose never failed.
+    let scenario = "cluster brokers=2\ntopic orders replicas=1/2\nproducer p1\nproduce p1 orders partition=1 value=old\n\
+        config orders flush.messages=1\nproduce p1 orders partition=0 value=new\nwait 8s\n";
+    assert_eq!(found_faults(&search(spec(scenario, &[FaultKind::PowerLoss], 1))), ["power-loss 2"]);
+}

@@ -398,3 +398,13 @@ fn what_cannot_be_compared_is_refused_with_its_reason() {
     assert_eq!(compared.metrics.map(|outcome| outcome.lost), [1, 0]);
     assert!(!compared.differences.is_empty());
 }
+
+#[test]
+fn a_slower_failover_does_not_pass_for_a_cure() {
+    // Why: the twin showed no loss, although only the dead leader had the record and the election was still to come.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\nwait 8s\ncut 1 2\ncut 1 3\nproduce p t value=a\nkill 1\nwait 12s\n",
+    );
+    let summary = say::summarize_comparison(Lang::En, &twin(&lab, "broker.session.timeout.ms=30000").compare(&lab));
+    assert!(summary.starts_with("lost after ack 0, may still be lost 1"), "{summary}");
+}

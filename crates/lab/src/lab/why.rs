@@ -537,6 +537,18 @@ impl<'a> CauseSearch<'a> {
         later.or_else(|| self.latest(self.facts.next_number(), loses_topic))
     }
 
+    /// The marker that aborted an append, and the commit that was nevertheless confirmed to its producer (KAFKA-17754).
+    fn abort_before_commit(&self, appended: u64, entry: &TraceEntry) -> Option<[NumberedFact<'a>; 2]> {
+        let Fact::Appended { partition, records, client, transactional_producer_id: id @ 0.., .. } = &entry.fact else { return None };
+        let producer = client.or(records.first().map(|record| NodeId(record.producer)))?;
+        let marker =
+            self.next_of(partition, appended, |e| matches!(e.fact, Fact::MarkerAppended { producer_id, .. } if producer_id == *id))?;
+        let is_end = |e: &TraceEntry| e.node == producer && matches!(e.fact, Fact::CommitConfirmed { .. } | Fact::TransactionBegun { .. });
+        let end = self.facts.since(appended).find(|(_, e)| is_end(e))?;
+        matches!((&marker.1.fact, &end.1.fact), (Fact::MarkerAppended { commit: false, .. }, Fact::CommitConfirmed { .. }))
+            .then_some([marker, end])
+    }
+
     /// The history of a record. For a lost record, the history includes the election that caused the loss and the removal of the last copy.
     fn record_history(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Vec<NumberedFact<'a>> {
         let Some((appended, entry)) = self.appended(partition, position) else { return Vec::new() };
@@ -557,6 +569,7 @@ impl<'a> CauseSearch<'a> {
         if !was_lost && !world.lost_records().contains(&(partition.clone(), position)) {
             let is_committed = |e: &TraceEntry| matches!(e.fact, Fact::HighWatermarkAdvanced { to, .. } if to > offset);
             asked.extend(self.next_of(partition, appended, is_committed));
+            asked.extend(self.abort_before_commit(appended, entry).into_iter().flatten());
             return asked;
         }
         // The disk failures and power losses that destroyed a copy.

@@ -369,7 +369,7 @@ impl FaultSearch {
             (SearchOutcome::Broken, _) => Some(schedule(self)),
             (SearchOutcome::Kept, _) if self.best.is_none() && run.has_election_race() => {
                 let schedule = schedule(self);
-                self.phase_trials.find_lost_election(&self.scope, schedule)
+                self.phase_trials.find_lost_election(&self.scope, &schedule)
             }
             (SearchOutcome::Kept, Some(wait)) => {
                 let schedule = schedule(self);

@@ -6,27 +6,21 @@ use super::is_broken;
 use super::schedule::Schedule;
 use super::scope::Scope;
 use crate::sim::{MILLISECOND, Micros};
+use crate::world::command::When;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of times within one period at which a run is tried.
 const TIMES_PER_PERIOD: Micros = 30;
 /// Controllers with empty disks win about one election in twenty against the one that still has the metadata.
-const ELECTION_TRIALS: Micros = 100;
+const ELECTION_TRIALS: Micros = 200;
 const ELECTION_TRIAL_INTERVAL: Micros = 10 * MILLISECOND;
-
-/// The names and durations of a run's faults.
-type Faults = Vec<(String, FaultDuration)>;
-
-fn faults_of(schedule: &Schedule) -> Faults {
-    schedule.injections.iter().map(|injection| (injection.fault.to_string(), injection.lasts)).collect()
-}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct PhaseTrials {
     /// For each sequence of faults and their durations, the longest wait with which it has been repeated.
-    repeated: BTreeMap<Faults, Micros>,
-    /// The sequences whose elections have been repeated.
-    elections: BTreeSet<Faults>,
+    repeated: BTreeMap<Vec<(String, FaultDuration)>, Micros>,
+    /// The sequences of faults whose elections have been repeated.
+    elections: BTreeSet<Vec<String>>,
 }
 
 impl PhaseTrials {
@@ -35,22 +29,34 @@ impl PhaseTrials {
         // The slowest check runs every half of `replica.lag.time.max.ms`, and no check is slower than the timeout that it serves.
         let period = scope.base.world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max()?.min(wait);
         let step = period / TIMES_PER_PERIOD;
-        let known = self.repeated.entry(faults_of(&schedule)).or_default();
+        let faults = schedule.injections.iter().map(|injection| (injection.fault.to_string(), injection.lasts));
+        let known = self.repeated.entry(faults.collect()).or_default();
         if wait + period <= scope.promise.time_limit()? || wait <= *known + 2 * step {
             return None;
         }
         *known = wait;
-        first_broken(scope, &schedule, TIMES_PER_PERIOD, step)
+        let mut delayed = (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, ..schedule.clone() });
+        delayed.find(|schedule| breaks(scope, schedule))
     }
 
-    /// Returns the schedule with a delay at which its election of a controller breaks the promise, if there is one.
-    pub(super) fn find_lost_election(&mut self, scope: &Scope, schedule: Schedule) -> Option<Schedule> {
-        let is_new = self.elections.insert(faults_of(&schedule));
-        is_new.then(|| first_broken(scope, &schedule, ELECTION_TRIALS, ELECTION_TRIAL_INTERVAL))?
+    /// Returns a variant of the schedule in which the election of a controller breaks the promise, if there is one. The faults of the
+    /// variants come later, and last each of the scope's durations in turn.
+    pub(super) fn find_lost_election(&mut self, scope: &Scope, schedule: &Schedule) -> Option<Schedule> {
+        if !self.elections.insert(schedule.injections.iter().map(|injection| injection.fault.to_string()).collect()) {
+            return None;
+        }
+        let durations = scope.durations.iter().filter(|lasts| lasts.finite().is_some()).cycle();
+        let mut variants = (1..=ELECTION_TRIALS).zip(durations).map(|(count, lasts)| {
+            let mut variant = schedule.clone();
+            for injection in &mut variant.injections {
+                (injection.when, injection.lasts) = (When { at: injection.when.at + count * ELECTION_TRIAL_INTERVAL, steps: None }, *lasts);
+            }
+            variant
+        });
+        variants.find(|variant| breaks(scope, variant))
     }
 }
 
-fn first_broken(scope: &Scope, schedule: &Schedule, times: Micros, step: Micros) -> Option<Schedule> {
-    let mut delayed = (1..times).map(|count| Schedule { delay: count * step, ..schedule.clone() });
-    delayed.find(|schedule| schedule.run(&scope.base).is_some_and(|run| is_broken(scope, &run)))
+fn breaks(scope: &Scope, schedule: &Schedule) -> bool {
+    schedule.run(&scope.base).is_some_and(|run| is_broken(scope, &run))
 }
