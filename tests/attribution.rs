@@ -128,3 +128,29 @@ fn an_abort_is_not_blamed_on_one_input_if_another_is_read_again() {
     assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     assert!(run(recording).review().has_passed());
 }
+
+#[test]
+fn a_commit_without_its_refused_records_gets_no_all_clear() {
+    // Why: the offsets were in order, although 18 of 20 inputs had no output.
+    let recording = include_str!("runs/refused-outputs.txt");
+    assert_eq!(assert_verdict(recording, "effect-once", (NotTested, Some(Finding::MissingOutput))), 18);
+    assert!(!run(recording).review().has_passed());
+}
+
+#[test]
+fn a_record_of_an_aborted_transaction_stays_aborted_in_the_next_one() {
+    // Why: the log shows it before a commit marker, but the application had aborted it.
+    assert_eq!(assert_verdict(include_str!("runs/late-produce.txt"), "no-aborted-read", (Broken, Some(Finding::AbortedRead))), 1);
+}
+
+#[test]
+fn an_earlier_equal_record_does_not_excuse_a_mistaken_ack() {
+    // Why: on, off, on ended as "off" in the log, and the first "on" passed for the last.
+    assert_verdict(include_str!("runs/swallowed-equal.txt"), "nothing-lost", (NotTested, Some(Finding::UncertainLoss)));
+}
+
+#[test]
+fn an_attempt_that_arrives_after_its_retry_is_a_duplicate() {
+    // Why: it passed for a record that the application repeats on purpose, so no duplicate in the topic was certain any more.
+    assert_eq!(assert_verdict(include_str!("runs/queued-attempt.txt"), "stored-once", (Broken, Some(Finding::StoredTwice))), 18);
+}

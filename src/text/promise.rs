@@ -166,6 +166,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The leader of a deleted topic acknowledged %1. The new topic with that name may hold another record there.",
             "삭제된 토픽의 리더가 %1에 ack를 보냈습니다. 이름이 같은 새 토픽의 그 위치에는 다른 레코드가 있을 수 있습니다.",
         ),
+        Finding::MissingOutput => (
+            "%0 record|s of committed transactions never reached the log, first in %1. Their input may have had no effect.",
+            "커밋된 트랜잭션의 레코드 %0개가 로그에 저장되지 않았습니다. 첫 위치는 %1입니다. 해당 입력이 반영되지 않았을 수 있습니다.",
+        ),
         Finding::UncertainLoss => (
             "%1 was acknowledged and is gone, but an equal record is stored. Unless both are the same record, it is lost. Give each record a unique value.",
             "%1|은 ack를 받았지만 사라졌고, 내용이 같은 레코드가 저장돼 있습니다. 둘이 같은 레코드가 아니라면 유실입니다. 레코드마다 값을 다르게 하세요.",

@@ -51,6 +51,7 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
         if_any("may still be lost", "아직 유실될 수 있음", |of| of.maybe_lost),
         if_any("lost with acks=0", "acks=0 유실", |of| of.missing_without_ack),
         (a.skipped + b.skipped > 0).then_some(skipped),
+        if_any("read", "읽은 레코드", |of| of.read),
         Some(count("stored twice", "중복 저장", |outcome| outcome.stored_twice)),
         if_any("out of order", "순서 뒤바뀜", |of| of.out_of_order),
         Some(count("read twice", "중복 읽기", |outcome| outcome.read_twice)),
@@ -287,7 +288,12 @@ pub fn comparison_lines(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, mo
     lines.push(String::new());
     let Some((first, rest)) = comparison.differences.split_first() else {
         lines.push(match a.is_similar_to(b) {
-            true => lang.pick("No difference, apart from timing.", "타이밍 외에는 차이가 없습니다.").to_owned(),
+            true => lang
+                .pick(
+                    "No difference so far, apart from timing. Not compared: the events of the last second, values, and offset commits.",
+                    "아직 타이밍 외에는 차이가 없습니다. 마지막 1초의 이벤트, 값, 오프셋 커밋은 비교하지 않았습니다.",
+                )
+                .to_owned(),
             false => lang.pick("The figures differ, but no event does so far.", "수치는 다르지만, 아직 다른 이벤트는 없습니다.").to_owned(),
         });
         return lines;

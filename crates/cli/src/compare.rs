@@ -34,7 +34,7 @@ impl CompareArgs {
         let text = run::read_scenario(&self.file)?;
         let Some(lab) = open(&self.file, &text) else { return Ok(EXIT_ERROR) };
         match &self.other[..] {
-            [] => alternatives(&lab, out),
+            [] => alternatives(&lab, &text, out),
             [file] if Path::new(file).exists() || file.contains('#') => {
                 let Some(other) = open(file, &run::read_scenario(file)?) else { return Ok(EXIT_ERROR) };
                 if let Err(why) = Comparison::check_comparable([&lab, &other]) {
@@ -60,7 +60,9 @@ impl CompareArgs {
                     return Ok(EXIT_ERROR);
                 }
                 writeln!(out, "A: {}\nB: the same run, {line}\n", self.file)?;
-                let code = print(&lab, &twin.lab, &twin.compare(&lab), out)?;
+                let comparison = twin.compare(&lab);
+                let code = print(&lab, &twin.lab, &comparison, out)?;
+                print_harm_in_scenario(&text, [(&twin.change, &comparison)], out)?;
                 writeln!(out)?;
                 report::print_link_hint("To see both side by side", &lab, &text, &ViewState::with_twin(&twin.change), out)?;
                 Ok(code)
@@ -83,12 +85,33 @@ fn print(a: &Lab, b: &Lab, comparison: &Comparison, out: &mut impl Write) -> io:
 }
 
 /// Reruns the scenario with each candidate change and prints the outcome of each.
-fn alternatives(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
+fn alternatives(lab: &Lab, scenario: &str, out: &mut impl Write) -> io::Result<u8> {
     let mut all = Alternatives::new(lab);
     while all.advance(usize::MAX) {}
     writeln!(out, "This run: {}\n", twin::summarize_run(Lang::En, all.metrics()))?;
     for row in twin::group_alternatives(Lang::En, &all.rows) {
         writeln!(out, "{}: {}", row.label, row.result.unwrap_or_default())?;
     }
+    let compared = all.rows.iter().filter_map(|row| Some((&row.change, &**row.result.as_ref()?.as_ref().ok()?)));
+    print_harm_in_scenario(scenario, compared, out)?;
     Ok(EXIT_SUCCESS)
+}
+
+/// Warns of the changes that only seem to help, because a twin's commands come at the times of the original run.
+fn print_harm_in_scenario<'a>(
+    scenario: &str,
+    compared: impl IntoIterator<Item = (&'a Change, &'a Comparison)>,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    let mut heading =
+        Some("\nBut if the change is written into the scenario, where each command waits for the previous one, there is still harm:");
+    for (change, Comparison { metrics: [original, twin], .. }) in compared {
+        let changed = original.has_harm_beyond(twin).then(|| Player::open(&change.apply_to_scenario(scenario)?).ok()).flatten();
+        let Some(metrics) = changed.map(|player| *RunDigest::from_run(&player.lab).metrics()) else { continue };
+        if metrics.has_harm_beyond(twin) {
+            heading.take().map_or(Ok(()), |heading| writeln!(out, "{heading}"))?;
+            writeln!(out, "  {change}: {}", twin::summarize_run(Lang::En, &metrics))?;
+        }
+    }
+    Ok(())
 }

@@ -1,4 +1,4 @@
-//! Tests the exit codes and the output of `kafka-playground report` and `lost`.
+//! Tests the exit codes and the output of `kafka-playground report`, `lost` and `compare`.
 #![allow(clippy::unwrap_used)]
 
 use std::fs;
@@ -37,4 +37,22 @@ fn a_long_link_goes_to_a_file() {
     let (_, file) = said.trim_end().rsplit_once("URL: ").unwrap();
     let (_, replayed) = run("report", &fs::read_to_string(file).unwrap());
     assert!(replayed.contains("299 records lost"), "{replayed}");
+}
+
+#[test]
+fn compare_warns_of_a_change_that_helps_only_by_its_timing() {
+    // Why: a ZooKeeper cluster starts more slowly, so the twin's faults came before its write. That looked like a cure.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2\nproducer p acks=1\ncut 1 2\nproduce p t value=a\nkill 1\nwait 30s\nheal\nstart 1\nwait 30s\n";
+    let (_, said) = run("compare", scenario);
+    let (_, warnings) = said.split_once("there is still harm:").unwrap();
+    assert!(warnings.contains("profile=3.9-zk: acknowledged 1, lost after ack 1"), "{said}");
+    assert!(!warnings.contains("without cut 1 2"), "{said}");
+}
+
+#[test]
+fn compare_notices_reads_in_the_last_second() {
+    // Why: it found no difference between a consumer that read five records and one that never read any.
+    let scenario = format!("{ONE_REPLICA}produce p1 t value=a count=5\nconsumer c assign=t-0 auto.offset.reset=earliest\nwait 500ms\n");
+    let (_, said) = run("compare", &scenario);
+    assert!(said.contains("auto.offset.reset=latest: read 0"), "{said}");
 }

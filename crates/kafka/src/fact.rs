@@ -92,6 +92,8 @@ pub enum Fact {
         age: Micros,
         /// Whether the client's library may have set the timestamps only after a wait.
         may_be_older: bool,
+        /// The transactional id under which the batch is sent.
+        transaction: Option<Rc<str>>,
         digests: Digests,
     },
     /// An external client received the acknowledgement for a batch.

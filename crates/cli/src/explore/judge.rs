@@ -250,6 +250,7 @@ impl Judge<'_> {
             Finding::Unread,
             Finding::PossibleSkip,
             Finding::PossibleOmission,
+            Finding::MissingOutput,
             Finding::UncertainEffect,
         ];
         let unpromised = kinds.into_iter().filter(|kind| broken.iter().all(|verdict| verdict.finding != Some(*kind)));

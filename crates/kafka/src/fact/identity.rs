@@ -17,7 +17,18 @@ impl Fact {
                 *offset = offset.map(|_| 0);
                 *sent_at = 0;
             }
-            Fact::BatchSent { partition: _, records, acks, connection, producer_id, max_timestamp_ms, age, may_be_older, digests } => {
+            Fact::BatchSent {
+                partition: _,
+                records,
+                acks,
+                connection,
+                producer_id,
+                max_timestamp_ms,
+                age,
+                may_be_older,
+                transaction: _,
+                digests,
+            } => {
                 (*age, *may_be_older) = (0, false);
                 (*records, *acks, *connection, *producer_id, *max_timestamp_ms, *digests) = (0, 0, 0, 0, 0, None)
             }

@@ -6,6 +6,7 @@ use crate::world::apply::Refusal;
 use crate::world::command::Command;
 use crate::world::error::LineError;
 use crate::world::grammar::{ExpectedSyntax, ParseError};
+use crate::world::script::Script;
 use std::fmt;
 use std::rc::Rc;
 
@@ -81,6 +82,23 @@ impl Change {
         let (name, _) = setting.split_once('=')?;
         let value = run.get(self.first_affected(run)?)?.command.setting(name)?;
         Some(format!("{name}={value}"))
+    }
+
+    /// Writes the change into a scenario. Unlike in a twin, each command then waits for the previous one, however long that takes. Returns
+    /// `None` if the scenario gives times itself, or if the change makes it invalid.
+    pub fn apply_to_scenario(&self, scenario: &str) -> Option<String> {
+        let script = Script::parse(scenario).ok().filter(|script| script.steps.iter().all(|step| step.when.is_none()))?;
+        let commands: Vec<_> = script.steps.into_iter().map(|step| Rc::new(step.command)).collect();
+        let only = match self {
+            Change::Without(of) | Change::Instead { of, .. } => Some(commands.iter().rposition(|command| command == of)?),
+            Change::Setting { .. } | Change::Protocol { .. } => None,
+        };
+        let mut text = String::new();
+        for (index, command) in commands.into_iter().enumerate() {
+            let changed = if only.is_none_or(|only| only == index) { self.apply_to(&command).ok()? } else { Some(command) };
+            text.extend(changed.map(|command| format!("{command}\n")));
+        }
+        Some(text)
     }
 
     /// Whether the change affects one command rather than all matching commands.

@@ -37,6 +37,7 @@ impl Side {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RunMetrics {
     pub acknowledged: u64,
+    pub read: u64,
     /// Acknowledged records that were lost.
     pub lost: u64,
     /// Acknowledged records whose loss the run can't rule out, for example because the failover is not over.
@@ -65,6 +66,7 @@ impl RunMetrics {
     pub fn from_report(report: &ClientImpactReport) -> RunMetrics {
         RunMetrics {
             acknowledged: report.total(|tally| tally.acknowledged),
+            read: report.total(|tally| tally.read),
             lost: report.lost_count(),
             maybe_lost: Finding::LOSS_DOUBTS.iter().map(|doubt| report.findings.count(*doubt)).sum(),
             aborted_reads: report.findings.count(Finding::AbortedRead),
@@ -78,6 +80,15 @@ impl RunMetrics {
             leaderless: report.leaderless(),
             slowest_ack: report.findings.longest(Finding::WriteDelay),
         }
+    }
+
+    /// Whether this run has a kind of harm to records that the other one lacks.
+    pub fn has_harm_beyond(&self, other: &RunMetrics) -> bool {
+        let harms = |of: &RunMetrics| {
+            let losses = [of.lost, of.lost + of.maybe_lost, of.missing_without_ack, of.skipped];
+            losses.into_iter().chain([of.stored_twice, of.out_of_order, of.read_twice, of.aborted_reads, of.wrong_effects])
+        };
+        harms(self).zip(harms(other)).any(|(own, others)| own > 0 && others == 0)
     }
 
     /// Whether the two sets of metrics have equal record counts, and none of their durations differ significantly.
@@ -208,7 +219,7 @@ impl RunDigest {
         heard
     }
 
-    pub(crate) fn metrics(&self) -> &RunMetrics {
+    pub fn metrics(&self) -> &RunMetrics {
         &self.metrics
     }
 

@@ -104,6 +104,7 @@ impl Promise {
             Promise::EffectOnce => (
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],
                 &[
+                    F::MissingOutput,
                     F::PossibleOmission,
                     F::PossibleSkip,
                     F::AbortedInput,

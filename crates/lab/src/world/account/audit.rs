@@ -29,7 +29,7 @@ struct PartitionAudit {
     written: RecordSet,
     acknowledged: RecordSet,
     read: RecordSet,
-    /// The acknowledgements of records that were never appended, each with the position of the other record that the ack names.
+    /// The acknowledgements that name the position of another record, each with that position.
     mistaken_acks: Vec<(RecordDigest, OffsetAndEpoch, FactAt)>,
     /// The records of external clients that have no digest.
     unidentified: RecordSet,
@@ -41,6 +41,8 @@ struct PartitionAudit {
     /// The offsets and the fact of each such read, in partitions that have transactions.
     committed_read_facts: Vec<(std::ops::Range<i64>, FactAt)>,
     was_compacted: bool,
+    /// Whether a leader has taken a batch for a duplicate. Only then can an acknowledgement be mistaken.
+    has_found_duplicate: bool,
     /// Whether the leader lacks records of its own epoch. Otherwise, an append at a used position comes from the leader of a deleted topic.
     has_leader_lost_records: bool,
     /// The brokers that have led the partition. Any other one that appends to it still leads a deleted topic of the same name.
@@ -177,32 +179,39 @@ impl Audit {
                 }
                 None => self.topic(partition).records.on_sent_without_ack(*record),
             },
-            Fact::BatchSent { partition, acks, connection, producer_id, max_timestamp_ms, digests: Some(digests), .. } => {
+            Fact::BatchSent { partition, acks, connection, producer_id, max_timestamp_ms, transaction, digests: Some(digests), .. } => {
                 let origin = if *producer_id >= 0 { Origin::ProducerId(*producer_id) } else { Origin::Connection(*connection) };
                 let attempt = Attempt {
                     sender: node,
                     partition: partition.partition,
                     origin,
                     wants_ack: *acks != 0,
+                    is_transactional: transaction.is_some(),
                     max_timestamp_ms: *max_timestamp_ms,
                     when,
                 };
                 let (last_trouble, records) = (self.last_trouble, &mut self.topic(partition).records);
                 digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble));
+                self.producer_transactions.get_mut(&(node, transaction.clone()?))?.sent.push((partition.topic.clone(), digests.clone()));
             }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, digests, .. } => {
                 let offsets = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
                 self.on_acknowledged(node, transaction.clone(), partition, offsets);
-                let (TopicAudit { records, partitions, .. }, digests) = (self.topic(partition), digests.as_ref()?);
+                let (TopicAudit { records, partitions, .. }, digests) = (self.topics.get_mut(&partition.topic)?, digests.as_ref()?);
                 let of = partitions.get_mut(&partition.partition)?;
                 // A leader recognizes a duplicate by its sequence number alone (`ProducerStateEntry.findDuplicateBatch`).
-                for (offset, digest) in
-                    (*base_offset..).zip(digests.iter()).filter(|(_, digest)| records.copies(**digest).is_some_and(<[_]>::is_empty))
-                {
+                for (offset, digest) in (*base_offset..).zip(digests.iter()).filter(|_| of.has_found_duplicate) {
                     let position = OffsetAndEpoch { epoch: *leader_epoch, offset };
-                    if of.appended.has(position) && !of.unidentified.has(position) {
+                    let is_there = |copy: &StoredCopy| (copy.partition, copy.position) == (partition.partition, position);
+                    let is_other = records.copies(*digest).is_some_and(|copies| !copies.iter().rev().any(is_there));
+                    if is_other && of.appended.has(position) && !of.unidentified.has(position) {
+                        of.mistaken_acks.retain(|(known, ..)| known.content != digest.content);
                         of.mistaken_acks.push((*digest, position, when));
                     }
+                }
+                // A second ack answers an attempt that the client has given up. More of those may be queued on the same connection.
+                if !digests.iter().any(|digest| records.is_unacknowledged(*digest)) {
+                    self.last_trouble = when.fact;
                 }
                 return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
             }
@@ -243,10 +252,19 @@ impl Audit {
                     let of = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(&partition.partition));
                     of.into_iter().for_each(|of| of.transactions.unrequested.remove(*offsets));
                 }
+                for (topic, digests) in &transaction.sent {
+                    let Some(of) = self.topics.get_mut(topic) else { continue };
+                    digests.iter().for_each(|digest| of.records.on_commit_requested(*digest));
+                }
             }
             Fact::CommitConfirmed { id } => {
-                for (partition, offsets) in self.producer_transactions.remove(&(node, id.clone()))?.acknowledged {
+                let transaction = self.producer_transactions.remove(&(node, id.clone()))?;
+                for (partition, offsets) in transaction.acknowledged {
                     self.partition(&partition).transactions.confirmed.add(offsets);
+                }
+                for (topic, digests) in transaction.sent {
+                    let Some(of) = self.topics.get_mut(&topic) else { continue };
+                    digests.iter().for_each(|digest| of.records.on_commit_confirmed(*digest));
                 }
             }
             Fact::TransactionDecided { commit: true, .. } => self.last_commit_at = when.at,
@@ -258,6 +276,7 @@ impl Audit {
                 *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }
+            Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
             Fact::LogCompacted { partition, .. } => self.partition(partition).was_compacted = true,
             Fact::RecordsRead { partition, first_offset, last_offset, ranges, isolation, .. } => {
                 self.groups(partition).for_each(|progress| progress.on_read(node, ranges, when));
@@ -426,5 +445,5 @@ impl Audit {
 }
 
 fn simulated_attempt(sender: NodeId, partition: i32, when: FactAt) -> Attempt {
-    Attempt { sender, partition, origin: Origin::Simulated, wants_ack: true, max_timestamp_ms: 0, when }
+    Attempt { sender, partition, origin: Origin::Simulated, wants_ack: true, is_transactional: false, max_timestamp_ms: 0, when }
 }

@@ -93,6 +93,8 @@ pub enum Finding {
     UncertainEffect,
     /// After an abort, a pipeline neither read its input again nor had the usual number of outputs. It may filter, merge or divert records.
     PossibleOmission,
+    /// A pipeline committed transactions although some of their records were never stored. It may have written others in their place.
+    MissingOutput,
     /// A pipeline read aborted records, and a transaction committed past them.
     AbortedInput,
     /// A pipeline committed offsets outside of its transactions.
@@ -119,7 +121,7 @@ impl Finding {
 
     /// Whether this doubt may hide the loss of an acknowledged record, or of its effect.
     pub(crate) fn may_be_loss(self) -> bool {
-        Finding::LOSS_DOUBTS.contains(&self) || matches!(self, Finding::PossibleSkip | Finding::PossibleOmission)
+        Finding::LOSS_DOUBTS.contains(&self) || matches!(self, Finding::PossibleSkip | Finding::PossibleOmission | Finding::MissingOutput)
     }
 }
 

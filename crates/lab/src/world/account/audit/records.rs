@@ -42,6 +42,7 @@ pub(super) struct Attempt {
     pub(super) partition: i32,
     pub(super) origin: Origin,
     pub(super) wants_ack: bool,
+    pub(super) is_transactional: bool,
     /// The largest timestamp in an external client's batch.
     pub(super) max_timestamp_ms: i64,
     pub(super) when: FactAt,
@@ -79,6 +80,10 @@ pub(super) struct Records {
     repeated: BTreeSet<Identity>,
     /// The records that an external client sent or that were sent with acks=0, and that have no acknowledgement.
     unacknowledged: BTreeSet<Identity>,
+    /// The records that an external client has sent in a transaction without asking for its commit, each with the fact number of the send.
+    unrequested: BTreeMap<Identity, u64>,
+    /// The records that had no acknowledgement when their transaction was committed.
+    unacknowledged_at_commit: BTreeSet<Identity>,
     sends: u64,
     /// Whether any content stands for several records.
     pub(super) has_equal_records: bool,
@@ -100,6 +105,11 @@ impl Records {
     pub(super) fn on_external_send(&mut self, digest: RecordDigest, send: Attempt, last_trouble: u64) {
         let identity = Identity::Content(digest.content);
         self.unacknowledged.insert(identity);
+        if send.is_transactional {
+            self.unrequested.entry(identity).or_insert(send.when.fact);
+        } else {
+            self.unrequested.remove(&identity);
+        }
         let Some(known) = self.records.get_mut(&identity) else { return self.insert(identity, digest.key, send) };
         let waited = known.acknowledged_at.unwrap_or(send.when.at) - known.latest.when.at;
         let has_reason = last_trouble > known.latest.when.fact || (known.latest.wants_ack && waited >= SLOW_ACK_DURATION);
@@ -134,6 +144,31 @@ impl Records {
         let known = self.records.get_mut(&identity).filter(|_| self.unacknowledged.remove(&identity))?;
         known.acknowledged_at = Some(at);
         Some(known.first.when.at).filter(|_| !known.is_ambiguous && known.first.origin.may_be(known.latest.origin))
+    }
+
+    pub(super) fn is_unacknowledged(&self, digest: RecordDigest) -> bool {
+        self.unacknowledged.contains(&Identity::Content(digest.content))
+    }
+
+    pub(super) fn on_commit_requested(&mut self, digest: RecordDigest) {
+        self.unrequested.remove(&Identity::Content(digest.content));
+    }
+
+    pub(super) fn on_commit_confirmed(&mut self, digest: RecordDigest) {
+        if self.is_unacknowledged(digest) {
+            self.unacknowledged_at_commit.insert(Identity::Content(digest.content));
+        }
+    }
+
+    /// The copies of the records whose commit their producer has not asked for. A delayed one can still end up in the next transaction.
+    pub(super) fn unrequested_copies(&self) -> impl Iterator<Item = &StoredCopy> {
+        self.unrequested.iter().flat_map(|(identity, sent)| self.records[identity].copies.iter().filter(|copy| copy.appended.fact > *sent))
+    }
+
+    /// The latest attempt of each record that is not stored, although the transaction in which it was sent is committed.
+    pub(super) fn missing_from_commits<'a>(&'a self, counts: &'a impl Fn(&StoredCopy) -> bool) -> impl Iterator<Item = Attempt> {
+        let records = self.unacknowledged_at_commit.iter().map(|identity| &self.records[identity]);
+        records.filter(move |record| !record.copies.iter().any(counts)).map(|record| record.latest)
     }
 
     pub(super) fn on_appended(&mut self, identity: Identity, copy: StoredCopy, is_transactional: bool) {

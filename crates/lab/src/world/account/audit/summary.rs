@@ -27,6 +27,8 @@ struct Fates<'a> {
     aborted: RecordSet,
     /// The records of open transactions.
     open: RecordSet,
+    /// The records of transactions whose commit their producer has not asked for.
+    unrequested: RecordSet,
     /// The stored records of committed transactions that have no marker.
     unmarked: RecordSet,
     /// The records that are neither lost nor aborted.
@@ -45,7 +47,7 @@ impl Audit {
     /// Adds the findings about all records to a report.
     pub(in crate::world::account) fn summarize(&self, summary: &mut Summary) {
         let existing = self.topics.iter().map(|(name, topic)| (name, None, topic));
-        let (mut inputs, mut lost_outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut inputs, mut lost_outputs, mut refused_outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for (name, deleted_at, topic) in self.deleted.iter().map(|(name, at, topic)| (name, Some(*at), topic)).chain(existing) {
             let fates = topic.partitions.iter().map(|(index, audit)| (*index, Fates::new(summary, name, *index, audit, deleted_at)));
             let mut fates: SortedMap<i32, Fates> = fates.collect();
@@ -56,7 +58,16 @@ impl Audit {
                 }
                 count_once(copies, &mut fates);
             }
+            for copy in topic.records.unrequested_copies() {
+                fates.get_mut(&copy.partition).into_iter().for_each(|of| of.unrequested.add(copy.position));
+            }
             topic.summarize_records(name, &fates, summary);
+            let counts = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|of| of.stored.has(copy.position));
+            refused_outputs.extend(
+                topic.records.missing_from_commits(&counts).map(|attempt| {
+                    WorstCase::of_record(&TopicPartition::new(name, attempt.partition), -1, Some(attempt.when), summary.now)
+                }),
+            );
             let keys = Rc::new(topic.records.key_digests());
             for (index, mut fates) in fates {
                 if fates.audit.was_compacted {
@@ -84,6 +95,7 @@ impl Audit {
         }
         if inputs.iter().any(|input| !input.progress.transactional_commits.is_empty()) {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
+            refused_outputs.into_iter().for_each(|case| summary.tallies.findings.add(Finding::MissingOutput, 1, Some(case)));
             let outputs: Vec<_> = losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)).collect();
             let commit_count = |producer| losses.iter().map(|(audit, _)| audit.transactions.commit_count(producer)).max().unwrap_or(0);
             let pipelines = Pipelines::new(&inputs, &outputs);
@@ -164,9 +176,13 @@ impl TopicAudit {
             }
         }
         for Fates { partition, audit, acknowledged, .. } in fates.values() {
-            let is_missing = |digest| !self.records.copies(digest).unwrap_or_default().iter().any(counts);
-            for (_, position, when) in audit.mistaken_acks.iter().filter(|(digest, at, _)| acknowledged.has(*at) && is_missing(*digest)) {
+            for (digest, position, when) in audit.mistaken_acks.iter().filter(|(_, at, _)| acknowledged.has(*at)) {
                 let case = WorstCase::of_record(partition, position.offset, Some(*when), now);
+                // A later copy is the application's retry. An earlier one may be another record with equal contents.
+                if let Some(copy) = self.records.copies(*digest).unwrap_or_default().iter().rfind(|copy| counts(copy)) {
+                    summary.tallies.findings.add(Finding::UncertainLoss, u64::from(copy.appended.fact < when.fact), Some(case));
+                    continue;
+                }
                 for (group, _) in audit.groups.iter().filter(|(_, of)| of.was_assigned && of.start <= Some(position.offset)) {
                     let client = Some(ReportedClient::Group(group.clone()));
                     summary.tallies.findings.add(Finding::Skipped, 1, Some(WorstCase { client, ..case.clone() }));
@@ -233,6 +249,7 @@ impl<'a> Fates<'a> {
             losses,
             aborted,
             open,
+            unrequested: audit.transactions.unrequested.clone(),
             unmarked,
             stored,
             acknowledged,
@@ -271,7 +288,7 @@ impl<'a> Fates<'a> {
 
         let mut uncommitted = self.aborted.clone();
         uncommitted.add_all(&self.open);
-        uncommitted.add_all(&audit.transactions.unrequested);
+        uncommitted.add_all(&self.unrequested);
         let exposed = uncommitted.intersection(&audit.committed_reads);
         let read_in = |offset| audit.committed_read_facts.iter().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
         let case = exposed.lowest().map(|first| WorstCase::of_record(partition, first.offset, read_in(first.offset), summary.now));

@@ -1,9 +1,10 @@
 //! The transactional batches of a partition, and what their markers made of them.
 
-use crate::kafka::record::{Digests, OffsetRange, Topic, TopicPartition};
+use crate::kafka::record::{Digests, OffsetRange, RecordDigest, Topic, TopicPartition};
 use crate::sim::{NodeId, SortedMap};
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+use std::rc::Rc;
 
 #[derive(Clone, Debug)]
 pub(super) struct TransactionalBatch {
@@ -37,6 +38,8 @@ pub(super) enum TransactionOutcome {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProducerTransaction {
     pub(super) acknowledged: Vec<(TopicPartition, OffsetRange)>,
+    /// The records that an external client has sent in it.
+    pub(super) sent: Vec<(Topic, Rc<[RecordDigest]>)>,
     pub(super) is_commit_requested: bool,
 }
 

@@ -163,7 +163,9 @@ impl OutsideNode {
         match request {
             Request::Produce { acks, batches, transactional_id, .. } => {
                 let begun = transactional_id.clone().filter(|id| self.open_transactions.insert(id.clone()));
-                let sent = batches.iter().flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, batch));
+                let sent = batches
+                    .iter()
+                    .flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, transactional_id, batch));
                 return begun.map(|id| Fact::TransactionBegun { id }).into_iter().chain(sent).collect();
             }
             Request::Fetch(fetch) => {
@@ -242,7 +244,15 @@ impl OutsideNode {
     }
 
     /// Records a batch that the client sends. Returns the facts to emit, including `BatchRetried` for a retry.
-    fn on_batch_sent(&mut self, now: Micros, connection: u64, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
+    fn on_batch_sent(
+        &mut self,
+        now: Micros,
+        connection: u64,
+        partition: &TopicPartition,
+        acks: i16,
+        transaction: &Option<Rc<str>>,
+        batch: &RecordBatch,
+    ) -> Vec<Fact> {
         let (records, producer_id, max_timestamp_ms) =
             (batch.records.len() as i32, batch.producer_id, batch.max_timestamp_ms().unwrap_or(-1));
         let min_timestamp_ms = batch.min_timestamp_ms().unwrap_or(-1);
@@ -256,6 +266,7 @@ impl OutsideNode {
             max_timestamp_ms,
             age: (now / MILLISECOND).saturating_sub(min_timestamp_ms).clamp(0, now / MILLISECOND) * MILLISECOND,
             may_be_older: !self.library.as_ref().is_some_and(|library| library.sets_timestamp_at_once(is_new_topic)),
+            transaction: transaction.clone(),
             digests: batch.digests(),
         }];
         if !self.writes.contains_key(partition) && self.writes.len() >= MAX_TRACKED_PARTITIONS {
