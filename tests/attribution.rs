@@ -154,3 +154,22 @@ fn an_attempt_that_arrives_after_its_retry_is_a_duplicate() {
     // Why: it passed for a record that the application repeats on purpose, so no duplicate in the topic was certain any more.
     assert_eq!(assert_verdict(include_str!("runs/queued-attempt.txt"), "stored-once", (Broken, Some(Finding::StoredTwice))), 18);
 }
+
+#[test]
+fn a_commit_of_offsets_does_not_commit_the_aborted_transaction_before_it() {
+    // Why: only a batch began a transaction, so a correct filter was told that it had lost its aborted output.
+    let recording = include_str!("runs/offsets-only.txt");
+    assert_eq!(assert_verdict(recording, "nothing-lost", (Kept, None)), 3);
+}
+
+#[test]
+fn a_leader_that_acknowledges_records_is_not_offline() {
+    // Why: the report said that clients could not reach it for two minutes, in which every write was acknowledged.
+    let scenario = |cluster, replicas, fault| {
+        format!(
+            "cluster {cluster} · topic t replicas={replicas} · producer p · rate p t 1/s · wait 8s · {fault} · wait 2m · heal · wait 30s"
+        )
+    };
+    assert_verdict(&scenario("brokers=4 combined=4", "1,2,3", "isolate 4"), "online-within 20s", (Kept, None));
+    assert_verdict(&scenario("brokers=2", "1", "cut 1 3001"), "online-within 20s", (NotTested, Some(Finding::PartlyOffline)));
+}

@@ -509,3 +509,17 @@ fn a_flushed_partition_does_not_stand_for_one_with_unflushed_records() {
         config orders flush.messages=1\nproduce p1 orders partition=0 value=new\nwait 8s\n";
     assert_eq!(found_faults(&search(spec(scenario, &[FaultKind::PowerLoss], 1))), ["power-loss 2"]);
 }
+
+#[test]
+fn a_fault_also_strikes_while_a_request_is_on_its_way() {
+    // Why: no fact marks the sending of a request, so the search went from `send()` straight to the append.
+    let scenario = "cluster brokers=5 seed=1007 offsets.topic.num.partitions=3\ntopic o replicas=2,5,3/1,2,3\nproducer p retries=0\n\
+        consumer c topics=o group=g group.protocol=consumer\nwait 12s\n";
+    let lasts = vec![FaultDuration::For(50 * SECOND)];
+    let report = search(SearchSpec { promise: Promise::KeyOrder, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Broken);
+    // TCP repeats the opening of a connection after one second and after three, so a short outage can triple.
+    let (scenario, lasts) = ("cluster brokers=3\ntopic o replicas=2\nproducer p\nwait 12s\n", vec![FaultDuration::For(SECOND)]);
+    let report = search(SearchSpec { promise: Promise::WriteWithin(2 * SECOND), lasts, ..spec(scenario, &[FaultKind::Isolate], 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Broken);
+}

@@ -839,7 +839,9 @@ fn few_outputs_after_an_abort_need_not_be_an_omission() {
     assert_verdict(summarizer, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     assert!(!run(summarizer).review().has_passed(), "a possible loss is no all-clear");
     assert_verdict(include_str!("runs/dead-letter.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-    assert_verdict(include_str!("runs/no-rewind.txt"), "effect-once", (Broken, Some(Finding::NoEffect)));
+    // This one does drop its input, but a filter that repeats its work from memory sends the same requests. The run fails all the same.
+    assert_verdict(include_str!("runs/no-rewind.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert!(!run(include_str!("runs/no-rewind.txt")).review().has_passed());
 }
 
 #[test]

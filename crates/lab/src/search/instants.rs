@@ -46,6 +46,9 @@ pub(super) struct InstantRecorder {
     nodes: BTreeMap<NodeId, u64>,
     milestones: u64,
     changes: Vec<StateChange>,
+    writes_in_flight: Vec<(NodeId, NodeId, u8)>,
+    /// The instants at which a producer has just sent something that a fault can destroy on its way. No fact reports these.
+    sends: Vec<When>,
     /// Whether every simulation step counts as a state change. This slow mode verifies that the normal search skips no relevant instant.
     every_step: bool,
 }
@@ -53,7 +56,9 @@ pub(super) struct InstantRecorder {
 impl InstantRecorder {
     pub(super) fn new(scope: &Scope, run: &SearchRun, every_step: bool) -> InstantRecorder {
         let nodes = scope.nodes.iter().map(|node| (*node, outline::node_hash(scope, &run.world, *node))).collect();
-        InstantRecorder { begin: run.world.when(), nodes, milestones: hash(&run.milestones), changes: Vec::new(), every_step }
+        let writes_in_flight = outline::writes_in_flight(&run.world, run.injections.is_empty());
+        let (begin, milestones) = (run.world.when(), hash(&run.milestones));
+        InstantRecorder { begin, nodes, milestones, changes: Vec::new(), writes_in_flight, sends: Vec::new(), every_step }
     }
 
     /// Records whether the last step, which emitted `facts`, has changed the state.
@@ -70,6 +75,11 @@ impl InstantRecorder {
         if has_changed && run.is_eventful() {
             self.changes.push(StateChange { before: When { at: world.now, steps: world.steps_now().checked_sub(1) }, after: world.when() });
         }
+        let writes = outline::writes_in_flight(world, run.injections.is_empty());
+        if run.is_eventful() && writes.iter().any(|write| !self.writes_in_flight.contains(write)) {
+            self.sends.push(world.when());
+        }
+        self.writes_in_flight = writes;
     }
 
     /// Returns the cases that add one fault to the observed part of `run`, sorted by fault and then by time.
@@ -94,6 +104,7 @@ impl InstantRecorder {
             at.extend(
                 until.map(|until| (When { at: until - MILLISECOND, steps: None }, false)).filter(|(when, _)| when.at > self.begin.at),
             );
+            at.extend(self.sends.iter().map(|when| (*when, false)));
             at.retain(|(when, _)| until.is_none_or(|until| when.at < until));
             at.sort_by_cached_key(|(when, _)| sort_key(*when));
             at.dedup_by_key(|(when, _)| *when);

@@ -9,7 +9,7 @@ use crate::kafka::broker::replica::ReplicaRole;
 use crate::kafka::metadata::MetadataImage;
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::network::Flight;
+use crate::sim::network::{Flight, FlightBody};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::fate::SendStatus;
 use crate::world::{ClientNode, World};
@@ -79,7 +79,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     let mut messages: Vec<_> =
         messages(scope, world).map(|(flight, api, is_response)| (flight.from, flight.to, api, is_response, flight.held)).collect();
     messages.sort_unstable();
-    messages.hash(&mut state);
+    (messages, writes_in_flight(world, run.injections.is_empty())).hash(&mut state);
     world.network.changed_links().for_each(|link| link.hash(&mut state));
     let mut faults = BTreeSet::new();
     for active in run.active_faults() {
@@ -95,6 +95,20 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));
     }
     state.finish()
+}
+
+/// The produce requests that are on their way, as sender, receiver and kind. With `handshakes`, also the messages that open a producer's
+/// connection, because TCP repeats those more slowly.
+pub(super) fn writes_in_flight(world: &World, handshakes: bool) -> Vec<(NodeId, NodeId, u8)> {
+    let kind = |flight: &Flight<Request, Response>| match &flight.body {
+        FlightBody::Request { request, .. } if matches!(**request, Request::Produce { .. }) => Some(0),
+        FlightBody::Open if handshakes && world.producer(flight.from).is_some() => Some(1),
+        FlightBody::Accept if handshakes && world.producer(flight.to).is_some() => Some(2),
+        _ => None,
+    };
+    let mut writes: Vec<_> = world.network.flights().filter_map(|flight| Some((flight.from, flight.to, kind(flight)?))).collect();
+    writes.sort_unstable();
+    writes
 }
 
 /// Hashes the timing of the messages and client commands that race with the reaction to a fault that is injected now.

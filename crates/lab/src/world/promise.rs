@@ -62,7 +62,7 @@ impl Promise {
         let (harms, doubts) = self.findings();
         let is_found = |finding: &Finding| match (self.wait_limit(), finding) {
             (Some((wait, limit)), _) if wait == *finding => findings.longest(wait) > limit,
-            (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack) => findings.longest(*finding) > limit,
+            (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack | Finding::PartlyOffline) => findings.longest(*finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
             _ => findings.count(*finding) > 0,
         };
@@ -122,7 +122,7 @@ impl Promise {
             Promise::ReadWithin(_) => {
                 (&[F::Skipped, F::ReadDelay], &[F::PossibleSkip, F::SharedClientId, F::NeverStarted, F::PendingReads])
             }
-            Promise::OnlineWithin(_) => (&[F::Offline], &[F::StillOffline]),
+            Promise::OnlineWithin(_) => (&[F::Offline], &[F::PartlyOffline, F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),
         }
     }

@@ -101,6 +101,8 @@ pub enum Finding {
     PlainCommit,
     /// A fault struck a request that an external producer must complete before it writes.
     DelayedStart,
+    /// The longest time in which the metadata named no leader of a partition, while the previous one still acknowledged records.
+    PartlyOffline,
     /// Partitions have no leader at the end.
     StillOffline,
     /// A partition was offline for longer than promised, and an external client may have held records back meanwhile.

@@ -24,6 +24,8 @@ struct PartitionLeader {
     /// Whether the controller has decided that there is no leader. The leader goes on until a broker learns of that.
     is_revoked: bool,
     offline_since: Option<FactAt>,
+    /// When the outage began, if a deposed leader has acknowledged a record during it. `offline_since` then counts from that ack.
+    partly_offline_since: Option<FactAt>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -49,10 +51,10 @@ impl Reachability {
         self.cuts.contains(&(one, other)) || self.cuts.contains(&(other, one))
     }
 
-    /// Whether any broker learns of the controller's decisions.
+    /// Whether clients can learn of the controller's decisions from any broker.
     fn is_controller_reachable(&self) -> bool {
         let mut brokers = self.running.range(..NodeId(FIRST_CONTROLLER));
-        brokers.any(|broker| self.controller.is_some_and(|controller| !self.is_cut(*broker, controller)))
+        brokers.any(|broker| self.is_reachable(*broker) && self.controller.is_some_and(|controller| !self.is_cut(*broker, controller)))
     }
 
     /// Whether a broker responds to any client. If no client is running, the other brokers stand in for clients.
@@ -70,11 +72,19 @@ impl PartitionLeader {
         Some(WorstCase { to: now, ..WorstCase::of_record(partition, -1, Some(since), now) })
     }
 
+    /// Adds the ongoing outage to `findings`.
+    fn add_outage(&self, partition: &TopicPartition, now: Micros, findings: &mut Findings) {
+        self.outage(partition, now).into_iter().for_each(|outage| findings.add_wait(Finding::Offline, outage));
+        if let Some(since) = self.partly_offline_since {
+            findings.add_wait(Finding::PartlyOffline, WorstCase { to: now, ..WorstCase::of_record(partition, -1, Some(since), now) });
+        }
+    }
+
     fn update(&mut self, partition: &TopicPartition, now: FactAt, reachability: &Reachability, longest: &mut Findings) {
         self.broker.take_if(|_| self.is_revoked && reachability.is_controller_reachable());
         if self.broker.is_some_and(|broker| reachability.is_reachable(broker)) {
-            self.outage(partition, now.at).into_iter().for_each(|outage| longest.add_wait(Finding::Offline, outage));
-            self.offline_since = None;
+            self.add_outage(partition, now.at, longest);
+            (self.offline_since, self.partly_offline_since) = (None, None);
         } else {
             self.offline_since.get_or_insert(now);
         }
@@ -91,7 +101,13 @@ impl Leaders {
         for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name)) {
             for (index, registration) in (0..).zip(&topic.partitions) {
                 let broker = Some(NodeId(registration.leader)).filter(|broker| world.is_up(*broker));
-                let leader = PartitionLeader { epoch: registration.leader_epoch, broker, is_revoked: false, offline_since: None };
+                let leader = PartitionLeader {
+                    epoch: registration.leader_epoch,
+                    broker,
+                    is_revoked: false,
+                    offline_since: None,
+                    partly_offline_since: None,
+                };
                 leaders.partitions.insert(TopicPartition::new(name, index), leader);
             }
         }
@@ -118,6 +134,14 @@ impl Leaders {
                 leader.epoch = *leader_epoch;
                 return;
             }
+            // A leader that has not learned of its removal still serves the clients that know it.
+            Fact::RecordAcknowledged { partition, offset: Some(_), .. } | Fact::BatchAcknowledged { partition, .. } => {
+                if let Some(leader) = self.partitions.get_mut(partition).filter(|of| of.is_revoked && of.offline_since.is_some()) {
+                    leader.add_outage(partition, now.at, &mut self.longest);
+                    leader.partly_offline_since = leader.partly_offline_since.or(leader.offline_since.replace(now));
+                }
+                return;
+            }
             Fact::ControllerActivated { .. } | Fact::ControllerElected { .. } => *controller = Some(*node),
             Fact::BecameFollower { partition, .. } => {
                 let led = self.partitions.get(partition).filter(|leader| leader.broker == Some(*node)).map(|leader| leader.epoch);
@@ -126,8 +150,8 @@ impl Leaders {
             Fact::TopicCreated { topic, partitions, .. } => return self.add_partitions(now, topic, 0..*partitions),
             Fact::PartitionsAdded { topic, from, to } => return self.add_partitions(now, topic, *from..*to),
             Fact::TopicDeleted { topic } => {
-                let outages: Vec<_> = self.outages(now.at).filter(|outage| outage.partition.topic == *topic).collect();
-                outages.into_iter().for_each(|outage| self.longest.add_wait(Finding::Offline, outage));
+                let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);
+                deleted.for_each(|(partition, leader)| leader.add_outage(partition, now.at, &mut self.longest));
                 return self.partitions.retain(|partition, _| partition.topic != *topic);
             }
             // Clients cannot find the leaders of these topics any more. A new topic with the same name starts at epoch 0.
@@ -153,7 +177,7 @@ impl Leaders {
 
     fn add_partitions(&mut self, now: FactAt, topic: &Topic, indexes: Range<i32>) {
         for index in indexes.filter(|_| !is_internal(topic)) {
-            let new = PartitionLeader { epoch: -1, broker: None, is_revoked: false, offline_since: Some(now) };
+            let new = PartitionLeader { epoch: -1, broker: None, is_revoked: false, offline_since: Some(now), partly_offline_since: None };
             self.partitions.entry(TopicPartition::new(topic, index)).or_insert(new);
         }
     }
@@ -179,11 +203,11 @@ impl Leaders {
 
     /// Adds the longest outage and the ongoing ones to `findings`. Returns the number of partitions.
     pub(super) fn report(&self, now: Micros, findings: &mut Findings) -> u64 {
-        self.longest.worst(Finding::Offline).into_iter().for_each(|outage| findings.add_wait(Finding::Offline, outage.clone()));
-        for outage in self.outages(now) {
-            findings.add(Finding::StillOffline, 1, Some(outage.clone()));
-            findings.add_wait(Finding::Offline, outage);
+        for finding in [Finding::Offline, Finding::PartlyOffline] {
+            self.longest.worst(finding).into_iter().for_each(|outage| findings.add_wait(finding, outage.clone()));
         }
+        self.partitions.iter().for_each(|(partition, leader)| leader.add_outage(partition, now, findings));
+        self.outages(now).for_each(|outage| findings.add(Finding::StillOffline, 1, Some(outage)));
         self.partitions.len() as u64
     }
 }

@@ -26,8 +26,6 @@ pub(super) struct TransactionalCommit {
     pub(super) is_reread: bool,
     /// Whether the previous commit came from another producer.
     pub(super) follows_other_producer: bool,
-    /// Whether the group had already fetched records beyond the new offset.
-    pub(super) has_backlog: bool,
 }
 
 /// What a consumer outside of all groups has read.
@@ -203,7 +201,6 @@ impl GroupProgress {
                 when,
                 read_in: self.uncommitted_reads.iter().find(|(offsets, _)| offsets.end > from).map(|(_, fact)| *fact),
                 reading_from: self.reading_from,
-                has_backlog: self.uncommitted_reads.back().is_some_and(|(offsets, _)| offsets.end > offset),
                 is_reread: producer_id.is_some() && std::mem::take(&mut self.is_reread),
                 follows_other_producer: self
                     .committed

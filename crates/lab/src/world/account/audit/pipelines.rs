@@ -11,9 +11,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
-/// How many inputs must have shown an application's number of outputs per input before a lower number counts as an omission.
-const MIN_INPUTS_FOR_RATIO: u64 = 10;
-
 /// A group's progress in an input partition.
 pub(super) struct Input<'a> {
     partition: TopicPartition,
@@ -153,7 +150,7 @@ impl<'a> Pipelines<'a> {
                     continue;
                 };
                 let aborting = aborting.unwrap_or(*producer);
-                let (own, others) = sizes.compare(*producer, commit, aborting);
+                let (own, _) = sizes.compare(*producer, commit, aborting);
                 // A key that no input has may be generated anew for each attempt.
                 let has_lost_key =
                     |batch| digests(batch).any(|digest| input.keys.contains(&digest.key) && !committed_keys.contains(&digest.key));
@@ -162,7 +159,7 @@ impl<'a> Pipelines<'a> {
                     // The retry may be split into several transactions, and some of them may have no output.
                     let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
                     let is_smaller = later.map(record_count).sum::<u64>() < record_count(batch);
-                    !own.has_other_topic && (!batch.is_external || has_lost_key(batch) || is_smaller || shows_ratio(others.clone()))
+                    !own.has_other_topic && (!batch.is_external || has_lost_key(batch) || is_smaller)
                 };
                 // The aborted transaction may have processed only another partition, which the group then read again.
                 let next_abort = aborts.get(aborts.partition_point(|abort| *abort < number) + 1).copied().unwrap_or(u64::MAX);
@@ -204,7 +201,6 @@ impl<'a> Pipelines<'a> {
             for (producer, commit) in advances {
                 let size = sizes.entry((*producer, commit.when.fact)).or_default();
                 size.inputs += progress.read.within(commit.offsets.clone()).len();
-                size.has_backlog |= commit.has_backlog;
             }
         }
         let aborted_topics: BTreeSet<_> = self.batches(TransactionOutcome::Aborted).map(|batch| &batch.topic).collect();
@@ -254,7 +250,6 @@ struct TransactionSize {
     outputs: u64,
     /// The digests of the outputs' keys.
     keys: BTreeSet<u64>,
-    has_backlog: bool,
     /// Whether it wrote to a topic without aborted records, such as a dead-letter topic.
     has_other_topic: bool,
 }
@@ -302,9 +297,4 @@ impl TransactionSizes {
             outputs => outputs < per_input * own.inputs && others.all(|other| other.outputs == per_input * other.inputs),
         }
     }
-}
-
-/// Whether these transactions show that an application does not filter or summarize. One that had only a single input does not show it.
-fn shows_ratio<'a>(sizes: impl Iterator<Item = &'a TransactionSize>) -> bool {
-    sizes.filter(|size| size.inputs > 1 || size.has_backlog).map(|size| size.inputs).sum::<u64>() >= MIN_INPUTS_FOR_RATIO
 }

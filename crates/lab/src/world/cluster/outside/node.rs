@@ -12,7 +12,6 @@ use crate::kafka::record::{BatchRecords, RecordBatch, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, PortableHasher, SECOND, SortedMap};
 use crate::world::command::Library;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
@@ -46,8 +45,8 @@ pub struct OutsideNode {
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
     /// The fingerprints and errors of failed batches, which the client may retry.
     failed: SortedMap<TopicPartition, Vec<(u64, OutsideFailure)>>,
-    /// The transactional ids under which the client has written since it last asked to end their transaction.
-    open_transactions: BTreeSet<Rc<str>>,
+    /// For each transactional id, whether the client has asked to commit its latest transaction. An abort removes the entry.
+    transactions: SortedMap<Rc<str>, bool>,
     /// How often the client has repeated its latest request of each API. Requests that clients repeat by design are left out.
     pub(crate) repeats: Vec<RepeatedRequest>,
 }
@@ -135,7 +134,7 @@ impl OutsideNode {
             group: None,
             members: SortedMap::new(),
             failed: before.map(|before| before.failed.clone()).unwrap_or_default(),
-            open_transactions: before.map(|before| before.open_transactions.clone()).unwrap_or_default(),
+            transactions: before.map(|before| before.transactions.clone()).unwrap_or_default(),
             repeats: before.map(|before| before.repeats.clone()).unwrap_or_default(),
         }
     }
@@ -162,7 +161,7 @@ impl OutsideNode {
         self.count_repeat(request);
         match request {
             Request::Produce { acks, batches, transactional_id, .. } => {
-                let begun = transactional_id.clone().filter(|id| self.open_transactions.insert(id.clone()));
+                let begun = transactional_id.clone().filter(|id| self.transactions.insert(id.clone(), false) != Some(false));
                 let sent = batches
                     .iter()
                     .flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, transactional_id, batch));
@@ -182,11 +181,14 @@ impl OutsideNode {
                 }
                 return told;
             }
-            Request::Transaction(TransactionRequest::EndTxn { id, commit, .. }) => {
-                self.open_transactions.remove(id);
-                return Vec::from_iter(commit.then(|| Fact::CommitRequested { id: id.clone() }));
+            Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }) => {
+                // A transaction with nothing but offsets must not pass for the aborted one before it.
+                let begun = self.transactions.insert(id.clone(), true).is_none().then(|| Fact::TransactionBegun { id: id.clone() });
+                return begun.into_iter().chain([Fact::CommitRequested { id: id.clone() }]).collect();
             }
-            Request::Transaction(TransactionRequest::InitProducerId { id, .. }) => _ = self.open_transactions.remove(id),
+            Request::Transaction(TransactionRequest::EndTxn { id, .. } | TransactionRequest::InitProducerId { id, .. }) => {
+                self.transactions.remove(id);
+            }
             Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER_PROTOCOL_TYPE => {
                 self.group = Some(join.group.clone())
             }
