@@ -59,3 +59,27 @@ fn an_ack_from_the_leader_of_a_deleted_topic_is_no_all_clear() {
         · topic t replicas=2 · producer p · produce p t value=new count=5 · produce q t value=stale · heal · wait 20s";
     assert_eq!(assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::WrittenToDeletedTopic))), 1);
 }
+
+#[test]
+fn a_record_that_an_election_brings_back_is_read_twice() {
+    // Why: the first election made the judge forget the read, because other records could have taken the offset.
+    let scenario = |meanwhile| {
+        format!(
+            "cluster brokers=3 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p \
+             · consumer c topics=t group=g auto.offset.reset=earliest · wait 5s · stop 2 · produce p t value=first · wait 1s · stop 1 \
+             · start 2 · wait 10s · {meanwhile} · wait 10s"
+        )
+    };
+    assert_eq!(assert_verdict(&scenario("stop 2 · start 1"), "read-once", (Broken, Some(Finding::ReadTwice))), 1);
+    assert_verdict(&scenario("produce p t value=other"), "read-once", (Kept, None));
+}
+
+#[test]
+fn a_record_that_the_epoch_cache_has_forgotten_is_not_lost() {
+    // Why: the log held epoch 2 and then epoch 0, and the judge asked only the cache.
+    let scenario = "cluster brokers=4 unclean.leader.election.enable=true truncate=kip101 · topic a replicas=2,4 · producer p1 · producer t \
+        · consumer c1 topics=a group=g · produce t a key=t value=t1 · produce t a key=t value=t2 · after 1ms reassign a-0 4,3 \
+        · send p1 a key=k value=v3 · lose-disk 4 · pause 2 · wait 40s · resume 2 · kill 3 · start 3 · start 4 · wait 60s";
+    assert_eq!(assert_verdict(scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+    assert_verdict(scenario, "nothing-read-lost", (Kept, None));
+}

@@ -22,6 +22,7 @@ pub use report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientStats
 use super::command::SubscriptionSpec;
 use super::fate::Losses;
 use super::overwrite::Overwrite;
+use super::record_set::RecordSet;
 use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
 use crate::kafka::errors::ErrorCode;
@@ -361,6 +362,11 @@ impl ClientAccounting {
             Fact::ProcessKilled => _ = self.killed_outside.remove(&node),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
+            // A topic that replaces one which the controllers have lost uses the same offsets and epochs again.
+            Fact::TopicCreated { topic, .. } => {
+                let readers = self.partitions.iter_mut().filter(|(of, _)| of.topic == *topic).flat_map(|(_, of)| of.readers.iter_mut());
+                readers.for_each(|(_, reader)| reader.records = RecordSet::default());
+            }
             Fact::TopicDeleted { topic } => self.partitions.retain(|partition, _| partition.topic != *topic),
             _ => {}
         }
@@ -374,7 +380,9 @@ impl ClientAccounting {
         }
         if self.audit.on_overwrite(partition, overwrite) {
             self.holes.on_overwrite(partition, overwrite);
-            self.partitions.entry(partition.clone()).or_default().history.on_overwrite(overwrite);
+            let of = self.partitions.entry(partition.clone()).or_default();
+            of.history.on_overwrite(overwrite);
+            of.readers.iter_mut().for_each(|(_, reader)| overwrite.rename_all(&mut reader.records));
         }
     }
 

@@ -110,7 +110,12 @@ impl RecordSet {
             let (from, (had_from, had_to)) = (range.from.max(log.start_offset()), offsets_of(log, range.epoch));
             [OffsetRange { from, to: range.to.min(had_from), ..*range }, OffsetRange { from: from.max(had_to), ..*range }]
         };
-        let missing: RecordSet = self.0.iter().flat_map(missing).collect();
+        let mut missing: RecordSet = self.0.iter().flat_map(missing).collect();
+        // Before KIP-279, a log can continue in a lower epoch. Its epoch cache then forgets the higher ones, but the batches are there.
+        for range in missing.clone().0 {
+            let held = log.batches(range.from, range.to).filter(|batch| batch.leader_epoch == range.epoch);
+            held.for_each(|batch| missing.remove(OffsetRange { from: batch.base_offset, to: batch.next_offset(), ..range }));
+        }
         missing.without(&missing.at_removed_offsets(log))
     }
 

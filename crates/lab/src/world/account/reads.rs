@@ -40,6 +40,8 @@ pub(super) struct ReaderProgress {
     pub(super) read_to: i64,
     /// The offsets below `read_to` that the reader has passed over. Their epoch is always 0.
     gaps: RecordSet,
+    /// The records that were read. One that an unclean election has hidden can come back with the next election.
+    pub(super) records: RecordSet,
     /// The time at which the reader started waiting, or `None` if it is not waiting. A reader waits while records are available but it
     /// reads none.
     pub(super) waits_since: Option<Micros>,
@@ -100,7 +102,7 @@ impl ClientAccounting {
                 if reader.read_to < before.read_to {
                     (reader.read_to, reader.furthest) = (before.read_to, before.furthest);
                 }
-                reader.gaps = before.gaps.clone();
+                (reader.gaps, reader.records) = (before.gaps.clone(), before.records.clone());
             }
         }
         self.shared.extend(earlier.shared);
@@ -200,6 +202,7 @@ impl ClientAccounting {
             reader.committed = reader.committed.max(*offset);
             if is_reset && *offset < reader.read_to {
                 (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
+                reader.records = reader.records.within(0..*offset);
             }
         }
     }
@@ -310,7 +313,10 @@ impl ClientAccounting {
                 let (partition, offset, client) = (partition.clone(), read_to.max(first), Some(client.clone()));
                 self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
             }
-            let repeated = reader.add_read(ranges.iter().copied());
+            let returned = ranges.iter().copied().collect::<RecordSet>().intersection(&reader.records).within(read_to..i64::MAX);
+            let mut repeated = reader.add_read(ranges.iter().copied());
+            repeated.add_all(&returned);
+            ranges.iter().for_each(|range| reader.records.add(*range));
             reader.next = reader.next.max(Some(last + 1));
             reader.last = Some((node, at));
             reader.first.get_or_insert(FactAt { at, fact });
@@ -332,7 +338,7 @@ impl ClientAccounting {
             // that goes on from its old position. Share groups are skipped too, because the leader counts their redeliveries.
             let is_counted = matches!(&client, ReportedClient::Group(group) if !self.shared.contains(group));
             if let (true, Some((before, before_at)), Some(lowest), Some(highest)) = (is_counted, before, repeated.lowest(), repeated.last())
-                && (committed <= first || (is_member && !is_owner))
+                && (committed <= first || !returned.is_empty() || (is_member && !is_owner))
             {
                 let again = Reread {
                     partition: partition.clone(),
