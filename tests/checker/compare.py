@@ -22,7 +22,7 @@ OUTCOMES = ("BROKEN", "kept", "NOT TESTED")
 # Where a verdict has a number that the checker also has.
 COUNTS = {
     ("nothing-lost", "kept"): r"(\d+) records? acknowledged",
-    ("nothing-lost", "BROKEN"): r"(\d+) records? lost",
+    ("nothing-lost", "BROKEN"): r"(\d+) records? (?:lost|acknowledged and never stored)",
     ("nothing-read-lost", "kept"): r"(\d+) records? read",
     ("nothing-read-lost", "BROKEN"): r"(\d+) records? read and then lost",
     ("stored-once", "kept"): r"(\d+) records? stored",
