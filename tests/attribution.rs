@@ -173,3 +173,23 @@ fn a_leader_that_acknowledges_records_is_not_offline() {
     assert_verdict(&scenario("brokers=4 combined=4", "1,2,3", "isolate 4"), "online-within 20s", (Kept, None));
     assert_verdict(&scenario("brokers=2", "1", "cut 1 3001"), "online-within 20s", (NotTested, Some(Finding::PartlyOffline)));
 }
+
+#[test]
+fn a_share_group_can_skip_records() {
+    // Why: only consumer groups were checked, so "every group reads every record" was kept while a share group lost records.
+    let start =
+        "cluster brokers=3 · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g · share s topics=t group=s · wait 15s";
+    let scenario = |absence| format!("{start} · produce p t value=a · wait 1s · close s · {absence} · wait 1s · start s · wait 15s");
+    let away = "produce p t value=b count=3 · wait 1s";
+    assert_verdict(&scenario(away), "read-all", (Kept, None));
+    assert_eq!(assert_verdict(&scenario(&format!("{away} · delete-records t-0 3")), "read-all", (Broken, Some(Finding::Skipped))), 2);
+    assert_verdict(&format!("{start} · close s · {away} · wait 2s"), "read-all", (NotTested, Some(Finding::Unread)));
+}
+
+#[test]
+fn start_restarts_a_client() {
+    // Why: the command was accepted and did nothing, so the records after it were never read.
+    let scenario = "cluster brokers=1 · topic t · producer p · consumer c topics=t group=g · wait 8s · produce p t value=a · wait 6s \
+        · kill c · kill p · start c · start p · produce p t value=b · wait 1m";
+    assert_eq!(assert_verdict(scenario, "read-all", (Kept, None)), 2);
+}

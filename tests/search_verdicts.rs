@@ -523,3 +523,11 @@ fn a_fault_also_strikes_while_a_request_is_on_its_way() {
     let report = search(SearchSpec { promise: Promise::WriteWithin(2 * SECOND), lasts, ..spec(scenario, &[FaultKind::Isolate], 1) });
     assert_eq!(report.outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn a_long_linger_does_not_hide_reordering() {
+    // Why: the default traffic fitted into one batch, which cannot overtake itself.
+    let scenario = SAFE.replace("producer p1", "producer p1 enable.idempotence=false linger.ms=200");
+    let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &FaultKind::DEFAULTS, 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Broken);
+}

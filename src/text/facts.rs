@@ -221,6 +221,12 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             let offsets = format_list(offsets.iter().map(|(partition, offset)| format_position(partition, *offset)));
             consumer("stores the committed offsets of group %0: %1", "그룹 %0 오프셋 커밋: %1", &[Code(group), Code(&offsets)])
         }
+        Fact::SharePositionLoaded { group, partition, offset } => {
+            leader("serves group %0 from %1", "그룹 %0에 %1부터 전달", &[Code(group), Code(&format_position(partition, *offset))])
+        }
+        Fact::ShareRecordsDelivered { group, partition, .. } => {
+            leader("sends records of %1 to group %0", "그룹 %0에 %1의 레코드 전송", &[Code(group), Code(partition)])
+        }
         Fact::RecordsShared { partition, first_offset, last_offset, member, change, .. } => {
             let records = format_offset_range(partition, *first_offset, *last_offset);
             (SubjectRole::Leader, share_change(lang, &records, member.as_deref().map_or("", client_id_of), *change))

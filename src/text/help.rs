@@ -99,7 +99,10 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
             "Shuts a node down cleanly; a broker first hands its partitions to new leaders.",
             "노드를 정상 종료합니다. 브로커는 리더를 먼저 넘겨줍니다.",
         ),
-        Command::Start { .. } => ("Starts a stopped node with the same disk.", "정지한 노드를 같은 디스크로 시작합니다."),
+        Command::Start { .. } => (
+            "Starts a stopped node with the same disk, or a client with the same settings.",
+            "정지한 노드를 같은 디스크로, 클라이언트는 같은 설정으로 시작합니다.",
+        ),
         Command::Pause { .. } => ("Pauses a process, as a long GC would.", "긴 GC처럼 프로세스를 일시 정지합니다."),
         Command::Resume { .. } => ("Resumes a paused process.", "일시 정지한 프로세스를 재개합니다."),
         Command::PowerLoss { .. } => (

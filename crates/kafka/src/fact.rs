@@ -184,6 +184,10 @@ pub enum Fact {
     TransactionDecided { id: Rc<str>, commit: bool, by: TransactionEndReason },
     /// The markers of a transaction were written to all its partitions.
     TransactionCompleted { id: Rc<str>, commit: bool },
+    /// A leader has loaded a share group's state of a partition. The group goes on from `offset`.
+    SharePositionLoaded { group: Rc<str>, partition: TopicPartition, offset: i64 },
+    /// A leader has handed these records to a member of a share group.
+    ShareRecordsDelivered { group: Rc<str>, partition: TopicPartition, ranges: Rc<[OffsetRange]> },
     /// Records of a share group changed state at the partition leader. `member` is the group member that acquired or held the records.
     RecordsShared {
         group: Rc<str>,
@@ -465,7 +469,9 @@ impl Fact {
             Fact::LeaderElected { partition, .. } | Fact::IsrChanged { partition, .. } => {
                 (Some(FactSubject::Partition(partition)), FactKind::Decision)
             }
-            Fact::BatchSent { partition, .. } => (Some(FactSubject::Partition(partition)), FactKind::Detail),
+            Fact::BatchSent { partition, .. }
+            | Fact::SharePositionLoaded { partition, .. }
+            | Fact::ShareRecordsDelivered { partition, .. } => (Some(FactSubject::Partition(partition)), FactKind::Detail),
             Fact::IsrProposed { partition, .. }
             | Fact::BecameLeader { partition, .. }
             | Fact::PositionReset { partition, .. }

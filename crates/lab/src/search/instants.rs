@@ -5,7 +5,7 @@
 //! response with it, and one that dies after the producer has received the response does not.
 
 use super::hash::hash;
-use super::outline;
+use super::outline::{self, WriteMessage};
 use super::run::SearchRun;
 use super::scope::Scope;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
@@ -46,7 +46,7 @@ pub(super) struct InstantRecorder {
     nodes: BTreeMap<NodeId, u64>,
     milestones: u64,
     changes: Vec<StateChange>,
-    writes_in_flight: Vec<(NodeId, NodeId, u8)>,
+    writes_in_flight: Vec<(NodeId, NodeId, WriteMessage)>,
     /// The instants at which a producer has just sent something that a fault can destroy on its way. No fact reports these.
     sends: Vec<When>,
     /// Whether every simulation step counts as a state change. This slow mode verifies that the normal search skips no relevant instant.

@@ -496,7 +496,7 @@ impl FaultSearch {
         self.branches.clear();
         let Some(best) = self.best.take() else { return };
         let (scope, question) = (&self.scope, &self.report.question);
-        let breaks = |schedule: &Schedule| schedule.run(&scope.base).is_some_and(|run| is_broken(scope, &run));
+        let breaks = |schedule: &Schedule| schedule.breaks(scope);
         debug_assert!(breaks(&best), "a schedule replays the run that it was taken from");
         let found = best.shrink(|schedule| schedule.simpler(scope), breaks);
         let milder = found.clone().shrink(|schedule| schedule.milder(&scope.base.world), breaks);

@@ -97,13 +97,21 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     state.finish()
 }
 
+/// A message that a producer's write has to wait for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum WriteMessage {
+    Produce,
+    Open,
+    Accept,
+}
+
 /// The produce requests that are on their way, as sender, receiver and kind. With `handshakes`, also the messages that open a producer's
 /// connection, because TCP repeats those more slowly.
-pub(super) fn writes_in_flight(world: &World, handshakes: bool) -> Vec<(NodeId, NodeId, u8)> {
+pub(super) fn writes_in_flight(world: &World, handshakes: bool) -> Vec<(NodeId, NodeId, WriteMessage)> {
     let kind = |flight: &Flight<Request, Response>| match &flight.body {
-        FlightBody::Request { request, .. } if matches!(**request, Request::Produce { .. }) => Some(0),
-        FlightBody::Open if handshakes && world.producer(flight.from).is_some() => Some(1),
-        FlightBody::Accept if handshakes && world.producer(flight.to).is_some() => Some(2),
+        FlightBody::Request { request, .. } if matches!(**request, Request::Produce { .. }) => Some(WriteMessage::Produce),
+        FlightBody::Open if handshakes && world.producer(flight.from).is_some() => Some(WriteMessage::Open),
+        FlightBody::Accept if handshakes && world.producer(flight.to).is_some() => Some(WriteMessage::Accept),
         _ => None,
     };
     let mut writes: Vec<_> = world.network.flights().filter_map(|flight| Some((flight.from, flight.to, kind(flight)?))).collect();

@@ -2,7 +2,6 @@
 //! checks, such as heartbeats, and who wins an election depends on random timeouts.
 
 use super::fault::FaultDuration;
-use super::is_broken;
 use super::schedule::Schedule;
 use super::scope::Scope;
 use crate::sim::{MILLISECOND, Micros};
@@ -12,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The number of times within one period at which a run is tried.
 const TIMES_PER_PERIOD: Micros = 30;
 /// Controllers with empty disks win about one election in twenty against the one that still has the metadata.
-const ELECTION_TRIALS: Micros = 200;
+const ELECTION_TRIALS: usize = 200;
 const ELECTION_TRIAL_INTERVAL: Micros = 10 * MILLISECOND;
 
 #[derive(Clone, Debug, Default)]
@@ -36,7 +35,7 @@ impl PhaseTrials {
         }
         *known = wait;
         let mut delayed = (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, ..schedule.clone() });
-        delayed.find(|schedule| breaks(scope, schedule))
+        delayed.find(|schedule| schedule.breaks(scope))
     }
 
     /// Returns a variant of the schedule in which the election of a controller breaks the promise, if there is one. The faults of the
@@ -46,17 +45,13 @@ impl PhaseTrials {
             return None;
         }
         let durations = scope.durations.iter().filter(|lasts| lasts.finite().is_some()).cycle();
-        let mut variants = (1..=ELECTION_TRIALS).zip(durations).map(|(count, lasts)| {
+        let mut variants = (1..).zip(durations).take(ELECTION_TRIALS).map(|(count, lasts)| {
             let mut variant = schedule.clone();
             for injection in &mut variant.injections {
                 (injection.when, injection.lasts) = (When { at: injection.when.at + count * ELECTION_TRIAL_INTERVAL, steps: None }, *lasts);
             }
             variant
         });
-        variants.find(|variant| breaks(scope, variant))
+        variants.find(|variant| variant.breaks(scope))
     }
-}
-
-fn breaks(scope: &Scope, schedule: &Schedule) -> bool {
-    schedule.run(&scope.base).is_some_and(|run| is_broken(scope, &run))
 }

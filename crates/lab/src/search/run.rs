@@ -344,7 +344,7 @@ impl SearchRun {
         !self.is_settling || self.changed_at == self.world.now
     }
 
-    /// Whether most controllers, but not all, came back with empty disks. Chance then decides whether they elect one of themselves before
+    /// Whether the search has wiped the disks of most controllers, but not all, at once. Chance then decides whether they elect one of themselves before
     /// they hear of a controller that still has the metadata.
     pub(super) fn has_election_race(&self) -> bool {
         let world = &self.world;

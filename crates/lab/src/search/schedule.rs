@@ -88,6 +88,11 @@ impl Schedule {
         Some(run)
     }
 
+    /// Whether the run of this schedule breaks the scope's promise.
+    pub(super) fn breaks(&self, scope: &Scope) -> bool {
+        self.run(&scope.base).is_some_and(|run| super::is_broken(scope, &run))
+    }
+
     /// Replaces the schedule by one of its `variants` for as long as one of them still `breaks` the promise.
     pub(super) fn shrink(mut self, variants: impl Fn(&Schedule) -> Vec<Schedule>, breaks: impl Fn(&Schedule) -> bool) -> Schedule {
         while let Some(variant) = variants(&self).into_iter().find(&breaks) {

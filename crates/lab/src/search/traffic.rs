@@ -12,6 +12,8 @@ use std::rc::Rc;
 /// The delay between the records that a producer sends by default. It is long enough to make a batch of each, and short enough for two
 /// batches to be in flight at once.
 const RECORD_INTERVAL: Micros = 10 * MILLISECOND;
+/// With a longer `linger.ms`, the delay between records exceeds it by this much.
+const LINGER_MARGIN: Micros = 5 * MILLISECOND;
 /// How long a new producer needs to connect. It puts the records that it gets meanwhile into one batch, where they cannot be reordered.
 const CONNECT_DURATION: Micros = 100 * MILLISECOND;
 const RECORDS_PER_PARTITION: Micros = 2;
@@ -85,14 +87,15 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         let count = if producer.client.config().acks == 1 { RECORDS_PER_PARTITION_WITH_ACKS_1 } else { RECORDS_PER_PARTITION };
         let connects_first = *promise == Promise::KeyOrder && world.ledger.recent_sends(*node).next().is_none();
         let (start, first) = if connects_first { (CONNECT_DURATION, 0) } else { (0, 1) };
+        // Only separate batches can be reordered. A transaction must not wait that long, and is never reordered.
+        let linger = if *promise == Promise::KeyOrder && !is_transactional { producer.client.config().linger } else { 0 };
+        let interval = RECORD_INTERVAL.max(linger + LINGER_MARGIN);
         for partition in &partitions {
             traffic.commands.push(send(partition, "record-1"));
             let later = (first..count).zip(2..);
-            traffic
-                .commands
-                .extend(later.map(|(at, number)| after(start + at * RECORD_INTERVAL, send(partition, &format!("record-{number}")))));
+            traffic.commands.extend(later.map(|(at, number)| after(start + at * interval, send(partition, &format!("record-{number}")))));
         }
-        traffic.commands.extend(in_transaction.then(|| after(start + count * RECORD_INTERVAL, Command::Commit { client: name() })));
+        traffic.commands.extend(in_transaction.then(|| after(start + count * interval, Command::Commit { client: name() })));
     }
     traffic
 }

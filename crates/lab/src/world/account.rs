@@ -206,6 +206,7 @@ impl ClientAccounting {
                 reader.next = reader.next.max(Some(committed.offset));
             }
         }
+        account.audit.continue_share_groups(world, &earlier.audit);
         account.continue_readers(world, earlier);
         for (partition, of) in account.partitions.iter_mut() {
             for (client, reader) in of.readers.iter_mut() {

@@ -143,6 +143,10 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             let offsets: Vec<String> = offsets.iter().map(|(p, o)| format!("{p}@{o}")).collect();
             write!(f, "OffsetsCommitted group={group} offsets={}", offsets.join(","))
         }
+        Fact::SharePositionLoaded { group, partition, offset } => {
+            write!(f, "SharePositionLoaded {partition} group={group} offset={offset}")
+        }
+        Fact::ShareRecordsDelivered { group, partition, .. } => write!(f, "ShareRecordsDelivered {partition} group={group}"),
         Fact::RecordsShared { group, partition, first_offset, last_offset, member, change } => {
             let _ = write!(f, "RecordsShared {partition} group={group} firstOffset={first_offset} lastOffset={last_offset}");
             if let Some(member) = member {

@@ -5,11 +5,13 @@ use super::states::StateWrite;
 use super::{Broker, respond};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
-use crate::fact::ShareChange;
-use crate::protocol::share::{Acknowledgement, Acknowledgements, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse};
+use crate::fact::{Fact, ShareChange};
+use crate::protocol::share::{
+    Acknowledgement, Acknowledgements, AcquiredRecords, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse,
+};
 use crate::protocol::{Isolation, OffsetQuery, PartitionError};
 use crate::record::share::{RecordState, ShareKey, ShareState, StateBatch, TopicIdPartition};
-use crate::record::{TopicId, TopicPartition};
+use crate::record::{BatchKind, OffsetRange, RecordBatch, TopicId, TopicPartition};
 use crate::share::partition::{AcquireRequest, SharePartition};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
@@ -337,6 +339,7 @@ impl Broker {
         });
         match (start, state, self.share.partitions.get_mut(key)) {
             (Ok(start), Ok(state), Some(shared)) => {
+                out.fact(Fact::SharePositionLoaded { group: key.group.clone(), partition: key.partition.clone(), offset: start });
                 for batch in shared.load(state, start) {
                     self.send_dead_letter(now, key, batch, 0, out);
                 }
@@ -475,6 +478,8 @@ impl Broker {
             if let (Some(first), Some(last)) = (acquired.first(), acquired.last()) {
                 // ShareFetchUtils.maybeSliceFetchRecords
                 batches.retain(|batch| batch.last_offset >= first.first && batch.base_offset <= last.last);
+                let ranges = delivered_ranges(&acquired, &batches);
+                out.fact(Fact::ShareRecordsDelivered { group: key.group.clone(), partition: key.partition.clone(), ranges });
                 records.push(ShareFetchedPartition {
                     partition: key.partition.clone(),
                     topic_id: key.topic_id,
@@ -489,4 +494,16 @@ impl Broker {
         }
         self.try_complete_share_request(now, ticket, out);
     }
+}
+
+/// The acquired records with their leader epochs, without transaction markers.
+fn delivered_ranges(acquired: &[AcquiredRecords], batches: &[Rc<RecordBatch>]) -> Rc<[OffsetRange]> {
+    let mut ranges = Vec::new();
+    for batch in batches.iter().filter(|batch| !matches!(batch.kind, BatchKind::Commit | BatchKind::Abort)) {
+        for got in acquired.iter().filter(|got| got.first <= batch.last_offset && batch.base_offset <= got.last) {
+            let (from, to) = (got.first.max(batch.base_offset), got.last.min(batch.last_offset) + 1);
+            OffsetRange { epoch: batch.leader_epoch, from, to }.append_to(&mut ranges);
+        }
+    }
+    ranges.into()
 }

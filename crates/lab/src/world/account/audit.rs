@@ -115,6 +115,19 @@ impl Audit {
         }
     }
 
+    /// Registers the share groups at the positions that they had reached in the audit of the run so far.
+    pub(super) fn continue_share_groups(&mut self, world: &World, earlier: &Audit) {
+        for (topic, audit) in &earlier.topics {
+            for (index, of) in &audit.partitions {
+                for (group, progress) in of.groups.iter().filter(|(_, progress)| progress.is_share_group) {
+                    let partition = TopicPartition::new(topic, *index);
+                    self.begin_group(world, group, &partition, progress.position, None);
+                    self.group(group, &partition).is_share_group = true;
+                }
+            }
+        }
+    }
+
     fn topic(&mut self, partition: &TopicPartition) -> &mut TopicAudit {
         self.topics.entry(partition.topic.clone()).or_default()
     }
@@ -125,6 +138,10 @@ impl Audit {
 
     pub(super) fn was_compacted(&self, partition: &TopicPartition) -> bool {
         self.topics.get(&partition.topic).and_then(|topic| topic.partitions.get(&partition.partition)).is_some_and(|of| of.was_compacted)
+    }
+
+    fn group(&mut self, group: &Rc<str>, partition: &TopicPartition) -> &mut GroupProgress {
+        self.partition(partition).groups.entry(group.clone()).or_default()
     }
 
     fn groups(&mut self, partition: &TopicPartition) -> impl Iterator<Item = &mut GroupProgress> {
@@ -303,9 +320,11 @@ impl Audit {
             Fact::PositionReset { partition, offset } => self.groups(partition).for_each(|of| of.on_position(node, *offset, when)),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
-                    self.partition(partition).groups.entry(group.clone()).or_default().on_commit(*offset, *producer_id, when);
+                    self.group(group, partition).on_commit(*offset, *producer_id, when);
                 }
             }
+            Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),
+            Fact::ShareRecordsDelivered { group, partition, ranges } => self.group(group, partition).on_share_delivery(ranges, when),
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
             // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).
             Fact::PartitionsAdded { topic, from, to } => {

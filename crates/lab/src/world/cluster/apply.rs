@@ -273,7 +273,14 @@ impl Cluster {
                 Ok(None)
             }
             Command::Stop { node } => self.stop_process(self.process(node)?),
-            Command::Start { node, configs } => self.restart_process(self.process(node)?, configs).map(Some),
+            Command::Start { node, configs } => {
+                let node = self.process(node)?;
+                // A client keeps nothing from its previous process, so it is opened anew with the same settings.
+                match self.clients.get(&node).and_then(ClientNode::to_command).filter(|_| !self.is_up(node)) {
+                    Some(open) => self.apply(&open),
+                    None => self.restart_process(node, configs).map(Some),
+                }
+            }
             Command::Pause { node } => self.set_paused(self.process(node)?, true),
             Command::Resume { node } => self.set_paused(self.process(node)?, false),
             Command::Freeze { client } => {

@@ -57,6 +57,8 @@ pub(super) struct GroupProgress {
     pub(super) is_empty: bool,
     /// Whether the owner has assigned the partition itself.
     pub(super) is_manual: bool,
+    /// Whether this is a share group. Its leader keeps its position, so it has no owner and no commits.
+    pub(super) is_share_group: bool,
     /// Whether a member also read the partition for another group, so that reads cannot be attributed.
     pub(super) has_shared_member: bool,
     /// The group's first position. Earlier records are not expected to be read.
@@ -184,6 +186,20 @@ impl GroupProgress {
         }
         (self.last_read, self.is_owner_gone) = (Some((node, last.to)), false);
         self.uncommitted_reads.extend(ranges.iter().map(|range| (range.from..range.to, when.fact)));
+    }
+
+    /// Moves a share group forward to `offset`. A lower offset only leads to redeliveries.
+    pub(super) fn on_share_position(&mut self, offset: i64, when: FactAt) {
+        (self.was_assigned, self.is_share_group) = (true, true);
+        self.move_to(offset.max(self.position), when);
+    }
+
+    pub(super) fn on_share_delivery(&mut self, ranges: &[OffsetRange], when: FactAt) {
+        for range in ranges {
+            self.on_share_position(range.from, when);
+            self.read.add(*range);
+            self.position = self.position.max(range.to);
+        }
     }
 
     pub(super) fn on_commit(&mut self, offset: i64, producer_id: Option<i64>, when: FactAt) {

@@ -6,7 +6,7 @@ use super::records::{Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
 use crate::kafka::record::{Topic, TopicPartition};
-use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::sim::{Micros, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
@@ -62,7 +62,7 @@ impl Audit {
                 fates.get_mut(&copy.partition).into_iter().for_each(|of| of.unrequested.add(copy.position));
             }
             topic.summarize_records(name, &fates, summary);
-            let counts = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|of| of.stored.has(copy.position));
+            let counts = |copy: &StoredCopy| is_stored(copy, &fates);
             refused_outputs.extend(
                 topic.records.missing_from_commits(&counts).map(|attempt| {
                     WorstCase::of_record(&TopicPartition::new(name, attempt.partition), -1, Some(attempt.when), summary.now)
@@ -78,7 +78,11 @@ impl Audit {
                     let case = fates.unmarked.lowest().map(|first| WorstCase::of_record(&fates.partition, first.offset, None, summary.now));
                     summary.tallies.findings.add(Finding::HangingTransaction, fates.unmarked.len(), case);
                 }
-                let groups = fates.audit.groups.iter().filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member);
+                let groups = fates
+                    .audit
+                    .groups
+                    .iter()
+                    .filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member && !progress.is_share_group);
                 for (group, progress) in groups {
                     let has_unattributed_reads = !fates.unattributed_reads(progress, summary).is_empty();
                     inputs.push(Input::new(fates.partition.clone(), group, progress, has_unattributed_reads, keys.clone()));
@@ -113,6 +117,11 @@ impl Audit {
     pub(in crate::world::account) fn has_unacknowledged(&self) -> bool {
         self.topics.values().any(|topic| topic.records.unacknowledged(&|_| true).any(|(attempt, _)| attempt.wants_ack))
     }
+}
+
+/// Whether a copy of a record is neither lost nor aborted.
+fn is_stored(copy: &StoredCopy, fates: &SortedMap<i32, Fates>) -> bool {
+    fates.get(&copy.partition).is_some_and(|of| of.stored.has(copy.position))
 }
 
 /// Finds an acknowledged copy that is lost while another one is stored. If the stored one came first and got no ack, the lost one was its
@@ -155,7 +164,7 @@ impl TopicAudit {
     /// Finds duplicates, reordering, and records without an acknowledgement.
     fn summarize_records(&self, topic: &Topic, fates: &SortedMap<i32, Fates>, summary: &mut Summary) {
         let now = summary.now;
-        let counts = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|fates| fates.stored.has(copy.position));
+        let counts = |copy: &StoredCopy| is_stored(copy, fates);
         let case = |copy: &StoredCopy| {
             WorstCase::of_record(&TopicPartition::new(topic, copy.partition), copy.position.offset, Some(copy.appended), now)
         };
@@ -345,8 +354,8 @@ impl<'a> Fates<'a> {
         // With acks=1, an acknowledged record can stay above the high watermark, where no group can read it.
         behind.add_all(&unread.within(position..i64::MAX).intersection(&self.acknowledged));
         let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
-        let is_up = |owner: &NodeId| world.is_up(*owner);
-        let is_in_flight = progress.members.last().is_some_and(is_up) && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
+        let is_reading = progress.is_share_group || progress.members.last().is_some_and(|owner| world.is_up(*owner));
+        let is_in_flight = is_reading && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
         if !behind.is_empty() && !is_in_flight && !has_unsubscribed(world, group, &partition.topic) {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
         }

@@ -45,10 +45,17 @@ pub struct OutsideNode {
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
     /// The fingerprints and errors of failed batches, which the client may retry.
     failed: SortedMap<TopicPartition, Vec<(u64, OutsideFailure)>>,
-    /// For each transactional id, whether the client has asked to commit its latest transaction. An abort removes the entry.
-    transactions: SortedMap<Rc<str>, bool>,
+    /// The state of the latest transaction of each transactional id. An abort removes the entry.
+    transactions: SortedMap<Rc<str>, TransactionState>,
     /// How often the client has repeated its latest request of each API. Requests that clients repeat by design are left out.
     pub(crate) repeats: Vec<RepeatedRequest>,
+}
+
+/// What the requests of a client show about its latest transaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+enum TransactionState {
+    Open,
+    CommitRequested,
 }
 
 /// A request that a client has sent several times without a change.
@@ -161,7 +168,8 @@ impl OutsideNode {
         self.count_repeat(request);
         match request {
             Request::Produce { acks, batches, transactional_id, .. } => {
-                let begun = transactional_id.clone().filter(|id| self.transactions.insert(id.clone(), false) != Some(false));
+                let open = TransactionState::Open;
+                let begun = transactional_id.clone().filter(|id| self.transactions.insert(id.clone(), open) != Some(open));
                 let sent = batches
                     .iter()
                     .flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, transactional_id, batch));
@@ -183,7 +191,8 @@ impl OutsideNode {
             }
             Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }) => {
                 // A transaction with nothing but offsets must not pass for the aborted one before it.
-                let begun = self.transactions.insert(id.clone(), true).is_none().then(|| Fact::TransactionBegun { id: id.clone() });
+                let before = self.transactions.insert(id.clone(), TransactionState::CommitRequested);
+                let begun = before.is_none().then(|| Fact::TransactionBegun { id: id.clone() });
                 return begun.into_iter().chain([Fact::CommitRequested { id: id.clone() }]).collect();
             }
             Request::Transaction(TransactionRequest::EndTxn { id, .. } | TransactionRequest::InitProducerId { id, .. }) => {
