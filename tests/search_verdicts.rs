@@ -531,3 +531,12 @@ fn a_long_linger_does_not_hide_reordering() {
     let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &FaultKind::DEFAULTS, 1) });
     assert_eq!(report.outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn a_new_share_group_skips_records_unless_it_starts_at_the_earliest_offset() {
+    // Why: Kafka stores the group's start offset only with its first acknowledgement (`ours/share-start-is-not-stored`).
+    let scenario = format!("{SAFE}share s topics=orders group=s\nwait 15s\n");
+    let report = search(SearchSpec { promise: Promise::ReadAll, ..spec(&scenario, &[FaultKind::Stop], 1) });
+    assert_eq!(found_faults(&report), ["stop 1"]);
+    assert_eq!(remedy(&remedies(&report), "share.auto.offset.reset=earliest").helps(), Some(true));
+}

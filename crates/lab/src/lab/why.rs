@@ -716,7 +716,7 @@ impl<'a> CauseSearch<'a> {
             Fact::OffsetsSkipped { partition, .. } => {
                 self.latest_of(partition, number, |fact| matches!(fact, Fact::MarkerAppended { .. } | Fact::LogCompacted { .. }))
             }
-            Fact::PositionReset { partition, .. } => {
+            Fact::PositionReset { partition, .. } | Fact::ShareRecordsDelivered { partition, .. } => {
                 let removed = self.latest_of(partition, number, |fact| matches!(fact, Fact::RecordsRemoved { .. }));
                 return removed.into_iter().chain(self.assignment(number, node, partition)).collect();
             }

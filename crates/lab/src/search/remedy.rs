@@ -64,7 +64,8 @@ pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: 
         .into_iter()
         .map(|setting| with_settings(&script, setting))
         .chain(with_more_replicas(&script, world).into_iter().chain(internal).filter(|_| hits_server))
-        .chain(quorum);
+        .chain(quorum)
+        .chain((*promise == Promise::ReadAll).then(|| with_share_groups_from_earliest(&script)));
     all.filter(|remedy| remedy.scenario != unchanged).collect()
 }
 
@@ -151,6 +152,23 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
     }
     settings.extend((settings.len() > 1).then(|| settings.join(" ")));
     settings
+}
+
+/// Lets share groups start at the earliest offset. This is a setting of the group, so it needs a line of its own.
+fn with_share_groups_from_earliest(script: &Script) -> Remedy {
+    let setting = "share.auto.offset.reset=earliest";
+    let has_line = |command: &Command| script.steps.iter().any(|step| step.command == *command);
+    let mut changed = script.clone();
+    for (index, step) in script.steps.iter().enumerate().rev() {
+        if let Command::Share { group, .. } = &step.command
+            && let Ok(command) = Command::parse(&format!("config group={group} {setting}"))
+            && !has_line(&command)
+        {
+            changed.steps.insert(index, step.clone());
+            changed.steps[index].command = command;
+        }
+    }
+    Remedy { setting: setting.into(), can_compare: false, scenario: rewrite(&changed, |command| command) }
 }
 
 /// Gives the cluster three dedicated controllers. If it has racks, they get a rack each, because a controller in no rack never fails with one.
