@@ -193,3 +193,23 @@ fn start_restarts_a_client() {
         · kill c · kill p · start c · start p · produce p t value=b · wait 1m";
     assert_eq!(assert_verdict(scenario, "read-all", (Kept, None)), 2);
 }
+
+#[test]
+fn a_record_waits_for_the_group_of_a_consumer_with_assign() {
+    // Why: each such consumer waited on its own, so a record was late although a successor had read it, and on time if none had.
+    let first = |how| format!("cluster brokers=1 · topic t · producer p · consumer c {how} group=g · wait 6s · produce p t · wait 6s");
+    for (how, end) in [("assign=t-0", "kill"), ("assign=t-0", "close"), ("topics=t", "kill"), ("topics=t", "close")] {
+        let scenario = |gap| format!("{} · {end} c · produce p t · wait {gap} · consumer d assign=t-0 group=g · wait 1m", first(how));
+        assert_verdict(&scenario("1s"), "read-within 20s", (Kept, None));
+        assert_verdict(&scenario("100s"), "read-within 20s", (Broken, Some(Finding::ReadDelay)));
+    }
+    assert_verdict(include_str!("runs/assign-restart.txt"), "read-within 4s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(include_str!("runs/assign-then-subscribe.txt"), "read-within 4s", (Kept, None));
+    assert_verdict(include_str!("runs/subscribe-then-assign.txt"), "read-within 4s", (Kept, None));
+}
+
+#[test]
+fn input_that_is_read_again_within_a_transaction_gets_no_all_clear() {
+    // Why: the offsets were right and the outputs differed, so nothing showed that three inputs were processed twice.
+    assert_verdict(include_str!("runs/reread-in-transaction.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}

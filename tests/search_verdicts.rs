@@ -540,3 +540,13 @@ fn a_new_share_group_skips_records_unless_it_starts_at_the_earliest_offset() {
     assert_eq!(found_faults(&report), ["stop 1"]);
     assert_eq!(remedy(&remedies(&report), "share.auto.offset.reset=earliest").helps(), Some(true));
 }
+
+#[test]
+fn the_search_writes_behind_an_open_transaction() {
+    // Why: the plain records always came first, so a transactional producer that crashed seemed to delay no one.
+    let scenario =
+        format!("{SAFE}producer tx transactional.id=t\nconsumer c topics=orders group=g isolation.level=read_committed\nwait 10s\n");
+    let nodes = vec![NodeSelector::Name("tx".into())];
+    let report = search(SearchSpec { promise: Promise::ReadWithin(20 * SECOND), nodes, ..spec(&scenario, &[FaultKind::Kill], 1) });
+    assert_eq!(found_faults(&report), ["kill tx"]);
+}

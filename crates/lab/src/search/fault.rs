@@ -241,6 +241,11 @@ impl CandidateFault {
         Some(CandidateFault { kind, nodes, rack: Some(rack.to_owned()), begin, end, reaction_time: 0 })
     }
 
+    /// Whether the fault can last for good. An application that is gone for good breaks every promise about reading, whatever Kafka does.
+    pub(super) fn can_be_permanent(&self, world: &World) -> bool {
+        self.kind.affects_link() || !self.nodes.iter().any(|node| world.clients.contains_key(node))
+    }
+
     /// Whether one of `names` excludes this fault: its own name, one of its commands, its rack (`rack a`), or one of its nodes.
     pub(super) fn is_excluded_by(&self, world: &World, names: &[String]) -> bool {
         let nodes = self.nodes.iter().map(|node| world.name(*node).to_string());

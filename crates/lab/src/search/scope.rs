@@ -80,6 +80,8 @@ impl Scope {
             let with_promise: BTreeSet<Micros> =
                 timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
             spec.lasts = durations::default_durations(&Vec::from_iter(with_promise));
+            let must_end = !faults.is_empty() && !faults.iter().any(|fault| fault.can_be_permanent(world));
+            spec.lasts.retain(|lasts| lasts.finite().is_some() || !must_end);
         }
         spec.lasts.sort_unstable();
         spec.lasts.dedup();
@@ -92,9 +94,8 @@ impl Scope {
 
     /// Whether this duration of this fault is in scope.
     pub(super) fn can_last(&self, fault: &CandidateFault, lasts: FaultDuration) -> bool {
-        // An application that is gone for good breaks every promise about reading, whatever Kafka does.
-        let is_client = fault.nodes.iter().any(|node| self.base.world.clients.contains_key(node)) && !fault.kind.affects_link();
-        lasts == self.shortest_duration() || (self.durations.contains(&lasts) && !(is_client && lasts == FaultDuration::Forever))
+        let is_possible = lasts.finite().is_some() || fault.can_be_permanent(&self.base.world);
+        lasts == self.shortest_duration() || (self.durations.contains(&lasts) && is_possible)
     }
 
     /// The next longer duration of a fault that has lasted `lasts`, or `None` if the fault must end.

@@ -65,6 +65,7 @@ pub(super) struct DefaultTraffic {
 pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> DefaultTraffic {
     let mut traffic = DefaultTraffic::default();
     let mut written = BTreeSet::new();
+    let has_transactions = world.producers().any(|(node, of)| world.is_up(*node) && of.client.config().transactional_id.is_some());
     for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
         let is_transactional = producer.client.config().transactional_id.is_some();
         // The transactional id is part of this, because it selects the coordinator.
@@ -86,7 +87,9 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         traffic.commands.extend(in_transaction.then(|| Command::Begin { producer: name() }));
         let count = if producer.client.config().acks == 1 { RECORDS_PER_PARTITION_WITH_ACKS_1 } else { RECORDS_PER_PARTITION };
         let connects_first = *promise == Promise::KeyOrder && world.ledger.recent_sends(*node).next().is_none();
-        let (start, first) = if connects_first { (CONNECT_DURATION, 0) } else { (0, 1) };
+        // An open transaction holds back only the records that follow it in the log.
+        let follows_transaction = matches!(promise, Promise::ReadWithin(_)) && has_transactions && !is_transactional;
+        let (start, first) = if connects_first || follows_transaction { (CONNECT_DURATION, 0) } else { (0, 1) };
         // Only separate batches can be reordered. A transaction must not wait that long, and is never reordered.
         let linger = if *promise == Promise::KeyOrder && !is_transactional { producer.client.config().linger } else { 0 };
         let interval = RECORD_INTERVAL.max(linger + LINGER_MARGIN);

@@ -95,7 +95,7 @@ pub struct ClientAccounting {
     /// For each producer and partition, the time from the first to the latest write that has failed since the latest ack.
     failing: SortedMap<(NodeId, Option<TopicPartition>), ClientWait>,
     /// The groups of each consumer, most recently joined last. An external client can be in several groups if several programs share its
-    /// client id.
+    /// client id. The list is empty for a consumer that only keeps its offsets in a group.
     groups: SortedMap<NodeId, Vec<Rc<str>>>,
     /// The group that keeps the offsets of each consumer that assigns its partitions itself.
     offset_groups: SortedMap<NodeId, Rc<str>>,
@@ -163,15 +163,15 @@ impl ClientAccounting {
         for (node, consumer) in world.consumers().filter(|(node, _)| world.is_up(**node)) {
             let group = consumer.group.as_ref().filter(|_| matches!(consumer.subscription, SubscriptionSpec::Topics(_)));
             account.join(*node, group);
+            if let (SubscriptionSpec::Partitions(partitions), Some(group)) = (&consumer.subscription, &consumer.group) {
+                partitions.iter().for_each(|partition| _ = account.partition(world, partition));
+                account.on_reads_for_group(world.now, *node, group, partitions);
+            }
             if consumer.client.positions().all(|(_, position)| position.valid_offset().is_none()) {
                 account.starting.insert(*node, world.now);
             }
             for (partition, position) in consumer.client.positions() {
                 account.init_reader(world, *node, partition, position.valid_offset());
-                if let (None, Some(group), Some(next)) = (group, &consumer.group, position.valid_offset()) {
-                    account.on_reads_for_group(*node, group, std::slice::from_ref(partition));
-                    account.audit.begin_group(world, group, partition, next, Some(*node));
-                }
             }
         }
         for (node, client) in world.outside_clients().filter(|(node, _)| world.is_up(**node)) {
@@ -272,7 +272,7 @@ impl ClientAccounting {
         let (at, node) = (entry.at, entry.node);
         let when = FactAt { at, fact: number };
         if let Fact::OffsetsCommitted { group, offsets, producer_id: Some(_) } = &entry.fact {
-            self.find_readers_of_transaction(group, offsets);
+            self.find_readers_of_transaction(at, group, offsets);
         }
         if let Some((partition, overwrite)) = Overwrite::of(at, &entry.fact) {
             self.on_overwrite(partition, overwrite);
@@ -286,7 +286,12 @@ impl ClientAccounting {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.
             Fact::RequestFailed { error: Some(error), .. } if *error != ErrorCode::NetworkException => self.count_error(node, error.name()),
             Fact::Connected => _ = self.outside.insert(node),
-            Fact::ConsumerStarted => _ = self.starting.insert(node, at),
+            // The new process may have another group than the previous one with this name, or none.
+            Fact::ConsumerStarted => {
+                self.starting.insert(node, at);
+                self.groups.remove(&node);
+                self.offset_groups.remove(&node);
+            }
             Fact::TransactionDecided { by: TransactionEndReason::TimedOut, .. } => {
                 self.tallies.findings.add(Finding::TransactionFailed, 1, None)
             }
@@ -348,11 +353,14 @@ impl ClientAccounting {
                 }
             }
             Fact::PartitionsAssigned { group, partitions, .. } => self.on_assigned(at, node, group, partitions),
-            Fact::ReadsForGroup { group, partitions } => self.on_reads_for_group(node, group, partitions),
+            Fact::ReadsForGroup { group, partitions } => self.on_reads_for_group(at, node, group, partitions),
             Fact::PartitionsRevoked { partitions, .. } => self.release(at, node, |partition| partitions.contains(partition)),
             Fact::PollOverdue { .. } => self.release(at, node, |_| true),
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
                 self.release(at, node, |_| true);
+                if entry.fact != Fact::Killed {
+                    self.on_assigning_consumer_left(node);
+                }
                 if self.outside.contains(&node) {
                     self.last_disconnect_at = at;
                 }

@@ -3,7 +3,7 @@
 use super::finding::{Finding, WorstCase};
 use super::history::FactAt;
 use super::report::{ClientWait, ReportedClient, Reread};
-use super::{ClientAccounting, Tallies};
+use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
 use crate::world::World;
@@ -129,6 +129,7 @@ impl ClientAccounting {
             }
         };
         let group = if let [only] = groups { Some(only) } else { groups.iter().rev().min_by_key(fits) };
+        let group = group.or(self.offset_groups.get(&consumer));
         [Some(ReportedClient::Consumer(consumer)), group.cloned().map(ReportedClient::Group)].into_iter().flatten()
     }
 
@@ -144,20 +145,48 @@ impl ClientAccounting {
         }
     }
 
-    /// Lets the reads of a consumer that assigns its partitions itself count for the group that keeps its offsets. The consumer waits for
-    /// records on its own, because the group has no members that could tell when it is done.
-    pub(super) fn on_reads_for_group(&mut self, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
+    /// Lets the reads of a consumer that assigns its partitions itself count for the group that keeps its offsets.
+    pub(super) fn on_reads_for_group(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
         self.audit.on_reads_for_group(node, group, partitions);
+        self.groups.entry(node).or_default();
+        self.tallies.clients.entry(ReportedClient::Group(group.clone())).or_default();
         let is_new = self.offset_groups.insert(node, group.clone()).is_none();
-        for partition in partitions {
-            let client = ReportedClient::Group(group.clone());
-            let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
-            let own = readers.get(&ReportedClient::Consumer(node)).filter(|_| is_new).cloned().unwrap_or_default();
-            let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress { is_done: true, ..Default::default() });
-            // The consumer has read before its group was known.
-            let repeated = reader.add_read(own.read_offsets().ranges().filter(|_| own.first.is_some()));
-            let again = repeated.lowest().zip(repeated.last()).zip(own.first).zip(reader.furthest);
-            let again = again.map(|(((first, last), FactAt { at, fact }), (previous_reader, previous_read_at))| Reread {
+        // A simulated consumer reveals its group when it starts, and an external one with every commit.
+        if !self.outside.contains(&node) {
+            for partition in partitions {
+                let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
+                readers.entry(ReportedClient::Group(group.clone())).or_insert_with(|| ReaderProgress::new(at)).is_resuming = true;
+            }
+        } else if is_new {
+            let own = |of: &PartitionAccount| of.readers.get(&ReportedClient::Consumer(node)).cloned();
+            for (partition, own) in Vec::from_iter(self.partitions.iter().filter_map(|(partition, of)| Some((partition.clone(), own(of)?))))
+            {
+                self.add_earlier_reads(node, group, &partition, &own);
+                self.claim(node, &partition);
+                self.update_reader_waits(at, &partition);
+            }
+        }
+    }
+
+    /// Credits a group with the progress `own` that a consumer has made before its group was known.
+    fn add_earlier_reads(&mut self, node: NodeId, group: &Rc<str>, partition: &TopicPartition, own: &ReaderProgress) {
+        let (client, of) = (ReportedClient::Group(group.clone()), self.partitions.entry(partition.clone()).or_default());
+        let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(own.since));
+        reader.next = reader.next.max(own.next);
+        let Some(FactAt { at, fact }) = own.first else { return };
+        let offsets = own.read_offsets();
+        let first_new = offsets.within(reader.read_to..i64::MAX).lowest().map(|first| first.offset);
+        if let Some((offset, stored)) = first_new.and_then(|offset| Some((offset, of.history.stored_at(offset)?))) {
+            let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
+            self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
+        }
+        if let Some(since) = reader.waits_since.take().filter(|since| *since < at) {
+            self.tallies.add_stall(&client, true, ClientWait::new(Some(partition), since, at));
+        }
+        let repeated = reader.add_read(offsets.ranges());
+        if let (Some(first), Some(last), Some((previous_reader, previous_read_at))) = (repeated.lowest(), repeated.last(), reader.furthest)
+        {
+            let again = Reread {
                 partition: partition.clone(),
                 first: first.offset,
                 last: last.offset,
@@ -168,16 +197,35 @@ impl ClientAccounting {
                 is_owner: true,
                 was_committed: first.offset < reader.committed,
                 fact,
-            });
-            reader.last = own.last.or(reader.last);
-            reader.furthest = own.furthest.or(reader.furthest);
-            // An external consumer reveals its group with every commit, and a simulated one when it starts.
-            reader.is_resuming |= !self.outside.contains(&node);
-            self.tallies.clients.entry(client.clone()).or_default().read += own.read_count;
-            if let Some(again) = again {
-                self.tallies.add_reread(&client, again, repeated.len());
-            }
+            };
+            self.tallies.add_reread(&client, again, repeated.len());
         }
+        (reader.last, reader.furthest) = (own.last, own.furthest.or(reader.furthest));
+        self.tallies.clients.entry(client).or_default().read += own.read_count;
+    }
+
+    /// Whether a consumer has joined a group, as opposed to only keeping its offsets there.
+    pub(super) fn is_member(&self, node: NodeId) -> bool {
+        self.groups.get(&node).is_some_and(|groups| !groups.is_empty())
+    }
+
+    /// Makes a consumer that assigns its partitions itself the owner for its group, unless a member is reading the partition.
+    fn claim(&mut self, node: NodeId, partition: &TopicPartition) {
+        let Some(group) = self.offset_groups.get(&node).filter(|_| !self.is_member(node)).cloned() else { return };
+        let is_reading = |owner| self.partitions.get(partition).is_some_and(|of| of.readers.contains_key(&ReportedClient::Consumer(owner)));
+        let owner = self.partitions.get(partition).and_then(|of| of.readers.get(&ReportedClient::Group(group.clone()))?.owner);
+        if !owner.is_some_and(|owner| self.is_member(owner) && is_reading(owner))
+            && let Some(reader) = self.group_reader(&group, partition)
+        {
+            (reader.owner, reader.is_done) = (Some(node), false);
+        }
+    }
+
+    /// Handles the exit of a consumer that assigns its partitions itself. It is done with each partition that it has fully read.
+    pub(super) fn on_assigning_consumer_left(&mut self, node: NodeId) {
+        let Some(group) = self.offset_groups.get(&node).filter(|_| !self.is_member(node)).cloned() else { return };
+        let readers = self.partitions.iter_mut().filter_map(|(_, of)| of.readers.get_mut(&ReportedClient::Group(group.clone())));
+        readers.filter(|reader| reader.owner == Some(node)).for_each(|reader| reader.is_done = reader.waits_since.is_none());
     }
 
     fn group_reader(&mut self, group: &Rc<str>, partition: &TopicPartition) -> Option<&mut ReaderProgress> {
@@ -208,14 +256,14 @@ impl ClientAccounting {
     }
 
     /// Finds the external consumers that assign their partitions themselves, and whose offsets a transaction has committed.
-    pub(super) fn find_readers_of_transaction(&mut self, group: &Rc<str>, offsets: &[(TopicPartition, i64)]) {
+    pub(super) fn find_readers_of_transaction(&mut self, at: Micros, group: &Rc<str>, offsets: &[(TopicPartition, i64)]) {
         let mut readers = SortedMap::<NodeId, Vec<TopicPartition>>::new();
         for (partition, offset) in offsets {
             if let Some(node) = self.audit.unknown_reader(group, partition, *offset).filter(|node| self.outside.contains(node)) {
                 readers.entry(node).or_default().push(partition.clone());
             }
         }
-        readers.iter().for_each(|(node, partitions)| self.on_reads_for_group(*node, group, partitions));
+        readers.iter().for_each(|(node, partitions)| self.on_reads_for_group(at, *node, group, partitions));
     }
 
     /// Lets the records of new partitions wait for the groups that are reading the topic.
@@ -294,14 +342,13 @@ impl ClientAccounting {
         let Some((first, last)) = ranges.first().zip(ranges.last()).map(|(first, last)| (first.from, last.to - 1)) else { return };
         let (at, node) = (entry.at, entry.node);
         self.tallies.reads.record_event(at);
-        let mut readers: Vec<ReportedClient> = self.readers_of(node, partition, first).collect();
-        let (is_member, was_compacted) = (readers.len() > 1, self.audit.was_compacted(partition));
-        readers.extend(self.offset_groups.get(&node).filter(|_| !is_member).cloned().map(ReportedClient::Group));
+        let readers: Vec<ReportedClient> = self.readers_of(node, partition, first).collect();
+        let (has_group, is_member, was_compacted) = (readers.len() > 1, self.is_member(node), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let of = self.partitions.entry(partition.clone()).or_default();
         for client in readers {
-            // A read counts once for its partition: for the group of a member, and otherwise for the consumer.
-            let is_primary = matches!(client, ReportedClient::Group(_)) == is_member;
+            // A read counts once for its partition: for the group if there is one, and otherwise for the consumer.
+            let is_primary = matches!(client, ReportedClient::Group(_)) == has_group;
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
             // A record that was compacted before the reader came to it has waited too.
             let compacted =
@@ -382,6 +429,7 @@ impl ClientAccounting {
         }
         let read = of.readers.values().map(|reader| reader.next.unwrap_or(0)).min().unwrap_or(0);
         of.keyed.retain(|keyed| keyed.offset >= read);
+        self.claim(node, partition);
         self.update_reader_waits(at, partition);
     }
 
@@ -393,9 +441,6 @@ impl ClientAccounting {
         let is_alone = !self.outside.contains(&node) && !self.groups.contains_key(&node);
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let of = self.partitions.entry(partition.clone()).or_default();
-        if let Some(reader) = self.offset_groups.get(&node).and_then(|group| of.readers.get_mut(&ReportedClient::Group(group.clone()))) {
-            reader.is_resuming |= reset;
-        }
         for client in readers {
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
             // With `auto.offset.reset=latest`, a late first position passes over records that were written for a running group, and a
@@ -415,6 +460,7 @@ impl ClientAccounting {
             }
             reader.next = if reset { Some(to) } else { reader.next.max(Some(to)) };
         }
+        self.claim(node, partition);
         self.update_reader_waits(at, partition);
     }
 
@@ -470,7 +516,7 @@ impl ClientAccounting {
     }
 }
 
-/// Whether a reader is a group or a consumer without a group, as opposed to a group member.
+/// Whether a reader is a group or a consumer without a group, as opposed to a consumer that reads for a group.
 pub(super) fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &ReportedClient) -> bool {
     !matches!(client, ReportedClient::Consumer(node) if groups.contains_key(node))
 }

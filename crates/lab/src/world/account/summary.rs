@@ -116,10 +116,9 @@ impl ClientAccounting {
         let ended_at = self.application_end(world);
         for (partition, of) in &self.partitions {
             for (client, reader) in &of.readers {
+                let has_stopped = |node| !self.is_member(node) && world.outside_client(node).is_some_and(|of| of.has_finished(partition));
                 let has_finished = || match client {
-                    ReportedClient::Consumer(node) => {
-                        self.is_unassigned_external(client) && world.outside_client(*node).is_some_and(|node| node.has_finished(partition))
-                    }
+                    ReportedClient::Consumer(node) => has_stopped(*node),
                     ReportedClient::Group(group) => reader.was_caught_up && has_unsubscribed(world, group, &partition.topic),
                     ReportedClient::Producer(_) => false,
                 };
@@ -127,10 +126,14 @@ impl ClientAccounting {
                 let is_external = reader.owner.is_some_and(|owner| self.outside.contains(&owner));
                 let ended_at = ended_at.filter(|_| is_external && is_independent(&self.groups, client));
                 let (offset, is_independent) = (reader.next.unwrap_or(reader.committed), is_independent(&self.groups, client));
-                let waits_since = reader.waits_since.filter(|_| !has_finished());
+                // A consumer with `assign` can't tell its group that it is done, other than by no longer fetching.
+                let is_done = reader.is_done || (matches!(client, ReportedClient::Group(_)) && reader.owner.is_some_and(has_stopped));
+                // A reader that has gone back waits only for the records that it has never read.
+                let offset = offset.max(reader.read_to);
+                let waits_since = reader.waits_since.filter(|_| !is_done && offset < of.end && !has_finished());
                 let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.owner };
                 let is_in_flight = |since| now - since <= SECOND && node.is_some_and(|node| world.is_up(node));
-                let is_left = reader.is_done && reader.next.is_some_and(|next| next < of.end);
+                let is_left = is_done && reader.next.is_some_and(|next| next < of.end);
                 if is_left || (is_independent && waits_since.is_some_and(|since| !is_in_flight(since))) {
                     let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
                     tallies.findings.add(Finding::PendingReads, 1, Some(case));

@@ -94,7 +94,10 @@ impl<'a> Pipelines<'a> {
         let mut by_producer = BTreeMap::<i64, BTreeSet<u64>>::new();
         commits().for_each(|commit| _ = by_producer.entry(commit.producer_id).or_default().insert(commit.when.fact));
         let commit_of = |batch: &TransactionalBatch| by_producer.get(&batch.producer_id)?.range(batch.appended.fact..).next().copied();
-        let with_output: BTreeSet<u64> = committed.filter_map(commit_of).collect();
+        let mut first_outputs = BTreeMap::<u64, u64>::new();
+        for (commit, output) in committed.filter_map(|batch| Some((commit_of(batch)?, batch.appended.fact))) {
+            first_outputs.entry(commit).and_modify(|first| *first = output.min(*first)).or_insert(output);
+        }
         let omitting_offsets: BTreeSet<i64> = by_producer
             .iter()
             .filter(|(producer, commits)| commit_count(**producer) > commits.len())
@@ -113,12 +116,17 @@ impl<'a> Pipelines<'a> {
             // are elsewhere.
             let is_suspect = |commit: &&TransactionalCommit| {
                 let is_idle = !advancing.contains(&commit.when.fact);
+                let first_output = first_outputs.get(&commit.when.fact);
+                // The group began the transaction's input anew, and the output up to then was not aborted.
+                let has_started_over = commit.reading_from <= commit.offsets.start
+                    && first_output.is_some_and(|first| input.progress.rewinds.iter().any(|at| (*first..commit.when.fact).contains(at)));
                 self.outputs.is_empty()
+                    || has_started_over
                     || duplicating.contains(&commit.producer_id)
                     || repeating.contains(&commit.producer_id)
                     || (input.progress.has_gone_back() && (is_idle || omitting_offsets.contains(&commit.producer_id)))
                     || (with_surplus.contains(&commit.producer_id) && self.has_gone_back(input.group))
-                    || (is_idle && (commit.follows_other_producer || with_output.contains(&commit.when.fact)))
+                    || (is_idle && (commit.follows_other_producer || first_output.is_some()))
             };
             suspects.extend(input.progress.transactional_commits.iter().find(is_suspect).map(|commit| (input, commit)));
         }
