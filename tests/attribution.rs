@@ -213,3 +213,25 @@ fn input_that_is_read_again_within_a_transaction_gets_no_all_clear() {
     // Why: the offsets were right and the outputs differed, so nothing showed that three inputs were processed twice.
     assert_verdict(include_str!("runs/reread-in-transaction.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }
+
+#[test]
+fn a_transaction_marker_neither_hides_a_wait_nor_causes_one() {
+    // Why: the wait was looked up at the next offset, which held a marker. A share group seemed to wait for that marker for ever.
+    let scenario = |consumer, rest| {
+        format!(
+            "cluster brokers=3 · topic t replicas=1,2,3 · producer p · producer x transactional.id=x · {consumer} topics=t group=g · wait 15s \
+             · begin x · produce x t · commit x · wait 1s · {rest} · wait 1m"
+        )
+    };
+    let reread = scenario("consumer c", "seek c t-0 0 · pause c · produce p t · wait 9s · resume c");
+    assert_verdict(&reread, "read-within 5s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(&scenario("share s", "stop 1"), "read-within 5s", (Kept, None));
+}
+
+#[test]
+fn a_long_backlog_does_not_hide_a_wait() {
+    // Why: only the latest 10,000 batches had a time, so the oldest and slowest records were not measured.
+    let scenario = "cluster brokers=1 · topic t · producer p linger.ms=0 · consumer c assign=t-0 · wait 1s · produce p t · wait 1s \
+        · poll c off · rate p t 200/s · wait 90s · rate p off · poll c on · wait 10s";
+    assert_verdict(scenario, "read-within 70s", (Broken, Some(Finding::ReadDelay)));
+}

@@ -186,8 +186,8 @@ pub enum Fact {
     TransactionCompleted { id: Rc<str>, commit: bool },
     /// A leader has loaded a share group's state of a partition. The group goes on from `offset`.
     SharePositionLoaded { group: Rc<str>, partition: TopicPartition, offset: i64 },
-    /// A leader has handed these records to a member of a share group.
-    ShareRecordsDelivered { group: Rc<str>, partition: TopicPartition, ranges: Rc<[OffsetRange]> },
+    /// A leader has handed these records to a member of a share group. Up to `end`, it has also passed markers and aborted records.
+    ShareRecordsDelivered { group: Rc<str>, partition: TopicPartition, ranges: Rc<[OffsetRange]>, end: i64 },
     /// Records of a share group changed state at the partition leader. `member` is the group member that acquired or held the records.
     RecordsShared {
         group: Rc<str>,
@@ -413,6 +413,13 @@ impl Fact {
                 | Fact::RecordsShared { .. }
         );
         if is_everyday && self.is_internal() { FactKind::Detail } else { self.subject_and_kind().1 }
+    }
+
+    /// The fact that a member of a share group has read these records.
+    pub fn shared_records_read(partition: TopicPartition, range @ OffsetRange { from, to, .. }: OffsetRange) -> Fact {
+        // The isolation level is a setting of the group, which the member does not know.
+        let (ranges, isolation) = ([range].into(), Isolation::HighWatermark);
+        Fact::RecordsRead { partition, first_offset: from, last_offset: to - 1, records: (to - from) as i32, ranges, isolation }
     }
 
     /// The partition that the fact is about, if any.

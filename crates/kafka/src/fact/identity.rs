@@ -51,7 +51,7 @@ impl Fact {
             Fact::RebalanceStarted { group: _, generation } => *generation = 0,
             Fact::GroupStable { group: _, generation, protocol: _, members: _ } => *generation = 0,
             Fact::SharePositionLoaded { group: _, partition: _, offset } => *offset = 0,
-            Fact::ShareRecordsDelivered { group: _, partition: _, ranges } => *ranges = Rc::default(),
+            Fact::ShareRecordsDelivered { group: _, partition: _, ranges, end } => (*ranges, *end) = (Rc::default(), 0),
             Fact::RecordsShared { group: _, partition: _, first_offset, last_offset, member: _, change: _ } => {
                 (*first_offset, *last_offset) = (0, 0)
             }

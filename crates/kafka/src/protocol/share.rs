@@ -5,7 +5,7 @@ use super::Api;
 use super::PartitionError;
 use crate::errors::ErrorCode;
 use crate::record::share::{ShareKey, ShareState, StateBatch, TopicIdPartition};
-use crate::record::{RecordBatch, Topic, TopicId, TopicPartition};
+use crate::record::{BatchKind, OffsetRange, RecordBatch, Topic, TopicId, TopicPartition};
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
@@ -142,6 +142,20 @@ pub struct ShareFetchedPartition {
     pub acquired: Vec<AcquiredRecords>,
     /// The batches that contain the acquired records. They may also contain other records.
     pub batches: Vec<Rc<RecordBatch>>,
+}
+
+impl ShareFetchedPartition {
+    /// The acquired records with their leader epochs, without transaction markers.
+    pub fn acquired_ranges(&self) -> Vec<OffsetRange> {
+        let mut ranges = Vec::new();
+        for batch in self.batches.iter().filter(|batch| !matches!(batch.kind, BatchKind::Commit | BatchKind::Abort)) {
+            for got in self.acquired.iter().filter(|got| got.first <= batch.last_offset && batch.base_offset <= got.last) {
+                let (from, to) = (got.first.max(batch.base_offset), got.last.min(batch.last_offset) + 1);
+                OffsetRange { epoch: batch.leader_epoch, from, to }.append_to(&mut ranges);
+            }
+        }
+        ranges
+    }
 }
 
 /// The response to a [`ShareRequest`].

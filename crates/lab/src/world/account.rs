@@ -314,7 +314,8 @@ impl ClientAccounting {
                 if *leader_epoch < of.leader_epoch {
                     of.history.append_lost(*leader_epoch, offsets, stored);
                 } else {
-                    of.history.append(*leader_epoch, offsets, stored);
+                    let unread_from = of.readers.values().filter_map(|reader| reader.next).min().unwrap_or(i64::MAX);
+                    of.history.append(*leader_epoch, offsets, stored, unread_from);
                     (of.end, of.leader) = (last_offset + 1, Some(node));
                     self.on_appended(partition, *base_offset, records);
                     self.update_reader_waits(at, partition);
@@ -342,10 +343,11 @@ impl ClientAccounting {
             Fact::MemberJoined { group, .. } => _ = self.empty_groups.remove(group),
             Fact::ResetRequested { group, offsets } => self.on_reset_requested(group, offsets),
             Fact::OffsetsCommitted { group, offsets, producer_id } => self.on_committed(at, group, offsets, producer_id.is_some()),
+            Fact::SharePositionLoaded { group, partition, offset: next }
+            | Fact::ShareRecordsDelivered { group, partition, end: next, .. } => {
+                self.on_share_position(at, group, partition, *next);
+            }
             Fact::RecordsShared { group, first_offset, last_offset, change: ShareChange::Acquired { deliveries }, .. } => {
-                if !self.shared.contains(group) {
-                    self.shared.push(group.clone());
-                }
                 if *deliveries > 1 {
                     let count = (last_offset - first_offset + 1) as u64;
                     self.tallies.clients.entry(ReportedClient::Group(group.clone())).or_default().read_twice += count;

@@ -6,12 +6,10 @@ use super::{Broker, respond};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fact::{Fact, ShareChange};
-use crate::protocol::share::{
-    Acknowledgement, Acknowledgements, AcquiredRecords, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse,
-};
+use crate::protocol::share::{Acknowledgement, Acknowledgements, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse};
 use crate::protocol::{Isolation, OffsetQuery, PartitionError};
 use crate::record::share::{RecordState, ShareKey, ShareState, StateBatch, TopicIdPartition};
-use crate::record::{BatchKind, OffsetRange, RecordBatch, TopicId, TopicPartition};
+use crate::record::{TopicId, TopicPartition};
 use crate::share::partition::{AcquireRequest, SharePartition};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
@@ -469,41 +467,26 @@ impl Broker {
                 is_strict_limit: request.record_limit,
             };
             let acquired = shared.acquire(now, &demand, from, &batches, &limits);
+            let end = acquired.iter().map(|got| got.last + 1).max();
             let acquired = shared.without_aborted(acquired, &batches, aborted);
             for got in &acquired {
                 remaining -= got.last - got.first + 1;
                 let change = ShareChange::Acquired { deliveries: got.delivery_count };
                 self.report_share_change(&key, Some(&request.member_id), got.first, got.last, change, out);
             }
-            if let (Some(first), Some(last)) = (acquired.first(), acquired.last()) {
-                // ShareFetchUtils.maybeSliceFetchRecords
-                batches.retain(|batch| batch.last_offset >= first.first && batch.base_offset <= last.last);
-                let ranges = delivered_ranges(&acquired, &batches);
-                out.fact(Fact::ShareRecordsDelivered { group: key.group.clone(), partition: key.partition.clone(), ranges });
-                records.push(ShareFetchedPartition {
-                    partition: key.partition.clone(),
-                    topic_id: key.topic_id,
-                    error: ErrorCode::None,
-                    acquired,
-                    batches,
-                });
+            // ShareFetchUtils.maybeSliceFetchRecords
+            let span = acquired.first().zip(acquired.last());
+            batches.retain(|batch| span.is_some_and(|(first, last)| batch.last_offset >= first.first && batch.base_offset <= last.last));
+            let ShareKey { group, partition, topic_id } = key;
+            let fetched = ShareFetchedPartition { partition: partition.clone(), topic_id, error: ErrorCode::None, acquired, batches };
+            if let Some(end) = end {
+                out.fact(Fact::ShareRecordsDelivered { group, partition, ranges: fetched.acquired_ranges().into(), end });
             }
+            records.extend(Some(fetched).filter(|fetched| !fetched.acquired.is_empty()));
         }
         if let Some(fetch) = self.share.pending.get_mut(&ticket).and_then(|open| open.fetch.as_mut()) {
             fetch.records = Some(records);
         }
         self.try_complete_share_request(now, ticket, out);
     }
-}
-
-/// The acquired records with their leader epochs, without transaction markers.
-fn delivered_ranges(acquired: &[AcquiredRecords], batches: &[Rc<RecordBatch>]) -> Rc<[OffsetRange]> {
-    let mut ranges = Vec::new();
-    for batch in batches.iter().filter(|batch| !matches!(batch.kind, BatchKind::Commit | BatchKind::Abort)) {
-        for got in acquired.iter().filter(|got| got.first <= batch.last_offset && batch.base_offset <= got.last) {
-            let (from, to) = (got.first.max(batch.base_offset), got.last.min(batch.last_offset) + 1);
-            OffsetRange { epoch: batch.leader_epoch, from, to }.append_to(&mut ranges);
-        }
-    }
-    ranges.into()
 }

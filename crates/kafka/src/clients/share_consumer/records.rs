@@ -5,7 +5,6 @@ use super::ShareConsumer;
 use crate::effect::{CallId, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
-use crate::protocol::Isolation;
 use crate::protocol::share::{
     Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse,
 };
@@ -78,18 +77,7 @@ impl ShareConsumer {
         }
         let mut read: Option<(TopicPartition, OffsetRange)> = None;
         let mut tell = |read: Option<(TopicPartition, OffsetRange)>| {
-            if let Some((partition, range @ OffsetRange { from, to, .. })) = read {
-                // The isolation level is a setting of the group, which the member does not know.
-                let (ranges, isolation) = ([range].into(), Isolation::HighWatermark);
-                out.fact(Fact::RecordsRead {
-                    partition,
-                    first_offset: from,
-                    last_offset: to - 1,
-                    records: (to - from) as i32,
-                    ranges,
-                    isolation,
-                });
-            }
+            read.into_iter().for_each(|(partition, range)| out.fact(Fact::shared_records_read(partition, range)));
         };
         for FetchedRecord { partition, offset, leader_epoch: epoch, record, deliveries, from } in std::mem::take(&mut self.fetched) {
             match &mut read {

@@ -324,7 +324,7 @@ impl Audit {
                 }
             }
             Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),
-            Fact::ShareRecordsDelivered { group, partition, ranges } => self.group(group, partition).on_share_delivery(ranges, when),
+            Fact::ShareRecordsDelivered { group, partition, ranges, .. } => self.group(group, partition).on_share_delivery(ranges, when),
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
             // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).
             Fact::PartitionsAdded { topic, from, to } => {

@@ -7,6 +7,8 @@ use std::collections::VecDeque;
 
 /// How many stored batches, and how many lost batches, are kept per partition.
 const MAX_TRACKED_BATCHES: usize = 10_000;
+/// More batches are kept while a reader has yet to read them, because their age is the delay of that read.
+const MAX_UNREAD_BATCHES: usize = 1_000_000;
 
 /// The sequence number and the time of a fact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,9 +35,12 @@ pub(super) struct History {
 }
 
 impl History {
-    /// Records a batch that the leader appended.
-    pub(super) fn append(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
-        push(&mut self.log, BatchHistory { epoch, first, last, stored, gone: stored });
+    /// Records a batch that the leader appended. `unread_from` is the position of the slowest reader.
+    pub(super) fn append(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt, unread_from: i64) {
+        while self.log.len() >= MAX_UNREAD_BATCHES || (self.log.len() >= MAX_TRACKED_BATCHES && self.log[0].last < unread_from) {
+            self.log.pop_front();
+        }
+        self.log.push_back(BatchHistory { epoch, first, last, stored, gone: stored });
     }
 
     /// Records a batch that a deposed leader appended. The current leader will never have this batch.
@@ -63,6 +68,11 @@ impl History {
     pub(super) fn stored_at(&self, offset: i64) -> Option<FactAt> {
         let at = self.log.partition_point(|batch| batch.last < offset);
         self.log.get(at).filter(|batch| batch.first <= offset).map(|batch| batch.stored)
+    }
+
+    /// Like `stored_at`, but returns the next known batch if the offset is too old or holds no record.
+    pub(super) fn stored_by(&self, offset: i64) -> Option<FactAt> {
+        self.log.get(self.log.partition_point(|batch| batch.last < offset)).map(|batch| batch.stored)
     }
 
     /// The first offset that was stored after the time `at`, and the fact that stored it.

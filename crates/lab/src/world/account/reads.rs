@@ -7,7 +7,7 @@ use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
 use crate::world::World;
-use crate::world::record_set::RecordSet;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
 use std::ops::Range;
 use std::rc::Rc;
@@ -155,7 +155,12 @@ impl ClientAccounting {
         if !self.outside.contains(&node) {
             for partition in partitions {
                 let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
-                readers.entry(ReportedClient::Group(group.clone())).or_insert_with(|| ReaderProgress::new(at)).is_resuming = true;
+                let reader = readers.entry(ReportedClient::Group(group.clone())).or_insert_with(|| ReaderProgress::new(at));
+                reader.is_resuming = true;
+                if reader.next.is_some() {
+                    self.claim(node, partition);
+                    self.update_reader_waits(at, partition);
+                }
             }
         } else if is_new {
             let own = |of: &PartitionAccount| of.readers.get(&ReportedClient::Consumer(node)).cloned();
@@ -176,7 +181,7 @@ impl ClientAccounting {
         let Some(FactAt { at, fact }) = own.first else { return };
         let offsets = own.read_offsets();
         let first_new = offsets.within(reader.read_to..i64::MAX).lowest().map(|first| first.offset);
-        if let Some((offset, stored)) = first_new.and_then(|offset| Some((offset, of.history.stored_at(offset)?))) {
+        if let Some((offset, stored)) = first_new.and_then(|offset| Some((offset, of.history.stored_by(offset)?))) {
             let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
             self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
         }
@@ -230,6 +235,17 @@ impl ClientAccounting {
 
     fn group_reader(&mut self, group: &Rc<str>, partition: &TopicPartition) -> Option<&mut ReaderProgress> {
         self.partitions.get_mut(partition)?.readers.get_mut(&ReportedClient::Group(group.clone()))
+    }
+
+    /// Moves the position of a share group, which its partition's leader keeps.
+    pub(super) fn on_share_position(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, next: i64) {
+        if !self.shared.contains(group) {
+            self.shared.push(group.clone());
+        }
+        if let Some(reader) = self.group_reader(group, partition) {
+            reader.next = reader.next.max(Some(next));
+        }
+        self.update_reader_waits(at, partition);
     }
 
     pub(super) fn on_reset_requested(&mut self, group: &Rc<str>, offsets: &[(TopicPartition, i64)]) {
@@ -350,17 +366,21 @@ impl ClientAccounting {
             // A read counts once for its partition: for the group if there is one, and otherwise for the consumer.
             let is_primary = matches!(client, ReportedClient::Group(_)) == has_group;
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
-            // A record that was compacted before the reader came to it has waited too.
-            let compacted =
-                reader.next.filter(|_| was_compacted).and_then(|next| of.history.stored_at(next.min(first).max(reader.read_to)));
-            let unread = compacted.or_else(|| of.history.stored_at(first.max(reader.read_to)));
             let (read_to, before) = (reader.read_to, reader.furthest.or(reader.last));
-            if let Some(stored) = unread.filter(|_| is_primary) {
-                let from = stored.at.max(reader.since);
-                let (partition, offset, client) = (partition.clone(), read_to.max(first), Some(client.clone()));
-                self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
+            let is_shared = matches!(&client, ReportedClient::Group(group) if self.shared.contains(group));
+            let read: RecordSet = ranges.iter().copied().collect();
+            // A share group can get a record after later ones. A consumer that seeks back to before its first position has not waited.
+            let new = if is_shared { read.without(&reader.records) } else { read.within(read_to..i64::MAX) };
+            if let Some(OffsetAndEpoch { offset, .. }) = new.lowest().filter(|_| is_primary) {
+                // A record that was compacted before the reader came to it has waited too.
+                let compacted = reader.next.filter(|_| was_compacted).and_then(|next| of.history.stored_at(next.min(first).max(read_to)));
+                if let Some(stored) = compacted.or_else(|| of.history.stored_by(offset)) {
+                    let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
+                    let case = WorstCase { partition, offset, client, from, to: at, fact: Some(fact) };
+                    self.tallies.findings.add_wait(Finding::ReadDelay, case);
+                }
             }
-            let returned = ranges.iter().copied().collect::<RecordSet>().intersection(&reader.records).within(read_to..i64::MAX);
+            let returned = read.intersection(&reader.records).within(read_to..i64::MAX);
             let mut repeated = reader.add_read(ranges.iter().copied());
             repeated.add_all(&returned);
             ranges.iter().for_each(|range| reader.records.add(*range));
@@ -383,7 +403,7 @@ impl ClientAccounting {
             }
             // A reread below the committed offset is not counted, because the consumer has sought on purpose, unless it is a former owner
             // that goes on from its old position. Share groups are skipped too, because the leader counts their redeliveries.
-            let is_counted = matches!(&client, ReportedClient::Group(group) if !self.shared.contains(group));
+            let is_counted = matches!(&client, ReportedClient::Group(_)) && !is_shared;
             if let (true, Some((before, before_at)), Some(lowest), Some(highest)) = (is_counted, before, repeated.lowest(), repeated.last())
                 && (committed <= first || !returned.is_empty() || (is_member && !is_owner))
             {

@@ -1,9 +1,9 @@
 //! Builds the report from the state of the accounting and the world.
 
 use super::finding::{Finding, WorstCase};
-use super::reads::is_independent;
+use super::reads::{ReaderProgress, is_independent};
 use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWait, Coverage, Note, ReportedClient};
-use super::{ClientAccounting, Tallies};
+use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::group::state::GroupState;
@@ -141,7 +141,7 @@ impl ClientAccounting {
                 let Some(since) = waits_since else { continue };
                 let now = ended_at.unwrap_or(now).max(since);
                 tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());
-                if let Some(stored) = of.history.stored_at(offset).filter(|_| is_independent) {
+                if let Some(stored) = of.history.stored_by(offset).filter(|_| is_independent) {
                     let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
                     tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: now, fact: None });
                 }
@@ -157,10 +157,13 @@ impl ClientAccounting {
                 (SubscriptionSpec::Topics(topics), Some(group)) => {
                     (topics.iter().flat_map(|topic| world.partitions(topic)).collect(), ReportedClient::Group(group.clone()))
                 }
-                (SubscriptionSpec::Partitions(partitions), _) => (partitions.clone(), ReportedClient::Consumer(*node)),
+                (SubscriptionSpec::Partitions(partitions), Some(group)) => (partitions.clone(), ReportedClient::Group(group.clone())),
+                (SubscriptionSpec::Partitions(partitions), None) => (partitions.clone(), ReportedClient::Consumer(*node)),
                 (SubscriptionSpec::Topics(_), None) => continue,
             };
-            partitions.retain(|partition| self.partitions.get(partition).is_some_and(|of| of.end > 0 && !of.readers.contains_key(&client)));
+            let has_started = |reader: &ReaderProgress| reader.next.is_some() || reader.owner.is_some();
+            let is_unstarted = |of: &PartitionAccount| of.end > 0 && !of.readers.get(&client).is_some_and(has_started);
+            partitions.retain(|partition| self.partitions.get(partition).is_some_and(is_unstarted));
             unstarted.extend(partitions.into_iter().map(|partition| (client.clone(), partition)));
         }
         unstarted

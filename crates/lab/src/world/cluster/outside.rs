@@ -6,6 +6,7 @@ use super::{ClientNode, Cluster, DeferredInput};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
+use crate::kafka::protocol::share::ShareResponse;
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::kafka::protocol::{FetchedPartition, ProducedPartition, Request, Response};
 use crate::kafka::record::{RecordBatch, TopicPartition};
@@ -185,6 +186,7 @@ impl Cluster {
         match &response {
             Response::Produce(produced) => self.emit_acks(client, request, produced),
             Response::Fetch(fetched) => self.emit_reads(client, request, fetched),
+            Response::Share(response) => self.emit_share_reads(client, response),
             _ => {}
         }
         for (partition, error) in errors(request, &response) {
@@ -220,6 +222,15 @@ impl Cluster {
                 let delivery = got.deliver(asked.fetch_offset, usize::MAX, |_, _| {});
                 delivery.facts(&got.partition, fetch.isolation).for_each(|fact| self.add_fact(client, fact));
             }
+        }
+    }
+
+    fn emit_share_reads(&mut self, client: NodeId, response: &ShareResponse) {
+        let ShareResponse::Fetch { records, .. } = response else { return };
+        for got in records {
+            got.acquired_ranges()
+                .into_iter()
+                .for_each(|range| self.add_fact(client, Fact::shared_records_read(got.partition.clone(), range)));
         }
     }
 
