@@ -203,6 +203,8 @@ fn a_record_waits_for_the_group_of_a_consumer_with_assign() {
         assert_verdict(&scenario("1s"), "read-within 20s", (Kept, None));
         assert_verdict(&scenario("100s"), "read-within 20s", (Broken, Some(Finding::ReadDelay)));
     }
+    let visit = "consumer d topics=t group=g · wait 6s · close d · produce p t · wait 6s";
+    assert_verdict(&format!("{} · {visit}", first("assign=t-0")), "read-all", (Kept, None));
     assert_verdict(include_str!("runs/assign-restart.txt"), "read-within 4s", (Broken, Some(Finding::ReadDelay)));
     assert_verdict(include_str!("runs/assign-then-subscribe.txt"), "read-within 4s", (Kept, None));
     assert_verdict(include_str!("runs/subscribe-then-assign.txt"), "read-within 4s", (Kept, None));

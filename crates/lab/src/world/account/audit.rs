@@ -170,9 +170,10 @@ impl Audit {
         }
     }
 
-    /// Handles the last member leaving a group voluntarily. What its client id reads later is not read for the group.
-    pub(super) fn on_group_left(&mut self, group: &Rc<str>) {
-        self.partitions_of(group).for_each(|progress| progress.members.clear());
+    /// Handles the last member leaving a group voluntarily. What its client id reads later is not read for the group. `stays` selects
+    /// the consumers that read for it without being members.
+    pub(super) fn on_group_left(&mut self, group: &Rc<str>, stays: impl Fn(&NodeId) -> bool) {
+        self.partitions_of(group).for_each(|progress| progress.members.retain(&stays));
     }
 
     /// Processes the next fact. For an external client's acknowledgement, returns the time at which it first sent these records.

@@ -135,7 +135,8 @@ impl ClientAccounting {
 
     /// Handles the last member leaving a group voluntarily. The group is done with each partition that it has fully read.
     pub(super) fn on_group_left(&mut self, group: &Rc<str>) {
-        self.audit.on_group_left(group);
+        // An external consumer with `assign` is recognized again at its next commit.
+        self.audit.on_group_left(group, |node| self.offset_groups.get(node) == Some(group) && !self.outside.contains(node));
         let client = ReportedClient::Group(group.clone());
         for (_, of) in self.partitions.iter_mut() {
             if let Some(reader) = of.readers.get_mut(&client) {
