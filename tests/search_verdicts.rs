@@ -550,3 +550,28 @@ fn the_search_writes_behind_an_open_transaction() {
     let report = search(SearchSpec { promise: Promise::ReadWithin(20 * SECOND), nodes, ..spec(&scenario, &[FaultKind::Kill], 1) });
     assert_eq!(found_faults(&report), ["kill tx"]);
 }
+
+#[test]
+fn a_wait_that_began_in_the_scenario_goes_on_in_the_search() {
+    // Why: the clock began anew at the scenario's end, so a wait of 37 s kept a promise of 30 s.
+    let (limit, reader) = (30 * SECOND, "consumer c topics=orders group=g\nwait 10s\npoll c off\nproduce p1 orders");
+    for (promise, fault, end) in [
+        (Promise::WriteWithin(limit), "cut 1 p1\nsend p1 orders", "heal"),
+        (Promise::OnlineWithin(limit), "kill 1", "start 1"),
+        (Promise::ReadWithin(limit), reader, "poll c on"),
+    ] {
+        let report = search(SearchSpec { promise, ..spec(&format!("{ONE_REPLICA}{fault}\nwait 25s\nafter 10s {end}\n"), &[], 0) });
+        assert_eq!(report.outcome(), SearchOutcome::Broken, "{fault}");
+    }
+}
+
+#[test]
+fn harm_in_the_scenario_is_no_all_clear_and_no_cure() {
+    // Why: the search began after the loss and found none. A remedy that only made the scenario slower seemed to prevent it.
+    let lost = format!("{ONE_REPLICA}produce p1 orders\npower-loss 1\nstart 1\nwait 15s\n");
+    assert_eq!(search(spec(&lost, &[FaultKind::Kill], 1)).outcome(), SearchOutcome::NotTested(NotTestedReason::AlreadyBroken));
+    let faults = "cut 1 3\nafter 60s power-loss 1\nafter 60s power-loss 2\nafter 65s start 1\nafter 65s start 2\n";
+    let pending = format!("{}{faults}produce p1 orders\nwait 55s\n", SAFE.replace("p1\nwait 8s", "p1 acks=1"));
+    let all = remedies(&search(spec(&pending, &[FaultKind::Kill], 1)));
+    assert_eq!(remedy(&all, "acks=all").replay, SearchOutcome::Broken);
+}

@@ -303,6 +303,10 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "most controllers can lose their disks together, and chance then decides whether the metadata survives",
             "컨트롤러 과반이 함께 디스크를 잃을 수 있고, 그러면 메타데이터가 남을지는 우연에 달려 있음",
         ),
+        NotTestedReason::AlreadyBroken => plain(
+            "the promise was already broken before the search began, though no further harm was found",
+            "추가 피해는 발견되지 않았지만, 탐색을 시작하기 전에 이미 조건이 깨짐",
+        ),
         NotTestedReason::NotExercised => {
             plain("nothing that the promise is about happened in any run", "어느 실행에서도 이 조건과 관련된 일이 일어나지 않음")
         }
@@ -338,7 +342,12 @@ pub fn describe_search_evidence(lang: Lang, report: &SearchReport) -> String {
     // Without a violation, the headline names the refusal.
     let refused = evidence.refused.clone().filter(|_| report.found.is_some());
     let refused = refused.map(|line| Rich::plain(&(describe_not_tested(lang, &NotTestedReason::Refused(line)) + ".")));
-    Rich::join_sentences(refused.into_iter().chain([records, struck]).chain(open)).text()
+    let (en, ko) = (
+        "The promise was already broken before the search began, so the explanation may be about that earlier harm.",
+        "탐색을 시작하기 전에 이미 조건이 깨졌으므로, 설명이 그때의 피해에 관한 것일 수 있습니다.",
+    );
+    let earlier = (evidence.is_already_broken && report.found.is_some()).then(|| say(lang, en, ko, &[]));
+    Rich::join_sentences(refused.into_iter().chain(earlier).chain([records, struck]).chain(open)).text()
 }
 
 /// The entry in the "Not tried" list for brokers that did not fail because they add nothing new.

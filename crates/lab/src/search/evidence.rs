@@ -62,6 +62,8 @@ pub enum NotTestedReason {
     },
     /// Most controllers lost their disks together. Whether the metadata survives is then a matter of chance.
     ElectionRace,
+    /// The scenario has broken the promise before the search began, and the search found no further harm.
+    AlreadyBroken,
     /// Nothing that the promise is about happened in any run.
     NotExercised,
 }
@@ -77,6 +79,8 @@ pub struct RefusedLine {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evidence {
     pub refused: Option<RefusedLine>,
+    /// Whether the scenario itself breaks the promise. The runs of the search count only the harm that follows it.
+    pub is_already_broken: bool,
     has_traffic: bool,
     pub acknowledged: u64,
     pub read: u64,
@@ -198,7 +202,9 @@ impl Evidence {
 
     /// Why the faults of a finished search have not tested its promise, if that is so.
     pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
-        if let Some(faults) = &self.undecided {
+        if self.is_already_broken {
+            Some(NotTestedReason::AlreadyBroken)
+        } else if let Some(faults) = &self.undecided {
             Some(NotTestedReason::Undecided { faults: faults.clone() })
         } else if self.has_election_race {
             Some(NotTestedReason::ElectionRace)

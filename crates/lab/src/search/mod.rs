@@ -32,10 +32,11 @@ mod trouble;
 
 use crate::lab::runner;
 use crate::sim::EPOCH;
-use crate::world::account::WorstCase;
+use crate::world::account::{ClientAccounting, WorstCase};
 use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
+use crate::world::promise::Outcome;
 use evidence::{Evidence, NotTestedReason, SearchOutcome};
 use fault::FaultDuration;
 use hash::hash;
@@ -158,9 +159,14 @@ impl FaultSearch {
     /// # Errors
     /// Fails if the spec's scenario, node names, `meanwhile` commands or promise are invalid.
     pub fn new(mut question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
-        let mut scenario = runner::run(&question.scenario);
-        let (evidence, facts) = (Evidence::of_scenario(&scenario), std::mem::take(&mut scenario.facts));
-        let scope = Rc::new(Scope::new(SearchRun::new(scenario.into_world()?, &facts, &question.promise), &mut question)?);
+        let scenario = runner::run(&question.scenario);
+        let (mut evidence, mut earlier) = (Evidence::of_scenario(&scenario), ClientAccounting::default());
+        earlier.on_facts(&scenario.world, &scenario.facts);
+        let world = scenario.into_world()?;
+        // An answer is about the state at the end, which the search goes on to change.
+        evidence.is_already_broken = !matches!(question.promise, Promise::Answer { .. })
+            && question.promise.evaluate(&earlier.report(&world), &world).outcome == Outcome::Broken;
+        let scope = Rc::new(Scope::new(SearchRun::new(world, &earlier, &question.promise), &mut question)?);
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
         let report = SearchReport {

@@ -98,8 +98,13 @@ pub(super) struct SearchRun {
 }
 
 impl SearchRun {
-    /// Creates a run that starts at the world's current time. `facts` are those that led there.
-    pub(super) fn new(world: World, facts: &[TraceEntry], promise: &Promise) -> SearchRun {
+    /// Creates a run that starts at the world's current time. `earlier` is the accounting of the run that led there.
+    pub(super) fn new(world: World, earlier: &ClientAccounting, promise: &Promise) -> SearchRun {
+        let mut account =
+            if promise.needs_readers() { ClientAccounting::begin_after(&world, earlier) } else { ClientAccounting::begin(&world) };
+        if promise.time_limit().is_some() {
+            account.continue_waits(earlier);
+        }
         // Consumers cannot affect whether an acknowledged record is stored. Ignoring them makes more states equal.
         let follows_readers = *promise != Promise::NothingLost;
         let longest = durations::timeouts(&world).last().copied().max(promise.time_limit()).unwrap_or_default();
@@ -107,7 +112,7 @@ impl SearchRun {
         let consumers = world.consumers().filter(|_| follows_readers).map(|(_, consumer)| consumer.client.config());
         let min_duration = consumers.map(|config| config.auto_commit_interval.max(config.heartbeat_interval)).max().unwrap_or_default();
         SearchRun {
-            account: ClientAccounting::begin_after(&world, if promise.needs_readers() { facts } else { &[] }),
+            account,
             follows_readers,
             milestones: ClientMilestones::default(),
             injections: Vec::new(),

@@ -149,6 +149,10 @@ impl RemedyTrials {
             let with_traffic = Schedule { meanwhile: search.report().question.meanwhile.clone(), ..found.clone() };
             replay = with_traffic.run(base).as_ref().map(outcome).filter(|outcome| *outcome == SearchOutcome::Kept).unwrap_or(replay);
         }
+        // A remedy that slows the scenario down can move the harm into it.
+        if search.report().evidence.is_already_broken {
+            replay = SearchOutcome::Broken;
+        }
         let is_about_loss = matches!(promise, Promise::NothingLost | Promise::NothingReadLost | Promise::ReadAll | Promise::EffectOnce);
         let result = RemedyResult {
             index,

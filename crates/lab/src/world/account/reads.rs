@@ -90,8 +90,8 @@ impl ReaderProgress {
 }
 
 impl ClientAccounting {
-    /// Takes over the simulated groups, and consumers without a group, from the accounting of the run so far. Their waits begin anew.
-    pub(super) fn continue_readers(&mut self, world: &World, earlier: ClientAccounting) {
+    /// Takes over the simulated groups, and consumers without a group, from the accounting of the run so far.
+    pub(super) fn continue_readers(&mut self, world: &World, earlier: &ClientAccounting) {
         for (partition, of) in &earlier.partitions {
             for (client, before) in of.readers.iter().filter(|(client, _)| is_independent(&earlier.groups, client)) {
                 if before.owner.or(before.last.map(|(node, _)| node)).is_some_and(|node| earlier.outside.contains(&node)) {
@@ -105,8 +105,8 @@ impl ClientAccounting {
                 (reader.gaps, reader.records) = (before.gaps.clone(), before.records.clone());
             }
         }
-        self.shared.extend(earlier.shared);
-        self.empty_groups = earlier.empty_groups;
+        self.shared.extend(earlier.shared.iter().cloned());
+        self.empty_groups = earlier.empty_groups.clone();
     }
 
     /// The readers that a read from `offset` counts for: the consumer itself and its group, if it has one.
