@@ -432,7 +432,10 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     let question = &report.question;
     match &report.found {
         Some(found) => {
-            writeln!(out, "`{}` is broken by {}:", question.promise, faults(found.steps.len()))?;
+            match found.steps.len() {
+                0 => writeln!(out, "`{}` is broken without any further fault.", question.promise)?,
+                count => writeln!(out, "`{}` is broken by {}:", question.promise, faults(count))?,
+            }
             for step in &found.steps {
                 writeln!(out, "  {}  {} {}", format_clock(step.at), step.line, fault_duration_label(Lang::En, step.lasts))?;
             }

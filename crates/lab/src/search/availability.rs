@@ -52,7 +52,7 @@ pub(super) type Measurement = Vec<(Situation, Micros)>;
 
 /// Measures the first few producers and topics of `traffic`. `found` gives the faults.
 pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -> Vec<Measurement> {
-    let mut known = BTreeSet::new();
+    let (base, mut known) = (&base.with_new_account(), BTreeSet::new());
     let writes = traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic)));
     let wait = |situation, producer: &Rc<str>, send: &SendSpec| {
         let injections = match situation {

@@ -79,7 +79,7 @@ pub struct RefusedLine {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evidence {
     pub refused: Option<RefusedLine>,
-    /// Whether the scenario itself breaks the promise. The runs of the search count only the harm that follows it.
+    /// Whether the scenario itself breaks the promise. The runs of the search then count only the harm that follows it.
     pub is_already_broken: bool,
     has_traffic: bool,
     pub acknowledged: u64,

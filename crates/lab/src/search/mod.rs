@@ -162,11 +162,18 @@ impl FaultSearch {
         let scenario = runner::run(&question.scenario);
         let (mut evidence, mut earlier) = (Evidence::of_scenario(&scenario), ClientAccounting::default());
         earlier.on_facts(&scenario.world, &scenario.facts);
-        let world = scenario.into_world()?;
-        // An answer is about the state at the end, which the search goes on to change.
-        evidence.is_already_broken = !matches!(question.promise, Promise::Answer { .. })
-            && question.promise.evaluate(&earlier.report(&world), &world).outcome == Outcome::Broken;
-        let scope = Rc::new(Scope::new(SearchRun::new(world, &earlier, &question.promise), &mut question)?);
+        let (mut base, promise) = (SearchRun::new(scenario.into_world()?, &question.promise), &question.promise);
+        // An answer is only about the state at the end of a run.
+        if !matches!(promise, Promise::Answer { .. }) {
+            let so_far = earlier.report(&base.world);
+            evidence.is_already_broken = promise.evaluate(&so_far, &base.world).outcome == Outcome::Broken;
+            // The ledger knows all records that can be lost, and a search that copies less for each fork is faster.
+            if !evidence.is_already_broken && *promise != Promise::NothingLost {
+                let is_about_partitions = matches!(promise, Promise::OnlineWithin(_));
+                base.continue_account(earlier, if is_about_partitions { 0 } else { promise.checked_count(&so_far) });
+            }
+        }
+        let scope = Rc::new(Scope::new(base, &mut question)?);
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
         let report = SearchReport {
@@ -389,7 +396,7 @@ impl FaultSearch {
     }
 
     fn on_run_without_faults(&mut self, ActiveRun { run, instants, .. }: &ActiveRun) {
-        self.report.evidence.on_run_without_faults(run);
+        self.report.evidence.on_run_without_faults(&self.scope.trial);
         self.first_faults = instants.iter().flat_map(|instants| instants.cases(&self.scope, run)).collect();
         let square = |case: &FaultAt| FirstFaultCase { fault: case.fault, at: case.when.at - EPOCH, tally: None };
         self.report.squares = self.first_faults.iter().map(square).collect();

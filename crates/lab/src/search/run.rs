@@ -12,7 +12,7 @@ use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise, When};
-use crate::world::promise::PromiseVerdict;
+use crate::world::promise::{Outcome, PromiseVerdict};
 use crate::world::trace::TraceEntry;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -62,6 +62,8 @@ pub(super) struct ClientMilestones {
 pub(super) struct SearchRun {
     pub(super) world: World,
     account: ClientAccounting,
+    /// How many of the records that the promise is checked for were there before the search began.
+    checked_before: u64,
     /// Whether consumers can affect the verdict.
     pub(super) follows_readers: bool,
     pub(super) milestones: ClientMilestones,
@@ -98,13 +100,8 @@ pub(super) struct SearchRun {
 }
 
 impl SearchRun {
-    /// Creates a run that starts at the world's current time. `earlier` is the accounting of the run that led there.
-    pub(super) fn new(world: World, earlier: &ClientAccounting, promise: &Promise) -> SearchRun {
-        let mut account =
-            if promise.needs_readers() { ClientAccounting::begin_after(&world, earlier) } else { ClientAccounting::begin(&world) };
-        if promise.time_limit().is_some() {
-            account.continue_waits(earlier);
-        }
+    /// Creates a run that starts at the world's current time.
+    pub(super) fn new(world: World, promise: &Promise) -> SearchRun {
         // Consumers cannot affect whether an acknowledged record is stored. Ignoring them makes more states equal.
         let follows_readers = *promise != Promise::NothingLost;
         let longest = durations::timeouts(&world).last().copied().max(promise.time_limit()).unwrap_or_default();
@@ -112,7 +109,8 @@ impl SearchRun {
         let consumers = world.consumers().filter(|_| follows_readers).map(|(_, consumer)| consumer.client.config());
         let min_duration = consumers.map(|config| config.auto_commit_interval.max(config.heartbeat_interval)).max().unwrap_or_default();
         SearchRun {
-            account,
+            account: ClientAccounting::begin(&world),
+            checked_before: 0,
             follows_readers,
             milestones: ClientMilestones::default(),
             injections: Vec::new(),
@@ -133,6 +131,16 @@ impl SearchRun {
             awaited: None,
             world,
         }
+    }
+
+    /// Lets the run continue the accounting of its scenario, so that it sees the harm that begins there and ends in the search.
+    pub(super) fn continue_account(&mut self, earlier: ClientAccounting, checked: u64) {
+        (self.account, self.checked_before) = (earlier, checked);
+    }
+
+    /// A copy of the run that counts only what happens from now on.
+    pub(super) fn with_new_account(&self) -> SearchRun {
+        SearchRun { account: ClientAccounting::begin(&self.world), checked_before: 0, ..self.clone() }
     }
 
     /// Applies the `meanwhile` commands. If one is refused, returns its index and the reason.
@@ -363,13 +371,15 @@ impl SearchRun {
         })
     }
 
-    /// What the clients have experienced since the search began.
+    /// What the clients have experienced since the accounting began.
     pub(super) fn report(&self) -> ClientImpactReport {
         self.account.report(&self.world)
     }
 
     pub(super) fn verdict(&self, promise: &Promise) -> PromiseVerdict {
-        promise.evaluate(&self.report(), &self.world)
+        let verdict = promise.evaluate(&self.report(), &self.world);
+        let is_idle = verdict.outcome == Outcome::Kept && verdict.records <= self.checked_before;
+        PromiseVerdict { outcome: if is_idle { Outcome::NotTested } else { verdict.outcome }, ..verdict }
     }
 }
 

@@ -31,6 +31,8 @@ pub(super) struct Scope {
     pub(super) base: SearchRun,
     /// A copy of `base` with the traffic applied.
     pub(super) with_traffic: SearchRun,
+    /// A finished run with the traffic and without faults, which has counted only what followed the scenario.
+    pub(super) trial: SearchRun,
     pub(super) left_out: LeftOut,
 }
 
@@ -50,14 +52,13 @@ impl Scope {
             let traffic = traffic::default_traffic(world, &classifier, spec.topic.as_deref(), &spec.promise);
             (spec.meanwhile, unwritten) = (traffic.commands, traffic.left_out);
         }
-        let mut with_traffic = base.clone();
-        with_traffic.apply_traffic(&spec.meanwhile).map_err(|(index, refusal)| {
+        let (mut with_traffic, mut trial) = (base.clone(), base.with_new_account());
+        with_traffic.apply_traffic(&spec.meanwhile).and_then(|()| trial.apply_traffic(&spec.meanwhile)).map_err(|(index, refusal)| {
             let line = spec.meanwhile.get(index).map(Command::to_string).unwrap_or_default();
             SearchError::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
         })?;
 
         // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.
-        let mut trial = with_traffic.clone();
         while !trial.advance_as_scheduled(usize::MAX) {}
         let partitions = followed_partitions(&classifier, &trial, &spec.meanwhile);
         let mut brokers = brokers_of(&trial.world, &partitions);
@@ -89,7 +90,7 @@ impl Scope {
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
         let (promise, durations, faults) = (spec.promise.clone(), spec.lasts.clone(), faults.into_iter().map(Rc::new).collect());
-        Ok(Scope { promise, faults, durations, timeouts, partitions, nodes, base, with_traffic, left_out })
+        Ok(Scope { promise, faults, durations, timeouts, partitions, nodes, base, with_traffic, trial, left_out })
     }
 
     /// Whether this duration of this fault is in scope.

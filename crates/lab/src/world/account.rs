@@ -84,8 +84,6 @@ type LatestReads = BTreeMap<(i32, Topic, Rc<str>), (u32, i32)>;
 #[derive(Clone, Debug, Default)]
 pub struct ClientAccounting {
     since: Micros,
-    /// The earliest time from which a wait for an ack is counted.
-    waits_from: Micros,
     tallies: Tallies,
     audit: Audit,
     leaders: Leaders,
@@ -137,15 +135,8 @@ pub struct ClientAccounting {
 impl ClientAccounting {
     /// Starts accounting at the world's current time, for all clients that are producing or consuming.
     pub fn begin(world: &World) -> ClientAccounting {
-        ClientAccounting::begin_after(world, &ClientAccounting::default())
-    }
-
-    /// Like [`ClientAccounting::begin`], but takes from the accounting of the run so far what the world does not show: how far groups have read
-    /// whose members are down or rebalancing, and the partitions that a group is expected to read but has no position in.
-    pub(crate) fn begin_after(world: &World, earlier: &ClientAccounting) -> ClientAccounting {
         let mut account = ClientAccounting {
             since: world.now,
-            waits_from: world.now,
             audit: Audit::begin(world),
             leaders: Leaders::begin(world),
             outside: world.outside_clients().map(|(node, _)| *node).collect(),
@@ -207,8 +198,6 @@ impl ClientAccounting {
                 reader.next = reader.next.max(Some(committed.offset));
             }
         }
-        account.audit.continue_share_groups(world, &earlier.audit);
-        account.continue_readers(world, earlier);
         for (partition, of) in account.partitions.iter_mut() {
             for (client, reader) in of.readers.iter_mut() {
                 reader.waits_since = reader.next.filter(|next| *next < of.end && !reader.is_done).map(|_| world.now);
@@ -220,25 +209,6 @@ impl ClientAccounting {
             }
         }
         account
-    }
-
-    /// Counts the ongoing waits and outages from their real beginning, which the accounting of the run so far has seen.
-    pub(crate) fn continue_waits(&mut self, earlier: &ClientAccounting) {
-        (self.waits_from, self.failing, self.committing) = (earlier.waits_from, earlier.failing.clone(), earlier.committing.clone());
-        for (record, open) in self.unacked.iter_mut() {
-            open.since = earlier.unacked.get(record).map_or(open.since, |before| before.since);
-        }
-        for (node, started_at) in self.starting.iter_mut() {
-            *started_at = earlier.starting.get(node).copied().unwrap_or(*started_at);
-        }
-        for (partition, of) in self.partitions.iter_mut() {
-            let Some(before) = earlier.partitions.get(partition) else { continue };
-            for (client, reader) in of.readers.iter_mut() {
-                reader.since = before.readers.get(client).map_or(reader.since, |before| before.since);
-            }
-            of.history = before.history.starting_at(of.readers.values().map(|reader| reader.read_to).min().unwrap_or(0));
-        }
-        self.leaders.continue_outages(&earlier.leaders);
     }
 
     /// Registers a consumer's initial position in a partition, if the position is known.

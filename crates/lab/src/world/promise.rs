@@ -138,7 +138,7 @@ impl Promise {
     }
 
     /// How many records or partitions the run gives the promise to check.
-    fn checked_count(&self, report: &ClientImpactReport) -> u64 {
+    pub(crate) fn checked_count(&self, report: &ClientImpactReport) -> u64 {
         let coverage = &report.coverage;
         match self {
             Promise::NothingLost => coverage.acknowledged,

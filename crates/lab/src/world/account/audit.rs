@@ -115,19 +115,6 @@ impl Audit {
         }
     }
 
-    /// Registers the share groups at the positions that they had reached in the audit of the run so far.
-    pub(super) fn continue_share_groups(&mut self, world: &World, earlier: &Audit) {
-        for (topic, audit) in &earlier.topics {
-            for (index, of) in &audit.partitions {
-                for (group, progress) in of.groups.iter().filter(|(_, progress)| progress.is_share_group) {
-                    let partition = TopicPartition::new(topic, *index);
-                    self.begin_group(world, group, &partition, progress.position, None);
-                    self.group(group, &partition).is_share_group = true;
-                }
-            }
-        }
-    }
-
     fn topic(&mut self, partition: &TopicPartition) -> &mut TopicAudit {
         self.topics.entry(partition.topic.clone()).or_default()
     }

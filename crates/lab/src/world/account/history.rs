@@ -56,11 +56,6 @@ impl History {
         }
     }
 
-    /// A copy with only the stored batches from `offset` on.
-    pub(super) fn starting_at(&self, offset: i64) -> History {
-        History { log: self.log.iter().copied().filter(|batch| batch.last >= offset).collect(), gone: VecDeque::new() }
-    }
-
     pub(super) fn on_overwrite(&mut self, overwrite: Overwrite) {
         for batch in &mut self.gone {
             let mut first = OffsetAndEpoch { epoch: batch.epoch, offset: batch.first };

@@ -115,15 +115,6 @@ impl Leaders {
         leaders
     }
 
-    /// Takes over the beginning of each ongoing outage.
-    pub(super) fn continue_outages(&mut self, earlier: &Leaders) {
-        for (partition, leader) in self.partitions.iter_mut().filter(|(_, leader)| leader.offline_since.is_some()) {
-            if let Some(before) = earlier.partitions.get(partition).filter(|before| before.offline_since.is_some()) {
-                (leader.offline_since, leader.partly_offline_since) = (before.offline_since, before.partly_offline_since);
-            }
-        }
-    }
-
     pub(super) fn on_fact(&mut self, now: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) {
         // Only brokers report their start. A client is known from its first fact on.
         let named = if let Fact::LinkCut { to, .. } = fact { *to } else { *node };

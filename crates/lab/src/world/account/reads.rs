@@ -6,7 +6,6 @@ use super::report::{ClientWait, ReportedClient, Reread};
 use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
-use crate::world::World;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
 use std::ops::Range;
@@ -90,25 +89,6 @@ impl ReaderProgress {
 }
 
 impl ClientAccounting {
-    /// Takes over the simulated groups, and consumers without a group, from the accounting of the run so far.
-    pub(super) fn continue_readers(&mut self, world: &World, earlier: &ClientAccounting) {
-        for (partition, of) in &earlier.partitions {
-            for (client, before) in of.readers.iter().filter(|(client, _)| is_independent(&earlier.groups, client)) {
-                if before.owner.or(before.last.map(|(node, _)| node)).is_some_and(|node| earlier.outside.contains(&node)) {
-                    continue;
-                }
-                let readers = &mut self.partition(world, partition).readers;
-                let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress { since: world.now, ..before.clone() });
-                if reader.read_to < before.read_to {
-                    (reader.read_to, reader.furthest) = (before.read_to, before.furthest);
-                }
-                (reader.gaps, reader.records) = (before.gaps.clone(), before.records.clone());
-            }
-        }
-        self.shared.extend(earlier.shared.iter().cloned());
-        self.empty_groups = earlier.empty_groups.clone();
-    }
-
     /// The readers that a read from `offset` counts for: the consumer itself and its group, if it has one.
     pub(super) fn readers_of(
         &self,

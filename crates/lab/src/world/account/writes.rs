@@ -48,12 +48,7 @@ impl ClientAccounting {
                 self.tallies.producer(node);
                 self.unacked.insert(
                     *record,
-                    UnackedRecord {
-                        partition: partition.clone(),
-                        key: key.clone(),
-                        since: self.waits_from.max(*sent_at),
-                        is_stored: false,
-                    },
+                    UnackedRecord { partition: partition.clone(), key: key.clone(), since: self.since.max(*sent_at), is_stored: false },
                 );
             }
             Fact::RecordAcknowledged { record, partition, offset, sent_at, .. } => {
@@ -82,7 +77,7 @@ impl ClientAccounting {
                 let since = writes.cut_off_at.take().filter(|cut_off_at| *cut_off_at <= at - age).map_or(at, |_| at - age);
                 if writes.waits_since.is_none() {
                     // A timestamp from before the run is an event time. Without a reliable one, any fault may have held the record back.
-                    let timestamp = Some(at - age).filter(|timestamp| *timestamp >= self.waits_from.max(EPOCH));
+                    let timestamp = Some(at - age).filter(|timestamp| *timestamp >= self.since.max(EPOCH));
                     let first_fault = self.faults.first().map(|fault| fault.at).filter(|_| *may_be_older || timestamp.is_none());
                     // Each ack ends the time without one.
                     writes.created_at = timestamp.into_iter().chain(first_fault).min().map(|from| from.max(writes.acknowledged_at));
@@ -192,12 +187,12 @@ impl ClientAccounting {
         }
         self.tallies.acks.record_event(when.at);
         self.tallies.count(partition, Some(ReportedClient::Producer(node)), |tally| tally.acknowledged += count);
-        self.tallies.add_ack_wait(node, ClientWait::new(Some(partition), from.max(self.waits_from), when.at), Some(when.fact));
+        self.tallies.add_ack_wait(node, ClientWait::new(Some(partition), from.max(self.since), when.at), Some(when.fact));
     }
 
     /// Handles a failed write. The time without an ack goes on from the first failed write of the series.
     fn on_failure(&mut self, node: NodeId, partition: Option<&TopicPartition>, sent_at: Micros, when: FactAt) {
-        let own = ClientWait::new(partition, sent_at.max(self.waits_from), when.at);
+        let own = ClientWait::new(partition, sent_at.max(self.since), when.at);
         let failures = self.failing.entry((node, partition.cloned())).or_insert_with(|| own.clone());
         (failures.from, failures.to) = (failures.from.min(own.from), own.to);
         self.tallies.add_ack_wait(node, failures.clone(), Some(when.fact));
@@ -221,7 +216,7 @@ impl ClientAccounting {
             self.failing.iter().filter(|((node, _), _)| world.is_up(*node)).map(|((node, _), failures)| (*node, failures.clone()));
         let running = world.producers().filter(|(node, _)| world.is_up(**node));
         let blocked =
-            running.filter_map(|(node, of)| Some((*node, ClientWait::new(None, of.client.blocked_since()?.max(self.waits_from), now))));
+            running.filter_map(|(node, of)| Some((*node, ClientWait::new(None, of.client.blocked_since()?.max(self.since), now))));
         let pending: Vec<_> = self.ack_waits(now).into_iter().chain(blocked).collect();
         pending.iter().for_each(|(node, wait)| tallies.add_pending(*node, wait));
         for (node, wait) in pending.into_iter().chain(failing) {
