@@ -568,9 +568,10 @@ fn a_wait_that_began_in_the_scenario_goes_on_in_the_search() {
 #[test]
 fn a_retry_in_the_search_repeats_a_record_of_the_scenario() {
     // Why: the search did not know the first copy, which was stored before it began.
-    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p enable.idempotence=false\nwait 12s\nproduce p t\ncut 1 2\nwait 1s\n\
-        kill 3\nsend p t count=2\nwait 40ms\nafter 1s heal\nafter 5s start 3\n";
-    let report = search(SearchSpec { promise: Promise::StoredOnce, ..spec(scenario, &[], 0) });
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p enable.idempotence=false\nwait 12s\nproduce p t\nwait 1s\n\
+        cut 1 2\nwait 1s\nkill 3\nsend p t count=2\nwait 40ms\n";
+    let meanwhile = vec![Command::parse("after 50s send p t").expect("a command")];
+    let report = search(SearchSpec { promise: Promise::StoredOnce, meanwhile, ..spec(scenario, &[], 0) });
     assert_eq!(report.outcome(), SearchOutcome::Broken);
 }
 
