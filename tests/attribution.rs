@@ -237,3 +237,27 @@ fn a_long_backlog_does_not_hide_a_wait() {
         · poll c off · rate p t 200/s · wait 90s · rate p off · poll c on · wait 10s";
     assert_verdict(scenario, "read-within 70s", (Broken, Some(Finding::ReadDelay)));
 }
+
+#[test]
+fn a_producer_without_offsets_may_or_may_not_belong_to_a_pipeline() {
+    // Why: its commits were ignored, so a repeated input went unnoticed. Its aborts were blamed on a pipeline that only filters.
+    let consumer = |name| format!("consumer {name} topics=in group=g auto.offset.reset=earliest enable.auto.commit=false · wait 5s");
+    let scenario = |rest: &str| {
+        format!(
+            "cluster brokers=3 · topic in · topic out · producer p · producer x transactional.id=x · producer y transactional.id=y \
+             · produce p in key=a · {} · {rest} · wait 1s",
+            consumer("c")
+        )
+    };
+    let output = |producer, value| format!("begin {producer} · produce {producer} out key=a value={value}");
+    let again = format!("{} · commit x · close c · {} · {} · offsets y d · commit y", output("x", 1), consumer("d"), output("y", 2));
+    assert_verdict(&scenario(&again), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    let filter = format!(
+        "{} · offsets y c · commit y · produce p in key=b count=2 · wait 1s · begin x · produce x out key=z count=2 · abort x \
+         · {} · offsets y c · commit y",
+        output("y", 1),
+        output("y", 2)
+    );
+    assert_verdict(&scenario(&filter), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert!(run(&scenario(&filter.replace("x out", "x other"))).review().has_passed());
+}

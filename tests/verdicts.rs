@@ -345,7 +345,8 @@ fn a_pipeline_must_read_or_send_again_after_an_abort() {
     let too_far = format!("{PIPELINE} · produce seed in value=b · wait 1s · abort tx · seek c1 in-0 1 · wait 1s · begin tx · {next}");
     assert_verdict(&too_far, "effect-once", (Broken, Some(Finding::NoEffect)));
     let other = "producer ty transactional.id=u · begin ty · produce seed in value=b · wait 1s · produce ty out value=B · offsets ty c1 · commit ty";
-    assert_verdict(&format!("{PIPELINE} · abort tx · {other} · wait 2s"), "effect-once", (Broken, Some(Finding::NoEffect)));
+    // The aborting producer has never committed offsets, so it may also belong to another application.
+    assert_verdict(&format!("{PIPELINE} · abort tx · {other} · wait 2s"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     let refused = PIPELINE.replace("begin tx", "on Produce out error INVALID_RECORD · begin tx");
     assert_verdict(&format!("{refused} · abort tx · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     // An application can read its input again and drop it as seen, or commit its offset before its output.

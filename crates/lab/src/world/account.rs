@@ -337,12 +337,10 @@ impl ClientAccounting {
             | Fact::ShareRecordsDelivered { group, partition, end: next, .. } => {
                 self.on_share_position(at, group, partition, *next);
             }
-            Fact::RecordsShared { group, first_offset, last_offset, change: ShareChange::Acquired { deliveries }, .. } => {
-                if *deliveries > 1 {
-                    let count = (last_offset - first_offset + 1) as u64;
-                    self.tallies.clients.entry(ReportedClient::Group(group.clone())).or_default().read_twice += count;
-                    self.tallies.findings.add(Finding::ReadTwice, count, None);
-                }
+            Fact::RecordsShared { group, first_offset, last_offset, change: ShareChange::Acquired { deliveries: 2.. }, .. } => {
+                let count = (last_offset - first_offset + 1) as u64;
+                self.tallies.clients.entry(ReportedClient::Group(group.clone())).or_default().read_twice += count;
+                self.tallies.findings.add(Finding::ReadTwice, count, None);
             }
             Fact::PartitionsAssigned { group, partitions, .. } => self.on_assigned(at, node, group, partitions),
             Fact::ReadsForGroup { group, partitions } => self.on_reads_for_group(at, node, group, partitions),

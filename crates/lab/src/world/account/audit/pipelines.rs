@@ -94,6 +94,7 @@ impl<'a> Pipelines<'a> {
         let mut by_producer = BTreeMap::<i64, BTreeSet<u64>>::new();
         commits().for_each(|commit| _ = by_producer.entry(commit.producer_id).or_default().insert(commit.when.fact));
         let commit_of = |batch: &TransactionalBatch| by_producer.get(&batch.producer_id)?.range(batch.appended.fact..).next().copied();
+        let without_offsets: Vec<_> = committed.clone().filter(|batch| commit_of(batch).is_none()).collect();
         let mut first_outputs = BTreeMap::<u64, u64>::new();
         for (commit, output) in committed.filter_map(|batch| Some((commit_of(batch)?, batch.appended.fact))) {
             first_outputs.entry(commit).and_modify(|first| *first = output.min(*first)).or_insert(output);
@@ -110,6 +111,9 @@ impl<'a> Pipelines<'a> {
         let mut suspects = Vec::new();
         for input in self.inputs {
             find_overlapping_commits(input, &duplicating, findings);
+            // Output that was committed without offsets may come from input that the group then read again.
+            let mut other_output = without_offsets.iter().filter(|batch| !self.is_input(input.group, batch));
+            let is_read_again = other_output.any(|batch| input.progress.rewinds.last() > Some(&batch.appended.fact));
             // A group that goes back after a crash may only repeat what it had fetched ahead, unless a transaction commits no new offset.
             // Equal outputs are suspect even without that, because an application can repeat a batch from memory when its commit times out.
             // A surplus of outputs may belong to input whose offset the transaction left out. If no transaction has any output, the effects
@@ -122,6 +126,7 @@ impl<'a> Pipelines<'a> {
                     && first_output.is_some_and(|first| input.progress.rewinds.iter().any(|at| (*first..commit.when.fact).contains(at)));
                 self.outputs.is_empty()
                     || has_started_over
+                    || is_read_again
                     || duplicating.contains(&commit.producer_id)
                     || repeating.contains(&commit.producer_id)
                     || (input.progress.has_gone_back() && (is_idle || omitting_offsets.contains(&commit.producer_id)))
@@ -151,7 +156,9 @@ impl<'a> Pipelines<'a> {
         for (number, batch) in events {
             // Another producer may take over the input. If the aborting one has never committed, any input can be its own.
             let aborting = batch.map(|batch| batch.producer_id).filter(|id| self.inputs.iter().any(|input| input.producers.contains(id)));
-            let inputs = self.inputs.iter().filter(|input| !input.has_unattributed_reads);
+            let is_upstream = |input: &Input| aborting.is_none() && batch.is_some_and(|batch| self.is_input(input.group, batch));
+            let inputs = self.inputs.iter().filter(|input| !input.has_unattributed_reads && !is_upstream(input));
+            let may_be_unrelated = aborting.is_none();
             for input in inputs.filter(|input| aborting.is_none_or(|id| input.producers.contains(&id))) {
                 let next = input.advances.get(input.advances.partition_point(|(_, commit)| commit.when.fact < number));
                 let Some((producer, commit)) = next.filter(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < number)) else {
@@ -180,6 +187,8 @@ impl<'a> Pipelines<'a> {
                     {
                         Finding::UncertainEffect
                     }
+                    (Some(batch), true) if may_be_unrelated && self.may_write_to(*producer, batch) => Finding::PossibleOmission,
+                    (Some(_), true) if may_be_unrelated => Finding::UncertainEffect,
                     (Some(batch), true) if batch.digests.is_some() && is_certain(batch) => Finding::NoEffect,
                     (Some(batch), true) if batch.digests.is_some() => Finding::PossibleOmission,
                     (None, false) => continue,
@@ -197,6 +206,17 @@ impl<'a> Pipelines<'a> {
                 input.report(findings, Finding::UncertainEffect, commit.offsets.clone(), commit);
             }
         }
+    }
+
+    /// Whether a batch was written to a topic that the group reads.
+    fn is_input(&self, group: &Rc<str>, batch: &TransactionalBatch) -> bool {
+        self.inputs.iter().any(|input| input.group == group && input.partition.topic == batch.topic)
+    }
+
+    /// Whether a producer has committed output to the topic of a batch, or none at all.
+    fn may_write_to(&self, producer: i64, batch: &TransactionalBatch) -> bool {
+        let mut own = self.batches(TransactionOutcome::Committed).filter(|own| own.producer_id == producer).peekable();
+        own.peek().is_none() || own.any(|own| own.topic == batch.topic)
     }
 
     fn has_gone_back(&self, group: &Rc<str>) -> bool {
