@@ -261,3 +261,14 @@ fn a_producer_without_offsets_may_or_may_not_belong_to_a_pipeline() {
     assert_verdict(&scenario(&filter), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     assert!(run(&scenario(&filter.replace("x out", "x other"))).review().has_passed());
 }
+
+#[test]
+fn a_report_names_the_uncommitted_records_that_were_read_or_passed() {
+    // Why: these records were silently left out of both promises, although a `read_uncommitted` consumer processes them like any other.
+    let open = "cluster brokers=3 · topic t replicas=1 flush.messages=2 · producer p transactional.id=t · consumer c topics=t group=g · wait 10s \
+        · begin p · produce p t · commit p · wait 1s";
+    let lost = format!("{open} · begin p · produce p t · wait 1s · power-loss 1 · start 1 · wait 2m");
+    assert_says(&run(&format!("{lost} · promise nothing-read-lost")), &["Not checked: 1 record that consumers read from open or aborted"]);
+    let passed = format!("{open} · close c · begin p · produce p t · reset g t-0@3 · start c · wait 10s");
+    assert_verdict(&passed, "read-all", (NotTested, Some(Finding::Unread)));
+}

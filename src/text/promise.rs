@@ -65,6 +65,13 @@ pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(Nod
         let (en, ko) = finding_template(Finding::MissingWithoutAck, false, false);
         sentences.push(say(lang, en, ko, &[Arg::Text(&verdict.missing_without_ack)]));
     }
+    if verdict.uncommitted_reads > 0 {
+        let (en, ko) = (
+            "Not checked: %0 record|s that consumers read from open or aborted transactions.",
+            "열려 있거나 중단된 트랜잭션에서 읽은 레코드 %0개는 검사하지 않았습니다.",
+        );
+        sentences.push(say(lang, en, ko, &[Arg::Text(&verdict.uncommitted_reads)]));
+    }
     Rich::join_sentences(sentences)
 }
 

@@ -35,6 +35,8 @@ pub struct PromiseVerdict {
     pub again: Option<Reread>,
     /// For [`Promise::NothingLost`], the number of records that were sent with acks=0 and are not stored.
     pub missing_without_ack: u64,
+    /// For [`Promise::NothingReadLost`], the number of records that were read but are not covered, because they were never committed.
+    pub uncommitted_reads: u64,
     /// For [`Promise::Answer`], the output of `describe` at the end of the run.
     pub answer: Vec<String>,
 }
@@ -82,6 +84,7 @@ impl Promise {
             worst: shown.or(self.wait_limit().map(|(wait, _)| wait)).and_then(|finding| findings.worst(finding)).cloned(),
             again: report.largest_reread.clone().filter(|_| finding == Some(Finding::ReadTwice)),
             missing_without_ack: if *self == Promise::NothingLost { findings.count(Finding::MissingWithoutAck) } else { 0 },
+            uncommitted_reads: if *self == Promise::NothingReadLost { report.coverage.uncommitted_reads } else { 0 },
             answer: Vec::new(),
         };
         if let Promise::Answer { what, answer: expected } = self {

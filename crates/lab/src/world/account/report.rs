@@ -155,6 +155,8 @@ pub struct Coverage {
     /// The distinct records that were acknowledged, and those that were read. Records of transactions count once they are committed.
     pub acknowledged: u64,
     pub read: u64,
+    /// The records of open or aborted transactions that were read. `read` does not include them.
+    pub uncommitted_reads: u64,
     /// The partitions that records were appended to.
     pub written_partitions: u64,
     /// The partitions that were watched for a leader.

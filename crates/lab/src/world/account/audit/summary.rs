@@ -274,6 +274,7 @@ impl<'a> Fates<'a> {
         summary.add_losses(partition, &self.losses);
         summary.coverage.stored += self.stored.without(&self.open).len();
         summary.coverage.read += self.read.len();
+        summary.coverage.uncommitted_reads += audit.read.len() - self.read.len();
         summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
         summary.coverage.aborted_before_readers += self.aborted.without(&self.losses.gone).within(0..audit.committed_reads_end).len();
@@ -353,6 +354,8 @@ impl<'a> Fates<'a> {
         let mut behind = unread.within(position..self.audit.high_watermark);
         // With acks=1, an acknowledged record can stay above the high watermark, where no group can read it.
         behind.add_all(&unread.within(position..i64::MAX).intersection(&self.acknowledged));
+        // The group has passed these records, and will have skipped them if their transaction commits.
+        behind.add_all(&from_start(&self.open).intersection(&self.stored).without(&read).within(0..position));
         let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
         let is_reading = progress.is_share_group || progress.members.last().is_some_and(|owner| world.is_up(*owner));
         let is_in_flight = is_reading && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
