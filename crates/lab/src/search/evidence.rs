@@ -80,6 +80,7 @@ pub struct RefusedLine {
 pub struct Evidence {
     pub refused: Option<RefusedLine>,
     /// Whether the scenario itself breaks the promise. The runs of the search then count only the harm that follows it.
+    #[serde(default)]
     pub is_already_broken: bool,
     has_traffic: bool,
     pub acknowledged: u64,

@@ -357,8 +357,8 @@ impl SearchRun {
         !self.is_settling || self.changed_at == self.world.now
     }
 
-    /// Whether the search has wiped the disks of most controllers, but not all, at once. Chance then decides whether they elect one of themselves before
-    /// they hear of a controller that still has the metadata.
+    /// Whether the search has wiped the disks of most controllers, but not all, at once. Chance then decides whether they elect one of
+    /// themselves before they hear of a controller that still has the metadata.
     pub(super) fn has_election_race(&self) -> bool {
         let world = &self.world;
         let wipes = || self.injections.iter().filter(|injection| injection.fault.kind == FaultKind::LoseDisk);
