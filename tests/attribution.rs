@@ -272,3 +272,22 @@ fn a_report_names_the_uncommitted_records_that_were_read_or_passed() {
     let passed = format!("{open} · close c · begin p · produce p t · reset g t-0@3 · start c · wait 10s");
     assert_verdict(&passed, "read-all", (NotTested, Some(Finding::Unread)));
 }
+
+#[test]
+fn a_second_copy_that_was_read_is_not_called_uncommitted() {
+    // Why: the report spoke of open or aborted transactions in a run without any.
+    let run = run("cluster brokers=3 · topic t replicas=1 · producer p enable.idempotence=false · consumer c topics=t group=g · wait 10s \
+        · on Produce t lose response · produce p t · wait 1m · promise nothing-read-lost · promise stored-once");
+    assert_says(&run, &["1 duplicate stored", "1 record read, none lost.\n"]);
+}
+
+#[test]
+fn a_log_that_continues_in_a_lower_epoch_is_out_of_order() {
+    // Why: the order of a log was taken from its epochs. Here the leader ends with `0e3 new · 1e3 new · 2e3 new · 3e2 old`.
+    let scenario = "cluster brokers=3 profile=2.3-zk truncate=kip101 unclean.leader.election.enable=true uneven=on seed=53 \
+        offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 · topic t replicas=1,2 · producer p1 \
+        · producer p2 transactional.id=x · begin p2 · produce p2 t key=k value=one · commit p2 · begin p2 · produce p2 t key=k value=two \
+        · power-loss 1 · start 1 · produce p1 t key=k value=old · kill 2 · produce p1 t key=k value=new count=3 \
+        · start 2 · stop 1 · start 1 · wait 5m";
+    assert_verdict(scenario, "key-order", (Broken, Some(Finding::OutOfOrder)));
+}

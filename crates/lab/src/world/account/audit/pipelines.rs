@@ -133,7 +133,9 @@ impl<'a> Pipelines<'a> {
                     || (with_surplus.contains(&commit.producer_id) && self.has_gone_back(input.group))
                     || (is_idle && (commit.follows_other_producer || first_output.is_some()))
             };
-            suspects.extend(input.progress.transactional_commits.iter().find(is_suspect).map(|commit| (input, commit)));
+            let mut commits = input.progress.transactional_commits.iter().filter(is_suspect);
+            let after_rewind = commits.clone().find(|commit| input.progress.rewinds.first().is_some_and(|at| *at < commit.when.fact));
+            suspects.extend(after_rewind.or_else(|| commits.next()).map(|commit| (input, commit)));
         }
         // The report should name a partition that was read again, if there is one.
         let has_gone_back = suspects.iter().any(|(input, _)| input.progress.has_gone_back());

@@ -216,14 +216,19 @@ impl Records {
             .map(|identity| (&self.records[identity].copies[..], matches!(identity, Identity::Content(_))))
     }
 
-    /// The records whose first copy follows the first copy of a later record with the same key.
-    pub(super) fn reorderings(&self, counts: &impl Fn(&StoredCopy) -> bool) -> Vec<Reordering> {
+    /// The records whose first copy follows the first copy of a later record with the same key. In the partitions
+    /// `with_falling_epochs`, the order of the log is not that of the appends.
+    pub(super) fn reorderings(&self, counts: &impl Fn(&StoredCopy) -> bool, with_falling_epochs: &[i32]) -> Vec<Reordering> {
         let mut found = Vec::new();
-        for history in self.keys.values().filter(|history| history.is_suspect) {
+        for ((.., partition), history) in &self.keys {
+            let has_falling_epochs = with_falling_epochs.contains(partition);
+            if !history.is_suspect && !has_falling_epochs {
+                continue;
+            }
             let copy = |(identity, sequence, index): &(Identity, u64, usize)| (*identity, *sequence, self.records[identity].copies[*index]);
             let mut copies: Vec<_> = history.appends.iter().map(copy).filter(|(.., copy)| counts(copy)).collect();
             // After an unclean election, new records can take the offsets of deleted ones, so the epoch comes first.
-            copies.sort_by_cached_key(|(.., copy)| copy.position);
+            copies.sort_by_cached_key(|(.., copy)| (if has_falling_epochs { 0 } else { copy.position.epoch }, copy.position.offset));
             let (mut seen, mut latest) = (BTreeSet::new(), None::<(u64, &TrackedRecord)>);
             for (identity, sequence, copy) in copies.into_iter().filter(|(identity, ..)| seen.insert(*identity)) {
                 let record = &self.records[&identity];

@@ -5,6 +5,7 @@ use super::pipelines::{Input, Pipelines};
 use super::records::{Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
+use crate::kafka::log::Log;
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, SECOND, SortedMap};
 use crate::world::World;
@@ -175,7 +176,9 @@ impl TopicAudit {
             }
             summary.tallies.findings.add(if is_certain { Finding::StoredTwice } else { Finding::EqualContents }, 1, Some(case));
         }
-        for Reordering { copy, is_certain } in self.records.reorderings(&counts) {
+        let with_falling_epochs: Vec<i32> =
+            fates.iter().filter(|(_, of)| of.has_falling_epochs(summary.world)).map(|(index, _)| *index).collect();
+        for Reordering { copy, is_certain } in self.records.reorderings(&counts, &with_falling_epochs) {
             let case = case(&copy);
             if is_certain {
                 summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.out_of_order += 1);
@@ -274,7 +277,7 @@ impl<'a> Fates<'a> {
         summary.add_losses(partition, &self.losses);
         summary.coverage.stored += self.stored.without(&self.open).len();
         summary.coverage.read += self.read.len();
-        summary.coverage.uncommitted_reads += audit.read.len() - self.read.len();
+        summary.coverage.uncommitted_reads += audit.read.len() - audit.read.without(&self.aborted).without(&self.open).len();
         summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
         summary.coverage.aborted_before_readers += self.aborted.without(&self.losses.gone).within(0..audit.committed_reads_end).len();
@@ -400,13 +403,23 @@ impl<'a> Fates<'a> {
         self.audit.reads_without_group.iter().filter(|(node, _)| summary.is_external(**node)).map(|(_, reads)| reads)
     }
 
+    fn leader_log<'w>(&self, world: &'w World) -> Option<&'w Log> {
+        world.brokers.get(&world.leader(&self.partition).filter(|_| !self.is_deleted)?)?.log(&self.partition)
+    }
+
+    /// Whether the leader's log has a record behind one of a later epoch. This can happen before KIP-279.
+    fn has_falling_epochs(&self, world: &World) -> bool {
+        let falls = |records: &RecordSet| records.ranges().zip(records.ranges().skip(1)).any(|(older, newer)| newer.from < older.to);
+        let held_by = |log| self.stored.without(&self.stored.missing_in(log)).without(&self.stored.at_removed_offsets(log));
+        falls(&self.stored) && self.leader_log(world).is_some_and(|log| falls(&held_by(log)))
+    }
+
     /// Leaves out the records that compaction has removed. A consumer need not read those.
     fn not_compacted(&self, world: &World, records: RecordSet) -> RecordSet {
         if !self.audit.was_compacted {
             return records;
         }
-        let leader = world.leader(&self.partition).filter(|_| !self.is_deleted);
-        let Some(log) = leader.and_then(|leader| world.brokers.get(&leader)?.log(&self.partition)) else { return RecordSet::default() };
+        let Some(log) = self.leader_log(world) else { return RecordSet::default() };
         let is_kept = |offset| log.batches(offset, offset + 1).flat_map(|batch| batch.iter()).any(|(at, _)| at == offset);
         records.iter().filter(|position| position.offset < log.start_offset() || is_kept(position.offset)).map(Into::into).collect()
     }
