@@ -291,3 +291,31 @@ fn a_log_that_continues_in_a_lower_epoch_is_out_of_order() {
         · start 2 · stop 1 · start 1 · wait 5m";
     assert_verdict(scenario, "key-order", (Broken, Some(Finding::OutOfOrder)));
 }
+
+#[test]
+fn a_leader_whose_log_directory_has_failed_is_no_leader() {
+    // Why: the broker keeps running and stays the leader in the metadata, so the partition counted as online while it refused every write.
+    for record in ["", "· produce p a partition=1"] {
+        let scenario = format!(
+            "cluster brokers=3 log.dirs=a,b · topic a replicas=1,2,3/1,2,3 · producer p · wait 10s {record} \
+            · kill 3001 · lose-dir 1 b · wait 25s · start 3001 · wait 30s"
+        );
+        assert_verdict(&scenario, "online-within 10s", (Broken, Some(Finding::Offline)));
+        assert_verdict(&scenario, "online-within 40s", (Kept, None));
+    }
+}
+
+#[test]
+fn a_record_of_a_deleted_topic_does_not_count_for_the_new_one() {
+    // Why: a consumer that had fetched `old` at offset 0 was credited with offset 0 of the new topic. That hid a skip, or feigned a reread.
+    let recreated = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g auto.offset.reset=earliest \
+        · wait 8s · freeze c · produce p t value=old · delete t · topic t replicas=1,2,3";
+    let skipped = format!("{recreated} · produce p t value=new count=2 · thaw c · wait 1m");
+    for promise in ["read-all", "read-within 10s"] {
+        assert_verdict(&skipped, promise, (Broken, Some(Finding::Skipped)));
+    }
+    let each_once = format!("{recreated} · wait 1s · thaw c · wait 1s · produce p t value=new · wait 1m");
+    for promise in ["read-all", "read-once"] {
+        assert_verdict(&each_once, promise, (Kept, None));
+    }
+}

@@ -390,7 +390,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             controller(en, ko, &[Broker(*to), Code(partition), Text(leader_epoch)])
         }
         Fact::IsrChanged { from, to, .. } => controller("ISR %0 → %1", "ISR %0 → %1", &[Ids(from), Ids(to)]),
-        Fact::TopicCreated { topic, partitions, replication_factor } => controller(
+        Fact::TopicCreated { topic, partitions, replication_factor, .. } => controller(
             "creates topic %0: %1 partition|s × %2 replica|s",
             "토픽 %0 생성: 파티션 %1개 × 복제본 %2개",
             &[Code(topic), Text(partitions), Text(replication_factor)],

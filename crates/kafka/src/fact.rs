@@ -7,7 +7,7 @@ use super::errors::{ErrorCode, Exception};
 use super::fault::RequestFault;
 use super::protocol::{Api, CallError, Isolation};
 use super::record::{
-    BatchKind, BatchRecords, Digests, NO_PRODUCER_ID, OffsetRange, RecordBatch, RecordId, Topic, TopicPartition, is_internal,
+    BatchKind, BatchRecords, Digests, NO_PRODUCER_ID, OffsetRange, RecordBatch, RecordId, Topic, TopicId, TopicPartition, is_internal,
 };
 use crate::sim::{Micros, NodeId, ShortVec};
 use serde::{Deserialize, Serialize};
@@ -133,6 +133,8 @@ pub enum Fact {
     /// A consumer received records.
     RecordsRead {
         partition: TopicPartition,
+        /// The id of the topic from which the records were fetched. It is not reported for a member of a share group.
+        topic_id: Option<TopicId>,
         first_offset: i64,
         last_offset: i64,
         records: i32,
@@ -291,7 +293,7 @@ pub enum Fact {
     /// The ISR of a partition changed.
     IsrChanged { partition: TopicPartition, from: Vec<i32>, to: Vec<i32> },
     /// A topic was created.
-    TopicCreated { topic: Topic, partitions: i32, replication_factor: i32 },
+    TopicCreated { topic: Topic, id: TopicId, partitions: i32, replication_factor: i32 },
     /// A topic was deleted.
     TopicDeleted { topic: Topic },
     /// A topic got more partitions.
@@ -325,8 +327,8 @@ pub enum Fact {
     DiskLost,
     /// A replica lost the end of its log.
     DataLost { partition: TopicPartition, from: i64, to: i64 },
-    /// A log directory failed.
-    DirectoryFailed { broker: i32, directory: Rc<str> },
+    /// A log directory failed. The broker no longer serves the `partitions` that were in it.
+    DirectoryFailed { broker: i32, directory: Rc<str>, partitions: Vec<TopicPartition> },
     /// A disk's write latency changed.
     DiskSlowed { latency: Micros },
     /// A process was paused.
@@ -419,7 +421,15 @@ impl Fact {
     pub fn shared_records_read(partition: TopicPartition, range @ OffsetRange { from, to, .. }: OffsetRange) -> Fact {
         // The isolation level is a setting of the group, which the member does not know.
         let (ranges, isolation) = ([range].into(), Isolation::HighWatermark);
-        Fact::RecordsRead { partition, first_offset: from, last_offset: to - 1, records: (to - from) as i32, ranges, isolation }
+        Fact::RecordsRead {
+            partition,
+            topic_id: None,
+            first_offset: from,
+            last_offset: to - 1,
+            records: (to - from) as i32,
+            ranges,
+            isolation,
+        }
     }
 
     /// The partition that the fact is about, if any.

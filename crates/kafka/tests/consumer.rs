@@ -198,6 +198,7 @@ impl ConsumerHarness {
         };
         let fetched = FetchedPartition {
             partition: one.partition.clone(),
+            topic_id: one.topic_id,
             error,
             high_watermark: one.fetch_offset + i64::from(count),
             last_stable_offset: -1,

@@ -175,10 +175,10 @@ impl Broker {
         let id = self.disk.directories[index].id;
         self.disk.directories[index].online = false;
         self.disk.clean_shutdown_epoch = None;
-        out.fact(Fact::DirectoryFailed { broker: self.id, directory: self.disk.directories[index].name.clone() });
         self.disk.logs.retain(|_, (_, log)| log.directory != id);
         let gone: Vec<TopicPartition> =
             self.replicas.iter().filter(|(_, r)| r.log.directory == id).map(|(partition, _)| partition.clone()).collect();
+        out.fact(Fact::DirectoryFailed { broker: self.id, directory: self.disk.directories[index].name.clone(), partitions: gone.clone() });
         for partition in gone {
             let was_leader = self.replicas.get(&partition).is_some_and(|r| r.leader_state().is_some());
             self.offline.push(partition.clone());

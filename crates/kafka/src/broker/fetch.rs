@@ -6,7 +6,7 @@ use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fetch_session::{CachedPartition, FetchSession};
 use crate::protocol::{BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, Request, Response};
-use crate::record::TopicPartition;
+use crate::record::{TopicId, TopicPartition};
 use crate::sim::network::Ticket;
 use crate::sim::{Micros, ShortVec};
 use serde::{Deserialize, Serialize};
@@ -258,6 +258,7 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
     let log = &replica.log;
     let mut answer = FetchedPartition {
         partition: p.partition.clone(),
+        topic_id: replica.topic_id,
         error: ErrorCode::None,
         high_watermark: replica.high_watermark,
         last_stable_offset: replica.last_stable_offset(),
@@ -295,6 +296,7 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
 pub(super) fn partition_error(partition: &TopicPartition, error: ErrorCode) -> FetchedPartition {
     FetchedPartition {
         partition: partition.clone(),
+        topic_id: TopicId::default(),
         error,
         high_watermark: -1,
         last_stable_offset: -1,

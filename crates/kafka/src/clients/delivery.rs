@@ -2,11 +2,12 @@
 
 use crate::fact::Fact;
 use crate::protocol::{FetchedPartition, Isolation};
-use crate::record::{BatchKind, OffsetRange, Record, TopicPartition};
+use crate::record::{BatchKind, OffsetRange, Record, TopicId, TopicPartition};
 use std::collections::BTreeSet;
 
 /// The result of going through the batches of one partition.
 pub struct Delivery {
+    topic_id: TopicId,
     fetch_offset: i64,
     /// The consumer's new position.
     pub next_offset: i64,
@@ -21,7 +22,14 @@ impl FetchedPartition {
     /// Calls `receive` with each of at most `limit` records from `fetch_offset` on. Markers and the records of the response's aborted
     /// transactions only advance the position.
     pub fn deliver(&self, fetch_offset: i64, limit: usize, mut receive: impl FnMut(i64, &Record)) -> Delivery {
-        let mut delivery = Delivery { fetch_offset, next_offset: fetch_offset, leader_epoch: None, records: 0, ranges: Vec::new() };
+        let mut delivery = Delivery {
+            topic_id: self.topic_id,
+            fetch_offset,
+            next_offset: fetch_offset,
+            leader_epoch: None,
+            records: 0,
+            ranges: Vec::new(),
+        };
         // `to_come` holds the aborted transactions that have not been reached yet. `aborted` holds the producers whose current transaction
         // is aborted.
         let mut to_come = self.aborted.clone();
@@ -64,6 +72,7 @@ impl Delivery {
     pub fn facts(&self, partition: &TopicPartition, isolation: Isolation) -> impl Iterator<Item = Fact> + use<> {
         let read = self.ranges.first().zip(self.ranges.last()).map(|(first, last)| Fact::RecordsRead {
             partition: partition.clone(),
+            topic_id: Some(self.topic_id),
             first_offset: first.from,
             last_offset: last.to - 1,
             records: self.records as i32,

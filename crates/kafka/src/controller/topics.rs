@@ -87,7 +87,7 @@ impl Controller {
             let resource = ConfigResource::Topic(topic.topic.clone());
             self.write(MetadataRecord::Config { resource, name: name.clone(), value: Some(value.clone()) });
         }
-        self.defer_fact(Fact::TopicCreated { topic: topic.topic.clone(), partitions: registrations.len() as i32, replication_factor });
+        self.defer_fact(Fact::TopicCreated { topic: topic.topic.clone(), id, partitions: registrations.len() as i32, replication_factor });
         self.add(&topic.topic, 0, registrations);
         Ok(())
     }

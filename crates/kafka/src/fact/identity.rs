@@ -41,7 +41,8 @@ impl Fact {
             }
             Fact::BatchRetried { partition: _, records, error: _ } => *records = 0,
             Fact::ProducerIdAssigned { producer_id, epoch } => (*producer_id, *epoch) = (0, 0),
-            Fact::RecordsRead { partition: _, first_offset, last_offset, records, ranges, isolation } => {
+            Fact::RecordsRead { partition: _, topic_id, first_offset, last_offset, records, ranges, isolation } => {
+                *topic_id = None;
                 (*first_offset, *last_offset, *records, *ranges, *isolation) = (0, 0, 0, Rc::default(), Isolation::HighWatermark)
             }
             Fact::OffsetsSkipped { partition: _, from, to, isolation } => (*from, *to, *isolation) = (0, 0, Isolation::HighWatermark),
@@ -93,6 +94,8 @@ impl Fact {
             Fact::ControllerElected { broker: _, epoch } => *epoch = 0,
             Fact::ControllerResigned { broker: _, epoch } => *epoch = 0,
             Fact::LeaderElected { partition: _, from: _, to: _, leader_epoch, unclean: _ } => *leader_epoch = 0,
+            Fact::TopicCreated { topic: _, id, partitions: _, replication_factor: _ } => id.0 = 0,
+            Fact::DirectoryFailed { broker: _, directory: _, partitions } => partitions.clear(),
             Fact::DataLost { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::RequestFailed { request: _, partition: _, error: _ }
             | Fact::TransactionBegun { id: _ }
@@ -131,7 +134,6 @@ impl Fact {
             | Fact::BrokerNodeExists { broker: _ }
             | Fact::BrokerUnregistered { broker: _ }
             | Fact::IsrChanged { partition: _, from: _, to: _ }
-            | Fact::TopicCreated { topic: _, partitions: _, replication_factor: _ }
             | Fact::TopicDeleted { topic: _ }
             | Fact::PartitionsAdded { topic: _, from: _, to: _ }
             | Fact::ConfigChanged { resource: _, name: _, value: _ }
@@ -147,7 +149,6 @@ impl Fact {
             | Fact::Disconnected
             | Fact::PowerLost
             | Fact::DiskLost
-            | Fact::DirectoryFailed { broker: _, directory: _ }
             | Fact::DiskSlowed { latency: _ }
             | Fact::Paused
             | Fact::Resumed

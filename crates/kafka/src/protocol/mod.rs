@@ -97,6 +97,8 @@ pub struct FetchRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FetchedPartition {
     pub partition: TopicPartition,
+    /// The id of the topic that the batches come from.
+    pub topic_id: TopicId,
     pub error: ErrorCode,
     /// The leader's high watermark, or -1 if there is an error. The value is read before this fetch can advance it
     /// (ReplicaManager.readFromLog).

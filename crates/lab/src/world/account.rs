@@ -23,6 +23,7 @@ use super::command::SubscriptionSpec;
 use super::fate::Losses;
 use super::overwrite::Overwrite;
 use super::record_set::RecordSet;
+use super::topic_ids::TopicIds;
 use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
 use crate::kafka::errors::ErrorCode;
@@ -88,6 +89,7 @@ pub struct ClientAccounting {
     audit: Audit,
     leaders: Leaders,
     holes: Holes,
+    topic_ids: TopicIds,
     partitions: SortedMap<TopicPartition, PartitionAccount>,
     unacked: SortedMap<RecordId, UnackedRecord>,
     writes: SortedMap<(NodeId, TopicPartition), ExternalWrites>,
@@ -261,6 +263,10 @@ impl ClientAccounting {
     pub fn on_fact(&mut self, number: u64, entry: &TraceEntry) {
         let (at, node) = (entry.at, entry.node);
         let when = FactAt { at, fact: number };
+        self.topic_ids.on_fact(&entry.fact);
+        if self.topic_ids.is_read_of_former_topic(&entry.fact) {
+            return self.audit.on_read_of_former_topic(when, entry);
+        }
         if let Fact::OffsetsCommitted { group, offsets, producer_id: Some(_) } = &entry.fact {
             self.find_readers_of_transaction(at, group, offsets);
         }

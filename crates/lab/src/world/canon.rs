@@ -235,7 +235,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::IsrChanged { partition, from, to } => {
             write!(f, "IsrChanged {partition} from={} to={}", describe::format_sorted_ids(from), describe::format_sorted_ids(to))
         }
-        Fact::TopicCreated { topic, partitions, replication_factor } => {
+        Fact::TopicCreated { topic, partitions, replication_factor, .. } => {
             write!(f, "TopicCreated topic={topic} partitions={partitions} replicationFactor={replication_factor}")
         }
         Fact::TopicDeleted { topic } => write!(f, "TopicDeleted topic={topic}"),
@@ -258,7 +258,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::PowerLost => f.write_str("PowerLost"),
         Fact::DiskLost => f.write_str("DiskLost"),
         Fact::DataLost { partition, from, to } => write!(f, "DataLost {partition} from={from} to={to}"),
-        Fact::DirectoryFailed { broker, directory } => write!(f, "DirectoryFailed broker={broker} directory={directory}"),
+        Fact::DirectoryFailed { broker, directory, .. } => write!(f, "DirectoryFailed broker={broker} directory={directory}"),
         Fact::DiskSlowed { latency } => write!(f, "DiskSlowed latency={}", DisplayDuration(*latency)),
         Fact::FaultInjected { api, client, fault } => {
             write!(f, "FaultInjected {} api={api} client={}", FaultText(*fault), cluster.name(*client))

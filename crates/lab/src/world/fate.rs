@@ -8,6 +8,7 @@ use super::Cluster;
 use super::overwrite::Overwrite;
 pub use super::record_set::OffsetAndEpoch;
 use super::record_set::{RecordSet, log_has};
+use super::topic_ids::TopicIds;
 use super::trace::TraceEntry;
 use crate::kafka::errors::Exception;
 use crate::kafka::fact::Fact;
@@ -189,6 +190,7 @@ pub struct RecordLedger {
     sends: SortedMap<i32, VecDeque<LedgerSend>>,
     /// The deleted partitions that had lost something, with the time of the deletion.
     deleted: Vec<(Micros, TopicPartition, Losses)>,
+    topic_ids: TopicIds,
 }
 
 impl RecordLedger {
@@ -199,6 +201,7 @@ impl RecordLedger {
         if let Some((partition, overwrite)) = Overwrite::of(entry.at, &entry.fact) {
             self.on_overwrite(partition, overwrite);
         }
+        self.topic_ids.on_fact(&entry.fact);
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } => {
                 let sends = self.sends.entry(record.producer).or_default();
@@ -298,7 +301,7 @@ impl RecordLedger {
                     records_of(&mut self.partitions, partition).failed.add(position);
                 }
             }
-            Fact::RecordsRead { partition, ranges, .. } => {
+            Fact::RecordsRead { partition, ranges, .. } if !self.topic_ids.is_read_of_former_topic(&entry.fact) => {
                 let of = records_of(&mut self.partitions, partition);
                 ranges.iter().for_each(|range| of.read.add(*range));
             }

@@ -20,6 +20,7 @@ mod roles;
 pub mod script;
 pub mod shell_scripts;
 pub mod store;
+mod topic_ids;
 pub mod trace;
 
 use crate::kafka::broker::Broker;

@@ -69,7 +69,7 @@ impl ZkController {
             self.write(ZkWrite::Config { resource, name: name.clone(), value: Some(value.clone()) });
         }
         let name = topic.topic.clone();
-        self.effects.facts.push(Fact::TopicCreated { topic: name.clone(), partitions: assignments.len() as i32, replication_factor });
+        self.effects.facts.push(Fact::TopicCreated { topic: name.clone(), id, partitions: assignments.len() as i32, replication_factor });
         self.write(ZkWrite::Topic { topic: name.clone(), id, assignments });
         Ok(self.initialize_all(&name, 0)?)
     }

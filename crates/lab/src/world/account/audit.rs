@@ -57,6 +57,24 @@ struct PartitionAudit {
     reads_without_group: SortedMap<NodeId, UngroupedReads>,
 }
 
+impl PartitionAudit {
+    fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
+        let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
+        self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
+        ranges.iter().for_each(|range| self.read.add(*range));
+        if !self.groups.values().any(|progress| progress.members.contains(&node)) {
+            self.reads_without_group.entry(node).or_default().add(ranges, when);
+        }
+        if *isolation == Isolation::LastStable {
+            ranges.iter().for_each(|range| self.committed_reads.add(*range));
+            self.committed_reads_end = self.committed_reads_end.max(last_offset + 1);
+            if !self.transactions.batches.is_empty() {
+                self.committed_read_facts.push((*first_offset..last_offset + 1, when));
+            }
+        }
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 struct TopicAudit {
     records: Records,
@@ -283,21 +301,7 @@ impl Audit {
             }
             Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
             Fact::LogCompacted { partition, .. } => self.partition(partition).was_compacted = true,
-            Fact::RecordsRead { partition, first_offset, last_offset, ranges, isolation, .. } => {
-                self.groups(partition).for_each(|progress| progress.on_read(node, ranges, when));
-                let of = self.partition(partition);
-                ranges.iter().for_each(|range| of.read.add(*range));
-                if !of.groups.values().any(|progress| progress.members.contains(&node)) {
-                    of.reads_without_group.entry(node).or_default().add(ranges, when);
-                }
-                if *isolation == Isolation::LastStable {
-                    ranges.iter().for_each(|range| of.committed_reads.add(*range));
-                    of.committed_reads_end = of.committed_reads_end.max(last_offset + 1);
-                    if !of.transactions.batches.is_empty() {
-                        of.committed_read_facts.push((*first_offset..last_offset + 1, when));
-                    }
-                }
-            }
+            Fact::RecordsRead { partition, .. } => self.partition(partition).on_read(node, when, fact),
             Fact::OffsetsSkipped { partition, from, to, isolation } => {
                 self.groups(partition).for_each(|progress| progress.on_passed(node, *from..*to, when));
                 if *isolation == Isolation::LastStable {
@@ -350,6 +354,15 @@ impl Audit {
             _ => {}
         }
         None
+    }
+
+    /// Credits a read to the deleted topic from which the records were fetched.
+    pub(super) fn on_read_of_former_topic(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) {
+        let Some(partition) = fact.partition() else { return };
+        let former = self.deleted.iter_mut().rfind(|(name, ..)| *name == partition.topic);
+        if let Some(of) = former.and_then(|(.., topic)| topic.partitions.get_mut(&partition.partition)) {
+            of.on_read(*node, when, fact);
+        }
     }
 
     /// Handles an acknowledgement. `id` is the transactional id under which the records were sent.

@@ -1,5 +1,5 @@
-//! Measures how long clients cannot reach a leader of each partition. A leader that is dead, paused or cut off from the clients is no
-//! leader, whether or not the controller has noticed.
+//! Measures how long clients cannot reach a leader of each partition. A leader that is dead, paused, cut off from the clients or without
+//! its log directory is no leader, whether or not the controller has noticed.
 
 use super::finding::{Finding, Findings, WorstCase};
 use super::history::FactAt;
@@ -100,7 +100,9 @@ impl Leaders {
         let mut leaders = Leaders { reachability: Reachability { running, paused, cuts, controller: None }, ..Leaders::default() };
         for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name)) {
             for (index, registration) in (0..).zip(&topic.partitions) {
-                let broker = Some(NodeId(registration.leader)).filter(|broker| world.is_up(*broker));
+                let partition = TopicPartition::new(name, index);
+                let has_replica = world.brokers.get(&registration.leader).is_some_and(|broker| broker.replicas.contains_key(&partition));
+                let broker = Some(NodeId(registration.leader)).filter(|broker| has_replica && world.is_up(*broker));
                 let leader = PartitionLeader {
                     epoch: registration.leader_epoch,
                     broker,
@@ -108,7 +110,7 @@ impl Leaders {
                     offline_since: None,
                     partly_offline_since: None,
                 };
-                leaders.partitions.insert(TopicPartition::new(name, index), leader);
+                leaders.partitions.insert(partition, leader);
             }
         }
         leaders.update_all(FactAt { at: world.now, fact: world.fact_count });
@@ -165,6 +167,11 @@ impl Leaders {
                 running.remove(node);
                 paused.remove(node);
                 self.partitions.iter_mut().for_each(|(_, leader)| _ = leader.broker.take_if(|broker| broker == node));
+            }
+            Fact::DirectoryFailed { partitions, .. } => {
+                for (_, leader) in self.partitions.iter_mut().filter(|(partition, _)| partitions.contains(partition)) {
+                    leader.broker.take_if(|broker| broker == node);
+                }
             }
             Fact::Paused => _ = paused.insert(*node),
             Fact::Resumed => _ = paused.remove(node),
