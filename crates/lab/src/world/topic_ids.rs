@@ -19,6 +19,7 @@ impl TopicIds {
     /// Whether a fact reports the read of records whose topic has been replaced.
     pub(super) fn is_read_of_former_topic(&self, fact: &Fact) -> bool {
         let Fact::RecordsRead { partition, topic_id: Some(id), .. } = fact else { return false };
-        self.0.get(&partition.topic).is_some_and(|latest| latest != id)
+        // An id is an offset in the metadata log. A higher one belongs to a topic whose creation has not been reported.
+        self.0.get(&partition.topic).is_some_and(|latest| id < latest)
     }
 }
