@@ -315,7 +315,8 @@ fn a_record_of_a_deleted_topic_does_not_count_for_the_new_one() {
         assert_verdict(&skipped, promise, (Broken, Some(Finding::Skipped)));
     }
     let each_once = format!("{recreated} · wait 1s · thaw c · wait 1s · produce p t value=new · wait 1m");
-    for promise in ["read-all", "read-once"] {
-        assert_verdict(&each_once, promise, (Kept, None));
+    assert_verdict(&each_once, "read-all", (Kept, None));
+    for promise in ["read-once", "read-within 10s"] {
+        assert_verdict(&each_once, promise, (NotTested, Some(Finding::ReadOfFormerTopic)));
     }
 }

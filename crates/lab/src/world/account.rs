@@ -264,7 +264,12 @@ impl ClientAccounting {
         let (at, node) = (entry.at, entry.node);
         let when = FactAt { at, fact: number };
         self.topic_ids.on_fact(&entry.fact);
-        if self.topic_ids.is_read_of_former_topic(&entry.fact) {
+        if let Fact::RecordsRead { partition, first_offset, records, .. } = &entry.fact
+            && self.topic_ids.is_read_of_former_topic(&entry.fact)
+        {
+            let case = WorstCase::of_record(partition, *first_offset, Some(when), at);
+            let case = WorstCase { client: Some(ReportedClient::Consumer(node)), ..case };
+            self.tallies.findings.add(Finding::ReadOfFormerTopic, *records as u64, Some(case));
             return self.audit.on_read_of_former_topic(when, entry);
         }
         if let Fact::OffsetsCommitted { group, offsets, producer_id: Some(_) } = &entry.fact {

@@ -117,13 +117,13 @@ impl Promise {
                     F::UnattributedReads,
                 ],
             ),
-            Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads]),
+            Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads, F::ReadOfFormerTopic]),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
                 &[F::HiddenWait, F::DelayedStart, F::HeldBack, F::OpenTransaction, F::PendingWrites],
             ),
             Promise::ReadWithin(_) => {
-                (&[F::Skipped, F::ReadDelay], &[F::PossibleSkip, F::SharedClientId, F::NeverStarted, F::PendingReads])
+                (&[F::Skipped, F::ReadDelay], &[F::PossibleSkip, F::SharedClientId, F::NeverStarted, F::PendingReads, F::ReadOfFormerTopic])
             }
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::PartlyOffline, F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),

@@ -73,6 +73,8 @@ pub enum Finding {
     SharedClientId,
     /// A group whose consumers assign their partitions themselves read the same records as an external consumer whose group is unknown.
     UnattributedReads,
+    /// A consumer got records after their topic had been replaced. Neither their delay nor an earlier read of them is known.
+    ReadOfFormerTopic,
     /// A group passed records that only an external consumer with an unknown group has read.
     PossibleSkip,
     /// A group had not read records when the run ended.
