@@ -320,3 +320,17 @@ fn a_record_of_a_deleted_topic_does_not_count_for_the_new_one() {
         assert_verdict(&each_once, promise, (NotTested, Some(Finding::ReadOfFormerTopic)));
     }
 }
+
+#[test]
+fn deleting_a_topic_does_not_erase_the_wait_of_its_unread_records() {
+    // Why: a record had waited for a minute, and `read-within 10s` was kept because the run deleted the topic at its end.
+    let scenario = |fault: &str, wait: &str| {
+        format!(
+            "cluster brokers=3 · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g auto.offset.reset=earliest · wait 8s \
+            · produce p t · wait 1s · {fault} · produce p t · wait {wait} · delete t · wait 1m"
+        )
+    };
+    assert_verdict(&scenario("kill c", "1m"), "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(&scenario("kill c", "3s"), "read-within 10s", (NotTested, Some(Finding::PendingReads)));
+    assert_verdict(&scenario("wait 1s", "3s"), "read-within 10s", (Kept, None));
+}

@@ -91,6 +91,8 @@ pub struct ClientAccounting {
     holes: Holes,
     topic_ids: TopicIds,
     partitions: SortedMap<TopicPartition, PartitionAccount>,
+    /// The partitions of deleted topics, each with the time of its deletion. Records can have waited in them until then.
+    deleted: Vec<(TopicPartition, PartitionAccount, Micros)>,
     unacked: SortedMap<RecordId, UnackedRecord>,
     writes: SortedMap<(NodeId, TopicPartition), ExternalWrites>,
     has_external_writes: bool,
@@ -377,7 +379,11 @@ impl ClientAccounting {
                 let readers = self.partitions.iter_mut().filter(|(of, _)| of.topic == *topic).flat_map(|(_, of)| of.readers.iter_mut());
                 readers.for_each(|(_, reader)| reader.records = RecordSet::default());
             }
-            Fact::TopicDeleted { topic } => self.partitions.retain(|partition, _| partition.topic != *topic),
+            Fact::TopicDeleted { topic } => {
+                let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);
+                self.deleted.extend(deleted.map(|(partition, of)| (partition.clone(), of.clone(), at)));
+                self.partitions.retain(|partition, _| partition.topic != *topic);
+            }
             _ => {}
         }
     }

@@ -114,7 +114,8 @@ impl ClientAccounting {
 
     fn add_ongoing_read_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
         let ended_at = self.application_end(world);
-        for (partition, of) in &self.partitions {
+        let existing = self.partitions.iter().map(|(partition, of)| (partition, of, now));
+        for (partition, of, now) in existing.chain(self.deleted.iter().map(|(partition, of, deleted_at)| (partition, of, *deleted_at))) {
             for (client, reader) in &of.readers {
                 let has_stopped = |node| !self.is_member(node) && world.outside_client(node).is_some_and(|of| of.has_finished(partition));
                 let has_finished = || match client {
@@ -139,7 +140,7 @@ impl ClientAccounting {
                     tallies.findings.add(Finding::PendingReads, 1, Some(case));
                 }
                 let Some(since) = waits_since else { continue };
-                let now = ended_at.unwrap_or(now).max(since);
+                let now = ended_at.unwrap_or(now).min(now).max(since);
                 tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());
                 if let Some(stored) = of.history.stored_by(offset).filter(|_| is_independent) {
                     let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
