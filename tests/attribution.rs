@@ -213,7 +213,7 @@ fn a_record_waits_for_the_group_of_a_consumer_with_assign() {
 #[test]
 fn input_that_is_read_again_within_a_transaction_gets_no_all_clear() {
     // Why: the offsets were right and the outputs differed, so nothing showed that three inputs were processed twice.
-    assert_verdict(include_str!("runs/reread-in-transaction.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(include_str!("runs/reread-in-transaction.txt"), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
 }
 
 #[test]
@@ -251,7 +251,7 @@ fn a_producer_without_offsets_may_or_may_not_belong_to_a_pipeline() {
     };
     let output = |producer, value| format!("begin {producer} · produce {producer} out key=a value={value}");
     let again = format!("{} · commit x · close c · {} · {} · offsets y d · commit y", output("x", 1), consumer("d"), output("y", 2));
-    assert_verdict(&scenario(&again), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(&scenario(&again), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
     let filter = format!(
         "{} · offsets y c · commit y · produce p in key=b count=2 · wait 1s · begin x · produce x out key=z count=2 · abort x \
          · {} · offsets y c · commit y",
@@ -333,4 +333,46 @@ fn deleting_a_topic_does_not_erase_the_wait_of_its_unread_records() {
     assert_verdict(&scenario("kill c", "1m"), "read-within 10s", (Broken, Some(Finding::ReadDelay)));
     assert_verdict(&scenario("kill c", "3s"), "read-within 10s", (NotTested, Some(Finding::PendingReads)));
     assert_verdict(&scenario("wait 1s", "3s"), "read-within 10s", (Kept, None));
+}
+
+#[test]
+fn an_abort_without_stored_output_can_lose_input() {
+    // Why: only aborted records counted as evidence, so a run that lost four inputs passed.
+    let recording = include_str!("runs/empty-abort.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert!(!run(recording).review().has_passed());
+}
+
+#[test]
+fn transactional_input_does_not_replace_aborted_output() {
+    // Why: the input has the same keys and was committed too, so the aborted output seemed to have been sent again.
+    assert_verdict(include_str!("runs/transactional-input.txt"), "effect-once", (Broken, Some(Finding::NoEffect)));
+}
+
+#[test]
+fn offsets_that_are_committed_twice_without_output_are_no_second_effect() {
+    // Why: the promise was called broken, although each input is in the output once.
+    assert_verdict(include_str!("runs/separate-commits.txt"), "effect-once", (NotTested, Some(Finding::SeparateCommit)));
+}
+
+#[test]
+fn an_output_that_comes_again_only_after_a_restart_fails_the_run() {
+    // Why: a commit that is too low by one is a common bug, and it passed like a pipeline that writes equal outputs on purpose.
+    let recording = include_str!("runs/off-by-one.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+    assert!(!run(recording).review().has_passed());
+    let step = |input| format!("produce p in value={input} · wait 1s · begin x · produce x out value=ok · offsets x c · commit x");
+    let on_purpose = format!(
+        "cluster brokers=3 · topic in · topic out · producer p · producer x transactional.id=x \
+         · consumer c topics=in group=g auto.offset.reset=earliest enable.auto.commit=false · wait 5s · {} · {} · wait 1s",
+        step("a"),
+        step("b")
+    );
+    assert!(run(&on_purpose).review().has_passed());
+}
+
+#[test]
+fn a_retry_can_follow_an_ack_that_the_client_did_not_read() {
+    // Why: it was taken for an equal record that was written on purpose, so four stored records were reported as lost.
+    assert_eq!(assert_verdict(include_str!("runs/unread-ack.txt"), "nothing-lost", (Broken, Some(Finding::Lost))), 1);
 }

@@ -104,6 +104,8 @@ fn an_all_clear_says_what_it_rests_on_and_what_it_left_out() {
     let evidence = describe_search_evidence(Lang::En, &report);
     assert!(evidence.starts_with("Without a fault: 2 records acknowledged in orders-0, 0 read. 4 of 4 faults struck."), "{evidence}");
     assert_eq!(headline(spec(SAFE, &FaultKind::DESTRUCTIVE, 1)), "No loss found");
+    let with_stopped = format!("{ONE_REPLICA}producer late acks=1\nkill late");
+    assert_eq!(search(spec(&with_stopped, &[FaultKind::Stop], 1)).left_out.stopped_producers, ["late"]);
 }
 
 #[test]

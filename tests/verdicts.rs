@@ -348,7 +348,7 @@ fn a_pipeline_must_read_or_send_again_after_an_abort() {
     // The aborting producer has never committed offsets, so it may also belong to another application.
     assert_verdict(&format!("{PIPELINE} · abort tx · {other} · wait 2s"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     let refused = PIPELINE.replace("begin tx", "on Produce out error INVALID_RECORD · begin tx");
-    assert_verdict(&format!("{refused} · abort tx · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(&format!("{refused} · abort tx · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     // An application can read its input again and drop it as seen, or commit its offset before its output.
     let drops = format!("{PIPELINE} · abort tx · seek c1 in-0 0 · wait 1s · begin tx · offsets tx c1 · commit tx");
     let commits_first = PIPELINE.replace("begin tx", "begin tx · offsets tx c1 · commit tx · begin tx") + " · abort tx";
@@ -366,7 +366,7 @@ fn a_pipeline_must_read_or_send_again_after_an_abort() {
     // An application can also repeat a batch from memory, without reading it again.
     let from_memory =
         format!("{PIPELINE} · offsets tx c1 · commit tx · begin tx · produce tx out value=A · offsets tx c1 · commit tx · wait 2s");
-    assert_verdict(&from_memory, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(&from_memory, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
 }
 
 #[test]
@@ -499,7 +499,7 @@ fn work_that_is_left_undone_is_no_all_clear() {
     );
     let again = "kill c1 · consumer c2 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest · wait 1m · begin tx";
     let twice = format!("{PIPELINE} · commit tx · {again} · produce tx out value=A · offsets tx c2 · commit tx · wait 1s");
-    assert_verdict(&twice, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(&twice, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
 }
 
 #[test]
@@ -811,7 +811,7 @@ fn outputs_that_differ_do_not_hide_a_second_processing() {
     // Why: with a timestamp in each output, only the reads and the offsets show that an input may have taken effect twice.
     let committed = format!("{PIPELINE} · offsets tx c1 · commit tx");
     let again = format!("{committed} · begin tx · produce tx out value=A2 · offsets tx c1 · commit tx · wait 1s");
-    assert_verdict(&again, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(&again, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
     let own = "assign=in-0 group=g enable.auto.commit=false auto.offset.reset=earliest";
     let rivals = PIPELINE.replace(
         "consumer c1 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest",

@@ -242,8 +242,16 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|은 중단된 트랜잭션의 %1|을 읽었고, 처리했을 수 있습니다. `isolation.level=read_committed`로 설정하세요.",
         ),
         Finding::PossibleOmission => (
-            "After an abort, group %3 committed past %1 without reading it again, and with few outputs. Unless the application filtered, merged or diverted it, that input had no effect.",
-            "그룹 %3|은 트랜잭션을 중단한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했고, 출력도 적습니다. 애플리케이션이 걸러 내거나 합치거나 다른 곳으로 보낸 것이 아니라면 그 입력은 반영되지 않았습니다.",
+            "After an abort, group %3 committed past %1 without reading it again. Unless the application repeated its work from memory, that input had no effect.",
+            "그룹 %3|은 트랜잭션을 중단한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했습니다. 애플리케이션이 메모리에 있던 입력으로 다시 처리한 것이 아니라면 그 입력은 반영되지 않았습니다.",
+        ),
+        Finding::PossibleRepeat => (
+            "Group %3 committed an output again, near input %1. An input may have taken effect twice. Check that each transaction commits the offset after its last input.",
+            "그룹 %3|이 입력 %1 부근에서 같은 출력을 다시 커밋했습니다. 입력이 두 번 반영되었을 수 있습니다. 각 트랜잭션이 마지막 입력의 다음 오프셋을 커밋하는지 확인하세요.",
+        ),
+        Finding::SeparateCommit => (
+            "Group %3 commits offsets and outputs in different transactions. %1 may have taken effect twice or not at all.",
+            "그룹 %3|은 오프셋과 출력을 서로 다른 트랜잭션으로 커밋합니다. %1|이 두 번 반영되었거나 반영되지 않았을 수 있습니다.",
         ),
         Finding::StillOffline => {
             ("%1 still had no leader when the run ended, after %2.", "실행이 끝날 때까지 %2 동안 %1에 리더가 없었습니다.")

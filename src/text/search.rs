@@ -52,6 +52,11 @@ pub fn untried_topic_label(lang: Lang, topic: &str) -> String {
     say(lang, "writes to %0", "%0에 쓰기", &[Arg::Text(&topic)]).text()
 }
 
+/// The entry in the "Not tried" list for a producer that is not running.
+pub fn stopped_producer_label(lang: Lang, producer: &str) -> String {
+    say(lang, "writes of %0, which is not running", "실행 중이 아닌 %0의 쓰기", &[Arg::Text(&producer)]).text()
+}
+
 /// The entry in the "Not tried" list that stands for `count` more topics, which are not listed by name.
 pub fn more_untried_topics_label(lang: Lang, count: usize) -> String {
     say(lang, "writes to %0 more topic|s…", "다른 토픽 %0개에 쓰기…", &[Arg::Text(&count)]).text()

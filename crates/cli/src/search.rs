@@ -18,7 +18,8 @@ use kafka_playground::text::odds::{confidence_interval_label, describe_records_p
 use kafka_playground::text::report::format_cause_step;
 use kafka_playground::text::search::{
     describe_durations, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost, describe_remedy_result,
-    describe_search_evidence, describe_violation_evidence, fault_duration_label, time_left_label, untried_brokers_label,
+    describe_search_evidence, describe_violation_evidence, fault_duration_label, stopped_producer_label, time_left_label,
+    untried_brokers_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
@@ -472,6 +473,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     left_out.extend(report.left_out.roles.iter().map(|role| format!("faults of {}", role.name())));
     left_out.extend((report.left_out.brokers > 0).then(|| untried_brokers_label(Lang::En, report.left_out.brokers)));
     left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| format!("writes to {name}")));
+    left_out.extend(report.left_out.stopped_producers.iter().map(|name| stopped_producer_label(Lang::En, name)));
     let latest = report.squares.iter().map(|square| square.at).max().filter(|_| report.found.is_none());
     left_out.extend(latest.map(|at| format!("a first fault after {}", format_clock(at))));
     left_out.push("harm after the cluster has recovered, such as from the automatic return to preferred leaders".into());

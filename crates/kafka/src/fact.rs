@@ -183,7 +183,7 @@ pub enum Fact {
     /// Partitions were added to a transaction. `began` is true if this started the transaction.
     TransactionExtended { id: Rc<str>, partitions: Vec<TopicPartition>, began: bool },
     /// The coordinator decided to commit or abort a transaction.
-    TransactionDecided { id: Rc<str>, commit: bool, by: TransactionEndReason },
+    TransactionDecided { id: Rc<str>, producer_id: i64, commit: bool, by: TransactionEndReason },
     /// The markers of a transaction were written to all its partitions.
     TransactionCompleted { id: Rc<str>, commit: bool },
     /// A leader has loaded a share group's state of a partition. The group goes on from `offset`.

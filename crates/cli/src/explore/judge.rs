@@ -250,6 +250,8 @@ impl Judge<'_> {
             Finding::Unread,
             Finding::PossibleSkip,
             Finding::PossibleOmission,
+            Finding::PossibleRepeat,
+            Finding::SeparateCommit,
             Finding::MissingOutput,
             Finding::UncertainEffect,
         ];

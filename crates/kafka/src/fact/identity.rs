@@ -117,7 +117,7 @@ impl Fact {
             | Fact::ProtocolChanged { group: _, protocol: _ }
             | Fact::GroupEmpty { group: _ }
             | Fact::TransactionExtended { id: _, partitions: _, began: _ }
-            | Fact::TransactionDecided { id: _, commit: _, by: _ }
+            | Fact::TransactionDecided { id: _, producer_id: _, commit: _, by: _ }
             | Fact::TransactionCompleted { id: _, commit: _ }
             | Fact::ProduceRefused { partition: _, error: _, is_unverified: _ }
             | Fact::ReplicaFailed { partition: _ }

@@ -422,7 +422,7 @@ impl TransactionCoordinator {
                     }
                     EndTrigger::Timeout => TransactionEndReason::TimedOut,
                 };
-                out.facts.push(Fact::TransactionDecided { id: id.clone(), commit, by });
+                out.facts.push(Fact::TransactionDecided { id: id.clone(), producer_id: transaction.metadata.producer.id, commit, by });
                 self.send_markers(&id, out);
                 self.complete(now, &id, out);
             }

@@ -57,11 +57,11 @@ impl RunReview {
     }
 
     /// Whether a verdict fails the run. The run's own promises must be tested. Without any, it is enough that one default promise was
-    /// tested, or that an external client connected, as long as no loss is pending.
+    /// tested, or that an external client connected, as long as no doubt suggests harm.
     pub fn fails_run(&self, verdict: &PromiseVerdict) -> bool {
         match verdict.outcome {
             Outcome::Broken => true,
-            Outcome::NotTested if verdict.finding.is_some_and(Finding::may_be_loss) => true,
+            Outcome::NotTested if verdict.finding.is_some_and(Finding::suggests_harm) => true,
             Outcome::NotTested => self.has_own_promises || (self.count(Outcome::Kept) == 0 && !self.report.coverage.has_external_clients),
             Outcome::Kept => false,
         }

@@ -153,6 +153,8 @@ pub struct LeftOut {
     pub topics: Vec<String>,
     /// Partitions that are placed unlike all written ones, but are too many to be written as well.
     pub partitions: Vec<String>,
+    /// The producers that are given nothing to write, because they are not running when the search begins.
+    pub stopped_producers: Vec<String>,
 }
 
 /// The progress and results of a search.

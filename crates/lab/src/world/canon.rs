@@ -103,7 +103,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::TransactionExtended { id, partitions: p, began } => {
             write!(f, "TransactionExtended id={id} partitions={} began={began}", partitions(p))
         }
-        Fact::TransactionDecided { id, commit, by } => {
+        Fact::TransactionDecided { id, commit, by, .. } => {
             let by = match by {
                 TransactionEndReason::Asked => "asked",
                 TransactionEndReason::Fenced => "fenced",

@@ -108,7 +108,9 @@ impl Promise {
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],
                 &[
                     F::MissingOutput,
+                    F::SeparateCommit,
                     F::PossibleOmission,
+                    F::PossibleRepeat,
                     F::PossibleSkip,
                     F::AbortedInput,
                     F::PlainCommit,

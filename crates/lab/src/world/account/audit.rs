@@ -20,7 +20,7 @@ use groups::{GroupProgress, UngroupedReads};
 use records::{Attempt, Identity, Origin, Records, StoredCopy};
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use transactions::{Marker, ProducerTransaction, TransactionalBatch, Transactions};
+use transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch, Transactions};
 
 #[derive(Clone, Debug, Default)]
 struct PartitionAudit {
@@ -93,8 +93,9 @@ pub(super) struct Audit {
     last_trouble: u64,
     /// The time of the latest decision to commit a transaction.
     last_commit_at: Micros,
-    /// The fact number of each decision to abort. A transaction may abort without having stored a record.
-    aborts: Vec<u64>,
+    /// The number of the fact that began the latest transaction of each transactional id.
+    transaction_starts: SortedMap<Rc<str>, u64>,
+    decisions: Vec<Decision>,
     /// The latest transaction of each producer and transactional id, until its commit is confirmed.
     producer_transactions: SortedMap<(NodeId, Rc<str>), ProducerTransaction>,
 }
@@ -290,8 +291,12 @@ impl Audit {
                     digests.iter().for_each(|digest| of.records.on_commit_confirmed(*digest));
                 }
             }
-            Fact::TransactionDecided { commit: true, .. } => self.last_commit_at = when.at,
-            Fact::TransactionDecided { commit: false, .. } => self.aborts.push(when.fact),
+            Fact::TransactionExtended { id, began: true, .. } => _ = self.transaction_starts.insert(id.clone(), when.fact),
+            Fact::TransactionDecided { id, producer_id, commit, .. } => {
+                self.last_commit_at = if *commit { when.at } else { self.last_commit_at };
+                let began = self.transaction_starts.remove(id).unwrap_or(when.fact);
+                self.decisions.push(Decision { producer_id: *producer_id, commit: *commit, facts: began..when.fact });
+            }
             Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
             Fact::BecameLeader { partition, start_offset, leader_epoch, .. } => {
                 let PartitionAudit { groups, appended, written, has_leader_lost_records, leaders, .. } = self.partition(partition);

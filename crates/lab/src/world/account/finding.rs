@@ -95,6 +95,10 @@ pub enum Finding {
     UncertainEffect,
     /// After an abort, a pipeline neither read its input again nor had the usual number of outputs. It may filter, merge or divert records.
     PossibleOmission,
+    /// A pipeline repeated outputs only after it had gone back in its input, or in transactions that committed no new offset.
+    PossibleRepeat,
+    /// A pipeline that commits its offsets and its outputs in different transactions aborted output or read input again.
+    SeparateCommit,
     /// A pipeline committed transactions although some of their records were never stored. It may have written others in their place.
     MissingOutput,
     /// A pipeline read aborted records, and a transaction committed past them.
@@ -123,9 +127,11 @@ impl Finding {
         Finding::HangingTransaction,
     ];
 
-    /// Whether this doubt may hide the loss of an acknowledged record, or of its effect.
-    pub(crate) fn may_be_loss(self) -> bool {
-        Finding::LOSS_DOUBTS.contains(&self) || matches!(self, Finding::PossibleSkip | Finding::PossibleOmission | Finding::MissingOutput)
+    /// Whether this doubt rests on a sign of harm: an acknowledged record may be lost, or may not have taken effect exactly once.
+    pub(crate) fn suggests_harm(self) -> bool {
+        use Finding::{AbortedInput, MissingOutput, PossibleOmission, PossibleRepeat, PossibleSkip, SeparateCommit};
+        Finding::LOSS_DOUBTS.contains(&self)
+            || matches!(self, PossibleSkip | PossibleOmission | PossibleRepeat | SeparateCommit | MissingOutput | AbortedInput)
     }
 }
 

@@ -112,7 +112,8 @@ impl Records {
         }
         let Some(known) = self.records.get_mut(&identity) else { return self.insert(identity, digest.key, send) };
         let waited = known.acknowledged_at.unwrap_or(send.when.at) - known.latest.when.at;
-        let has_reason = last_trouble > known.latest.when.fact || (known.latest.wants_ack && waited >= SLOW_ACK_DURATION);
+        // A client that is retrying may close its connection before it has read the ack, as Sarama does when its metadata drops the broker.
+        let has_reason = last_trouble > known.first.when.fact || (known.latest.wants_ack && waited >= SLOW_ACK_DURATION);
         known.is_ambiguous |= !has_reason;
         self.has_equal_records |= !has_reason;
         // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order.

@@ -1,7 +1,7 @@
 //! Turns the audit into the findings and the statistics of a report.
 
 use super::groups::{GroupProgress, UngroupedReads};
-use super::pipelines::{Input, Pipelines};
+use super::pipelines::{Input, InputRecords, Pipelines};
 use super::records::{Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
@@ -69,7 +69,11 @@ impl Audit {
                     WorstCase::of_record(&TopicPartition::new(name, attempt.partition), -1, Some(attempt.when), summary.now)
                 }),
             );
-            let keys = Rc::new(topic.records.key_digests());
+            let records = Rc::new(InputRecords {
+                keys: topic.records.key_digests(),
+                has_repeated_key: topic.records.has_repeated_key(&counts),
+                has_repeated_content: topic.records.extra_copies(&counts).next().is_some(),
+            });
             for (index, mut fates) in fates {
                 if fates.audit.was_compacted {
                     fates.versions = topic.records.versions(index, &fates.stored.without(&fates.open));
@@ -86,7 +90,7 @@ impl Audit {
                     .filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member && !progress.is_share_group);
                 for (group, progress) in groups {
                     let has_unattributed_reads = !fates.unattributed_reads(progress, summary).is_empty();
-                    inputs.push(Input::new(fates.partition.clone(), group, progress, has_unattributed_reads, keys.clone()));
+                    inputs.push(Input::new(fates.partition.clone(), group, progress, has_unattributed_reads, records.clone()));
                 }
                 if !fates.losses.acknowledged.is_empty() {
                     let outputs: RecordSet = fates.audit.transactions.batches.iter().map(|batch| batch.offsets).collect();
@@ -102,10 +106,7 @@ impl Audit {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
             refused_outputs.into_iter().for_each(|case| summary.tallies.findings.add(Finding::MissingOutput, 1, Some(case)));
             let outputs: Vec<_> = losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)).collect();
-            let commit_count = |producer| losses.iter().map(|(audit, _)| audit.transactions.commit_count(producer)).max().unwrap_or(0);
-            let pipelines = Pipelines::new(&inputs, &outputs);
-            pipelines.find_repeats(commit_count, &mut summary.tallies.findings);
-            pipelines.find_omissions(&self.aborts, &mut summary.tallies.findings);
+            Pipelines::new(&inputs, &outputs, &self.decisions).summarize(&mut summary.tallies.findings);
         }
     }
 

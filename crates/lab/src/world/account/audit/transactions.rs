@@ -4,6 +4,7 @@ use crate::kafka::record::{Digests, OffsetRange, RecordDigest, Topic, TopicParti
 use crate::sim::{NodeId, SortedMap};
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+use std::ops::Range;
 use std::rc::Rc;
 
 #[derive(Clone, Debug)]
@@ -22,6 +23,15 @@ pub(super) struct Marker {
     pub(super) position: OffsetAndEpoch,
     pub(super) commit: bool,
     pub(super) appended: FactAt,
+}
+
+/// A coordinator's decision to end a transaction. The transaction need not have stored a record.
+#[derive(Clone, Debug)]
+pub(super) struct Decision {
+    pub(super) producer_id: i64,
+    pub(super) commit: bool,
+    /// The fact numbers from the transaction's start to the decision.
+    pub(super) facts: Range<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,11 +64,6 @@ pub(super) struct Transactions {
 }
 
 impl Transactions {
-    /// The number of a producer's commit markers.
-    pub(super) fn commit_count(&self, producer_id: i64) -> usize {
-        self.markers.get(&producer_id).into_iter().flatten().filter(|marker| marker.commit).count()
-    }
-
     /// The outcome of each batch. `gone` holds the records and markers that the partition has lost.
     pub(super) fn outcomes<'a>(&'a self, gone: &'a RecordSet) -> impl Iterator<Item = (&'a TransactionalBatch, TransactionOutcome)> {
         self.batches.iter().map(|batch| {

@@ -1,0 +1,99 @@
+//! Finds the input that a transactional pipeline has, or may have, passed without an effect.
+
+use super::{Input, Pipelines, digests, record_count};
+use crate::world::account::audit::transactions::{Decision, TransactionOutcome, TransactionalBatch};
+use crate::world::account::finding::{Finding, Findings};
+use std::collections::BTreeSet;
+
+/// What an abort has discarded.
+#[derive(Clone, Copy)]
+enum Aborted<'a> {
+    /// A batch that was not sent again.
+    Batch(&'a TransactionalBatch),
+    /// A transaction that had stored records. The application may not have sent all of its output yet.
+    Transaction,
+    /// A transaction whose output was refused, or had not left the client.
+    EmptyTransaction,
+}
+
+impl<'a> Pipelines<'a> {
+    /// Finds input that has or may have had no effect. After an abort, an application has to read its input again or send its output again
+    /// (KAFKA-17582).
+    pub(super) fn find_omissions(&self, findings: &mut Findings) {
+        let (sizes, aborted) = (&self.sizes, self.batches(TransactionOutcome::Aborted));
+        let unrepeated = aborted.clone().filter(|batch| !self.is_sent_again(batch));
+        let with_unrepeated: BTreeSet<i64> = unrepeated.clone().map(|batch| batch.producer_id).collect();
+        let aborts: Vec<_> = self.decisions.iter().filter(|decision| !decision.commit).collect();
+        let appends: BTreeSet<_> = aborted.map(|batch| (batch.producer_id, batch.appended.fact)).collect();
+        let transactions = aborts.iter().map(|Decision { producer_id, facts, .. }| {
+            match appends.range((*producer_id, facts.start)..(*producer_id, facts.end)).next() {
+                Some(_) => (*producer_id, facts.end, Aborted::Transaction),
+                None => (*producer_id, facts.start, Aborted::EmptyTransaction),
+            }
+        });
+        let mut reported = BTreeSet::new();
+        for (aborting, number, aborted) in unrepeated.map(|of| (of.producer_id, of.appended.fact, Aborted::Batch(of))).chain(transactions) {
+            // Another producer may take over the input. If the aborting one has never committed, any input can be its own.
+            let may_be_unrelated = !self.offset_commits.contains_key(&aborting);
+            let is_concerned = |input: &&Input| match aborted {
+                Aborted::Batch(batch) if may_be_unrelated => !self.is_source(input.group, batch),
+                _ => may_be_unrelated || input.producers.contains(&aborting),
+            };
+            for input in self.inputs.iter().filter(|input| !input.has_unattributed_reads).filter(is_concerned) {
+                let next = input.advances.get(input.advances.partition_point(|(_, commit)| commit.when.fact < number));
+                let Some((producer, commit)) = next.filter(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < number)) else {
+                    continue;
+                };
+                let aborting = if may_be_unrelated { *producer } else { aborting };
+                let (own, _) = sizes.compare(*producer, commit, aborting);
+                let lacks_output = sizes.lacks_output(*producer, commit, aborting);
+                // A key that no input has may be generated anew for each attempt.
+                let has_lost_key = |batch| {
+                    digests(batch).any(|digest| input.records.keys.contains(&digest.key) && !self.by_key.replaces(digest.key, batch))
+                };
+                // A filter or a summarizer that repeats its work from memory also has few outputs, but it would use the same keys again.
+                let is_certain = |batch: &'a TransactionalBatch| {
+                    // The retry may be split into several transactions, and some of them may have no output.
+                    let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
+                    let is_smaller = later.map(record_count).sum::<u64>() < record_count(batch);
+                    !own.has_other_topic && (!batch.is_external || has_lost_key(batch) || is_smaller)
+                };
+                // The aborted transaction may have processed only another partition, which the group then read again.
+                let next_abort =
+                    aborts.get(aborts.partition_point(|abort| abort.facts.end < number) + 1).map_or(u64::MAX, |of| of.facts.end);
+                let mut others = self.inputs.iter().filter(|other| other.group == input.group && other.partition != input.partition);
+                let has_other_gone_back = others.any(|other| other.has_gone_back_in(number..next_abort));
+                let finding = match aborted {
+                    Aborted::Batch(batch) if batch.digests.is_none() => Finding::UncertainEffect,
+                    Aborted::Batch(batch) if batch.is_external && has_other_gone_back && !has_lost_key(batch) => Finding::UncertainEffect,
+                    Aborted::Batch(batch) if may_be_unrelated && !(lacks_output && self.may_write_to(*producer, batch)) => {
+                        Finding::UncertainEffect
+                    }
+                    Aborted::Batch(batch) if lacks_output && !may_be_unrelated && is_certain(batch) => Finding::NoEffect,
+                    Aborted::Batch(batch) if !lacks_output && !has_lost_key(batch) => Finding::UncertainEffect,
+                    Aborted::Batch(_) => Finding::PossibleOmission,
+                    Aborted::Transaction if !lacks_output => continue,
+                    Aborted::EmptyTransaction if sizes.has_usual_output(*producer, commit, aborting) => continue,
+                    Aborted::EmptyTransaction if lacks_output && !may_be_unrelated && !has_other_gone_back => Finding::PossibleOmission,
+                    Aborted::Transaction | Aborted::EmptyTransaction => Finding::UncertainEffect,
+                };
+                if reported.insert((finding, commit.when.fact)) {
+                    input.report(findings, finding, commit.offsets.clone(), commit);
+                }
+            }
+        }
+        // Reading the input again does not help if the application then drops it, or had already committed its offset.
+        for input in self.inputs {
+            let mut suspects = input.advances.iter().filter(|(producer, _)| with_unrepeated.contains(producer));
+            if let Some((_, commit)) = suspects.find(|(producer, commit)| sizes.lacks_output(*producer, commit, *producer)) {
+                input.report(findings, Finding::UncertainEffect, commit.offsets.clone(), commit);
+            }
+        }
+    }
+
+    /// Whether a producer has committed output to the topic of a batch, or none at all.
+    fn may_write_to(&self, producer: i64, batch: &TransactionalBatch) -> bool {
+        let mut own = self.batches(TransactionOutcome::Committed).filter(|own| own.producer_id == producer).peekable();
+        own.peek().is_none() || own.any(|own| own.topic == batch.topic)
+    }
+}

@@ -1,0 +1,155 @@
+//! Finds the input that a transactional pipeline has, or may have, processed twice.
+
+use super::{Input, Pipelines};
+use crate::world::account::audit::groups::{GroupProgress, TransactionalCommit};
+use crate::world::account::audit::transactions::{TransactionOutcome, TransactionalBatch};
+use crate::world::account::finding::{Finding, Findings};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+impl Pipelines<'_> {
+    /// Finds input that has or may have taken effect twice.
+    pub(super) fn find_repeats(&self, findings: &mut Findings) {
+        let (committed, sizes) = (self.batches(TransactionOutcome::Committed), &self.sizes);
+        let duplicating: BTreeSet<i64> =
+            self.by_content.repeats().flat_map(|(_, one, other)| [one.producer_id, other.producer_id]).collect();
+        let commits = self.inputs.iter().flat_map(|input| &input.progress.transactional_commits);
+        let advancing: BTreeSet<u64> = commits.filter(|commit| !commit.offsets.is_empty()).map(|commit| commit.when.fact).collect();
+        let without_offsets: Vec<_> = committed.clone().filter(|batch| self.commit_of(batch).is_none()).collect();
+        let mut first_outputs = BTreeMap::<u64, u64>::new();
+        for (commit, output) in committed.filter_map(|batch| Some((self.commit_of(batch)?, batch.appended.fact))) {
+            first_outputs.entry(commit).and_modify(|first| *first = output.min(*first)).or_insert(output);
+        }
+        let with_surplus: BTreeSet<i64> = self.offset_commits.keys().copied().filter(|producer| sizes.has_surplus(*producer)).collect();
+        let repeating: BTreeSet<i64> = with_surplus.iter().copied().filter(|producer| sizes.repeats_keys(*producer)).collect();
+        let has_effect = |commit: &TransactionalCommit| self.outputs.is_empty() || first_outputs.contains_key(&commit.when.fact);
+        let mut suspects = Vec::new();
+        for input in self.inputs {
+            find_overlapping_commits(input, &duplicating, has_effect, findings);
+            // Output that was committed without offsets may come from input that the group then read again.
+            let mut other_output = without_offsets.iter().filter(|batch| !self.is_source(input.group, batch));
+            let is_read_again = other_output.any(|batch| input.progress.rewinds.last() > Some(&batch.appended.fact));
+            // A group that goes back after a crash may only repeat what it had fetched ahead, unless a transaction commits no new offset.
+            // Equal outputs are suspect even without that, because an application can repeat a batch from memory when its commit times out.
+            // A surplus of outputs may belong to input whose offset the transaction left out. If no transaction has any output, the effects
+            // are elsewhere.
+            let is_suspect = |commit: &&TransactionalCommit| {
+                let is_idle = !advancing.contains(&commit.when.fact);
+                let first_output = first_outputs.get(&commit.when.fact);
+                // The group began the transaction's input anew, and the output up to then was not aborted.
+                let has_started_over = commit.reading_from <= commit.offsets.start
+                    && first_output.is_some_and(|first| input.has_gone_back_in(*first..commit.when.fact));
+                self.outputs.is_empty()
+                    || has_started_over
+                    || is_read_again
+                    || duplicating.contains(&commit.producer_id)
+                    || repeating.contains(&commit.producer_id)
+                    || (input.progress.has_gone_back() && is_idle)
+                    || (with_surplus.contains(&commit.producer_id) && self.has_gone_back(input.group))
+                    || (is_idle && (commit.follows_other_producer || first_output.is_some()))
+            };
+            let mut commits = input.progress.transactional_commits.iter().filter(is_suspect);
+            let after_rewind = commits.clone().find(|commit| input.progress.rewinds.first().is_some_and(|at| *at < commit.when.fact));
+            suspects.extend(after_rewind.or_else(|| commits.next()).map(|commit| (input, commit)));
+        }
+        // The report should name a partition that was read again, if there is one.
+        let has_gone_back = suspects.iter().any(|(input, _)| input.progress.has_gone_back());
+        for (input, commit) in suspects.into_iter().filter(|(input, _)| input.progress.has_gone_back() == has_gone_back) {
+            input.report(findings, Finding::UncertainEffect, commit.offsets.start..commit.offsets.start + 1, commit);
+        }
+        for group in self.inputs.iter().map(|input| input.group).collect::<BTreeSet<_>>() {
+            let inputs: Vec<_> = self.inputs.iter().filter(|input| input.group == group).collect();
+            self.find_repeated_outputs(&inputs, &advancing, findings);
+            self.find_separate_commits(&inputs, &first_outputs, &without_offsets, findings);
+        }
+    }
+
+    /// Finds outputs of one group that are repeated although its inputs are distinct. An application may write equal outputs on purpose,
+    /// but then not only after it has gone back, or in transactions without new input.
+    fn find_repeated_outputs(&self, inputs: &[&Input], advancing: &BTreeSet<u64>, findings: &mut Findings) {
+        let is_own = |batch: &TransactionalBatch| inputs.iter().any(|input| input.producers.contains(&batch.producer_id));
+        let is_input_key = |key| inputs.iter().any(|input| input.records.keys.contains(&key));
+        let contents = self.by_content.repeats().filter(|(.., again)| is_own(again)).collect();
+        let keys = self.by_key.repeats().filter(|(key, _, again)| is_own(again) && is_input_key(*key)).collect();
+        let candidates: [(Vec<_>, _); 2] = [
+            (contents, inputs.iter().all(|input| !input.records.has_repeated_content)),
+            (keys, inputs.iter().all(|input| !input.records.has_repeated_key)),
+        ];
+        let cause = |first: &TransactionalBatch, again: &TransactionalBatch| {
+            let own_commit = self.commit_of(again);
+            let is_idle = own_commit.is_some_and(|commit| !advancing.contains(&commit) && self.commit_of(first) != own_commit);
+            inputs.iter().find(|input| is_idle || input.has_gone_back_in(first.appended.fact..again.appended.fact))
+        };
+        for (repeats, _) in candidates.into_iter().filter(|(_, are_inputs_distinct)| *are_inputs_distinct) {
+            let causes: Option<Vec<_>> =
+                repeats.iter().map(|(_, first, again)| Some((again.appended.fact, cause(first, again)?))).collect();
+            let Some((repeated_in, input)) = causes.into_iter().flatten().min_by_key(|(fact, _)| *fact) else { continue };
+            let commits = &input.progress.transactional_commits;
+            if let Some(commit) = commits.iter().find(|commit| commit.when.fact > repeated_in).or(commits.last()) {
+                return input.report(findings, Finding::PossibleRepeat, commit.offsets.start..commit.offsets.start + 1, commit);
+            }
+        }
+    }
+
+    /// Finds a group whose offsets are never committed together with output. That does harm if the second transaction does not commit.
+    fn find_separate_commits(
+        &self,
+        inputs: &[&Input],
+        first_outputs: &BTreeMap<u64, u64>,
+        without_offsets: &[&TransactionalBatch],
+        findings: &mut Findings,
+    ) {
+        let is_own = |batch: &TransactionalBatch| inputs.iter().any(|input| input.producers.contains(&batch.producer_id));
+        let commits = || inputs.iter().flat_map(|input| input.progress.transactional_commits.iter().map(move |commit| (input, commit)));
+        if commits().any(|(_, commit)| first_outputs.contains_key(&commit.when.fact)) || !without_offsets.iter().any(|batch| is_own(batch))
+        {
+            return;
+        }
+        let rewinds = inputs.iter().flat_map(|input| input.progress.rewinds.iter().copied());
+        let aborts = self.batches(TransactionOutcome::Aborted).filter(|batch| is_own(batch) && !self.is_sent_again(batch));
+        let Some(trouble) = rewinds.chain(aborts.map(|batch| batch.appended.fact)).min() else { return };
+        if let Some((input, commit)) = commits().min_by_key(|(_, commit)| commit.when.fact.abs_diff(trouble)) {
+            input.report(findings, Finding::SeparateCommit, commit.offsets.start..commit.offsets.start + 1, commit);
+        }
+    }
+
+    fn has_gone_back(&self, group: &Rc<str>) -> bool {
+        self.inputs.iter().any(|input| input.group == group && input.progress.has_gone_back())
+    }
+}
+
+/// Finds the commits that cover input which an earlier commit had covered. `duplicating` holds the producers with equal outputs.
+fn find_overlapping_commits(
+    input: &Input,
+    duplicating: &BTreeSet<i64>,
+    has_effect: impl Fn(&TransactionalCommit) -> bool,
+    findings: &mut Findings,
+) {
+    let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, .. } = input.progress;
+    for commit in plain_commits.iter().filter(|_| !transactional_commits.is_empty()) {
+        input.report(findings, Finding::PlainCommit, commit.offsets.clone(), commit);
+    }
+    // No transaction has processed the input before the group's first position.
+    let (start, mut committed_to, mut read_since) = (input.progress.start.unwrap_or(0), 0, None);
+    for commit in transactional_commits {
+        let (before, after) = (commit.offsets.start, commit.offsets.end);
+        // An offset that moves back does no harm as long as nothing is read and processed again.
+        let is_read_again = *has_overlapping_readers || input.has_gone_back_in(read_since.unwrap_or(0)..commit.when.fact);
+        let went_back = if is_read_again && has_effect(commit) { Finding::EffectTwice } else { Finding::UncertainEffect };
+        // The group's offset has moved back since an earlier commit.
+        input.report(findings, went_back, before.max(start)..after.min(committed_to), commit);
+        if after > committed_to {
+            (committed_to, read_since) = (after, commit.read_in.map(|read_in| read_in + 1));
+        }
+        let reread = commit.reading_from..before.min(after);
+        if after < before {
+            let repeated = commit.reading_from.max(start)..after;
+            let (finding, offsets) = if repeated.is_empty() { (Finding::UncertainEffect, after..before) } else { (went_back, repeated) };
+            input.report(findings, finding, offsets, commit);
+        } else if (commit.is_reread || commit.follows_other_producer) && duplicating.contains(&commit.producer_id) {
+            input.report(findings, Finding::EffectTwice, reread, commit);
+        } else if commit.is_reread || (commit.follows_other_producer && *has_overlapping_readers) {
+            input.report(findings, Finding::UncertainEffect, reread, commit);
+        }
+    }
+}
