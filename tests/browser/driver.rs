@@ -226,13 +226,18 @@ impl Browser {
 
     /// Waits until a script returns a truthy value, and returns that value.
     pub(crate) fn wait_for(&self, body: &str) -> Result<Value, String> {
+        self.wait_up_to(WAIT_TIMEOUT, body)
+    }
+
+    /// Like [`Self::wait_for`], for work whose duration depends on the speed of the machine.
+    pub(crate) fn wait_up_to(&self, timeout: Duration, body: &str) -> Result<Value, String> {
         let began = Instant::now();
         loop {
             let value = self.js(body)?;
             if !matches!(value, Value::Null | Value::Bool(false)) && value != json!(0) && value != json!("") {
                 return Ok(value);
             }
-            if began.elapsed() > WAIT_TIMEOUT {
+            if began.elapsed() > timeout {
                 return Err(format!("timed out waiting for: {body}\n  the console says: {:?}", self.take_console_messages()));
             }
             std::thread::sleep(Duration::from_millis(40));

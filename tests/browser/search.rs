@@ -4,7 +4,7 @@
 use super::compare::LOST_RECORD_SCENARIO;
 use super::runs::open_file;
 use super::{IS_READY_SCRIPT, TestResult, advance_seconds, click_tool, ensure, number, open, open_paused, state, time};
-use crate::driver::{Browser, Options, Site, key};
+use crate::driver::{Browser, Options, Site, WAIT_TIMEOUT, key};
 use serde_json::json;
 
 /// Starts a small cluster with short timeouts, so that a search takes only seconds.
@@ -39,7 +39,10 @@ fn is_playing(browser: &Browser) -> Result<bool, String> {
 
 /// Waits for the search to show the `expected` verdict, and returns its text.
 fn verdict(browser: &Browser, expected: &str) -> Result<String, String> {
-    let told = browser.wait_for(&format!("return document.querySelector('[data-verdict={expected}]')?.textContent"))?;
+    // On a busy machine, a search of the opening scene takes longer than the usual timeout.
+    let told = browser.wait_up_to(WAIT_TIMEOUT * 4, &format!("return document.querySelector('[data-verdict={expected}]')?.textContent"));
+    let shown = || browser.js("return document.querySelector('[data-verdict]')?.textContent");
+    let told = told.map_err(|error| format!("{error}\n  the search says: {:?}", shown()))?;
     Ok(told.as_str().unwrap_or_default().to_owned())
 }
 
