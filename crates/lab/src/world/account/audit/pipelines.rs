@@ -18,8 +18,8 @@ use std::rc::Rc;
 
 /// What is known about the records of an input topic.
 pub(super) struct InputRecords {
-    /// The digests of their keys.
-    pub(super) keys: BTreeSet<u64>,
+    /// The digests of their keys, each with its partition.
+    pub(super) keys: BTreeSet<(i32, u64)>,
     pub(super) has_repeated_key: bool,
     pub(super) has_repeated_content: bool,
 }
@@ -53,6 +53,10 @@ impl<'a> Input<'a> {
         let mut advances: Vec<_> = plain.chain(transactional.map(|commit| (commit.producer_id, commit))).collect();
         advances.sort_by_cached_key(|(_, commit)| commit.when.fact);
         Input { partition, group, progress, has_unattributed_reads, records, producers, advances }
+    }
+
+    fn has_key(&self, key: u64) -> bool {
+        self.records.keys.contains(&(self.partition.partition, key))
     }
 
     /// Whether the group began to read records again within a range of fact numbers.

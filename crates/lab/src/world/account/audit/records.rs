@@ -256,9 +256,9 @@ impl Records {
         by_key.into_values().filter(|positions| positions.len() > 1).collect()
     }
 
-    /// The digests of all keys that were stored.
-    pub(super) fn key_digests(&self) -> BTreeSet<u64> {
-        self.keys.keys().map(|(_, key, _)| *key).collect()
+    /// The digests of all keys that were stored, each with its partition.
+    pub(super) fn key_digests(&self) -> BTreeSet<(i32, u64)> {
+        self.keys.keys().map(|(_, key, partition)| (*partition, *key)).collect()
     }
 
     /// Whether a producer has stored two records with the same key in a partition.

@@ -48,9 +48,8 @@ impl<'a> Pipelines<'a> {
                 let (own, _) = sizes.compare(*producer, commit, aborting);
                 let lacks_output = sizes.lacks_output(*producer, commit, aborting);
                 // A key that no input has may be generated anew for each attempt.
-                let has_lost_key = |batch| {
-                    digests(batch).any(|digest| input.records.keys.contains(&digest.key) && !self.by_key.replaces(digest.key, batch))
-                };
+                let has_lost_key =
+                    |batch| digests(batch).any(|digest| input.has_key(digest.key) && !self.by_key.replaces(digest.key, batch));
                 // A filter or a summarizer that repeats its work from memory also has few outputs, but it would use the same keys again.
                 let is_certain = |batch: &'a TransactionalBatch| {
                     // The retry may be split into several transactions, and some of them may have no output.

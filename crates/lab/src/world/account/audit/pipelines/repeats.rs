@@ -7,7 +7,7 @@ use crate::world::account::finding::{Finding, Findings};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-impl Pipelines<'_> {
+impl<'a> Pipelines<'a> {
     /// Finds input that has or may have taken effect twice.
     pub(super) fn find_repeats(&self, findings: &mut Findings) {
         let (committed, sizes) = (self.batches(TransactionOutcome::Committed), &self.sizes);
@@ -68,16 +68,17 @@ impl Pipelines<'_> {
     /// but then not only after it has gone back, or in transactions without new input.
     fn find_repeated_outputs(&self, inputs: &[&Input], advancing: &BTreeSet<u64>, findings: &mut Findings) {
         let is_own = |batch: &TransactionalBatch| inputs.iter().any(|input| input.producers.contains(&batch.producer_id));
-        let is_input_key = |key| inputs.iter().any(|input| input.records.keys.contains(&key));
+        let is_input_key = |key| inputs.iter().any(|input| input.has_key(key));
         let contents = self.by_content.repeats().filter(|(.., again)| is_own(again)).collect();
         let keys = self.by_key.repeats().filter(|(key, _, again)| is_own(again) && is_input_key(*key)).collect();
         let candidates: [(Vec<_>, _); 2] = [
             (contents, inputs.iter().all(|input| !input.records.has_repeated_content)),
             (keys, inputs.iter().all(|input| !input.records.has_repeated_key)),
         ];
-        let cause = |first: &TransactionalBatch, again: &TransactionalBatch| {
-            let own_commit = self.commit_of(again);
-            let is_idle = own_commit.is_some_and(|commit| !advancing.contains(&commit) && self.commit_of(first) != own_commit);
+        let cause = |first: &'a TransactionalBatch, again: &'a TransactionalBatch| {
+            // A punctuator of Kafka Streams also repeats its output without new input, but it keeps doing so.
+            let has_advanced = |batch| self.commit_of(batch).map(|commit| advancing.contains(&commit));
+            let is_idle = has_advanced(first) == Some(true) && has_advanced(again) == Some(false);
             inputs.iter().find(|input| is_idle || input.has_gone_back_in(first.appended.fact..again.appended.fact))
         };
         for (repeats, _) in candidates.into_iter().filter(|(_, are_inputs_distinct)| *are_inputs_distinct) {
