@@ -376,3 +376,16 @@ fn a_retry_can_follow_an_ack_that_the_client_did_not_read() {
     // Why: it was taken for an equal record that was written on purpose, so four stored records were reported as lost.
     assert_eq!(assert_verdict(include_str!("runs/unread-ack.txt"), "nothing-lost", (Broken, Some(Finding::Lost))), 1);
 }
+
+#[test]
+fn a_consumer_that_never_began_gets_no_all_clear_when_it_or_its_topic_is_gone() {
+    // Why: only running consumers and existing topics were checked, so the reads of another group kept the promise.
+    let start = "cluster brokers=3 · topic t replicas=1,2,3 · topic u · producer p · consumer other topics=u group=h auto.offset.reset=earliest \
+        · wait 6s · produce p u · consumer c topics=t group=g auto.offset.reset=earliest";
+    let recreate = "delete t · wait 2s · topic t replicas=1,2,3 · produce p t · wait 1m";
+    for rest in ["kill c · produce p t · wait 1m", "pause c · produce p t · wait 1m · delete t", &format!("wait 6s · kill c · {recreate}")]
+    {
+        assert_verdict(&format!("{start} · {rest}"), "read-within 10s", (NotTested, Some(Finding::NeverStarted)));
+    }
+    assert_verdict(&format!("{start} · wait 6s · close c · {recreate}"), "read-within 10s", (Kept, None));
+}

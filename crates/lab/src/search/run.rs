@@ -337,7 +337,8 @@ impl SearchRun {
             ReportedClient::Group(group) => running().any(|(_, client)| client.group() == Some(group)),
             ReportedClient::Consumer(node) | ReportedClient::Producer(node) => self.world.is_up(*node),
         };
-        self.account.waiting_readers().any(is_running) || !self.account.unstarted_consumers(&self.world).is_empty()
+        self.account.waiting_readers().any(is_running)
+            || self.account.unstarted_consumers(&self.world).iter().any(|(client, _)| is_running(client))
     }
 
     /// Lets the run go on until a consumer has processed records that take it longer than `max.poll.interval.ms`. It does so only once,

@@ -51,6 +51,16 @@ struct PartitionAccount {
     history: History,
 }
 
+/// A partition of a deleted topic. Records can have waited in it until the deletion.
+#[derive(Clone, Debug)]
+struct DeletedPartition {
+    partition: TopicPartition,
+    account: PartitionAccount,
+    at: Micros,
+    /// The consumers that had not been assigned a partition by then.
+    starting: Vec<NodeId>,
+}
+
 /// The figures that go into a report.
 #[derive(Clone, Debug, Default)]
 struct Tallies {
@@ -91,8 +101,7 @@ pub struct ClientAccounting {
     holes: Holes,
     topic_ids: TopicIds,
     partitions: SortedMap<TopicPartition, PartitionAccount>,
-    /// The partitions of deleted topics, each with the time of its deletion. Records can have waited in them until then.
-    deleted: Vec<(TopicPartition, PartitionAccount, Micros)>,
+    deleted: Vec<DeletedPartition>,
     unacked: SortedMap<RecordId, UnackedRecord>,
     writes: SortedMap<(NodeId, TopicPartition), ExternalWrites>,
     has_external_writes: bool,
@@ -118,9 +127,10 @@ pub struct ClientAccounting {
     /// The group that a member has just left voluntarily.
     left: Option<Rc<str>>,
     order: SortedMap<ReportedClient, LatestReads>,
-    /// The external clients, and those of them that `kill` has disconnected.
+    /// The external clients.
     outside: BTreeSet<NodeId>,
-    killed_outside: BTreeSet<NodeId>,
+    /// The nodes that `kill` has hit. It only disconnects an external client, unless its process is killed too.
+    killed: BTreeSet<NodeId>,
     /// The time at which an external client last disconnected.
     last_disconnect_at: Micros,
     /// How often each client got each error.
@@ -367,11 +377,11 @@ impl ClientAccounting {
                 if self.outside.contains(&node) {
                     self.last_disconnect_at = at;
                 }
-                if entry.fact == Fact::Killed && self.outside.contains(&node) {
-                    self.killed_outside.insert(node);
+                if entry.fact == Fact::Killed {
+                    self.killed.insert(node);
                 }
             }
-            Fact::ProcessKilled => _ = self.killed_outside.remove(&node),
+            Fact::ProcessKilled => _ = self.killed.remove(&node),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
             // A topic that replaces one which the controllers have lost uses the same offsets and epochs again.
@@ -381,7 +391,12 @@ impl ClientAccounting {
             }
             Fact::TopicDeleted { topic } => {
                 let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);
-                self.deleted.extend(deleted.map(|(partition, of)| (partition.clone(), of.clone(), at)));
+                self.deleted.extend(deleted.map(|(partition, of)| DeletedPartition {
+                    partition: partition.clone(),
+                    account: of.clone(),
+                    at,
+                    starting: self.starting.keys().copied().collect(),
+                }));
                 self.partitions.retain(|partition, _| partition.topic != *topic);
             }
             _ => {}

@@ -81,7 +81,7 @@ pub enum Finding {
     Unread,
     /// An external group that had never committed began anew, and did not go back to the records that it had fetched.
     FetchedBeforeRestart,
-    /// A running consumer has no position in partitions that it subscribes to and that have records.
+    /// A consumer has never had a position in partitions that it subscribes to and that have records.
     NeverStarted,
     /// Acknowledged records belong to a transaction that is still open.
     OpenTransaction,

@@ -3,7 +3,7 @@
 use super::finding::{Finding, WorstCase};
 use super::reads::{ReaderProgress, is_independent};
 use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWait, Coverage, Note, ReportedClient};
-use super::{ClientAccounting, PartitionAccount, Tallies};
+use super::{ClientAccounting, Tallies};
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::group::state::GroupState;
@@ -115,7 +115,7 @@ impl ClientAccounting {
     fn add_ongoing_read_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
         let ended_at = self.application_end(world);
         let existing = self.partitions.iter().map(|(partition, of)| (partition, of, now));
-        for (partition, of, now) in existing.chain(self.deleted.iter().map(|(partition, of, deleted_at)| (partition, of, *deleted_at))) {
+        for (partition, of, now) in existing.chain(self.deleted.iter().map(|of| (&of.partition, &of.account, of.at))) {
             for (client, reader) in &of.readers {
                 let has_stopped = |node| !self.is_member(node) && world.outside_client(node).is_some_and(|of| of.has_finished(partition));
                 let has_finished = || match client {
@@ -150,22 +150,28 @@ impl ClientAccounting {
         }
     }
 
-    /// Finds the simulated consumers that have never come to a partition with records, for example because they are cut off.
+    /// Finds the simulated consumers that have never come to a partition with records, for example because they are cut off or were killed.
     pub(crate) fn unstarted_consumers(&self, world: &World) -> Vec<(ReportedClient, TopicPartition)> {
         let mut unstarted = Vec::new();
-        for (node, consumer) in world.consumers().filter(|(node, _)| world.is_up(**node)) {
-            let (mut partitions, client): (Vec<_>, _) = match (&consumer.subscription, &consumer.group) {
-                (SubscriptionSpec::Topics(topics), Some(group)) => {
-                    (topics.iter().flat_map(|topic| world.partitions(topic)).collect(), ReportedClient::Group(group.clone()))
-                }
-                (SubscriptionSpec::Partitions(partitions), Some(group)) => (partitions.clone(), ReportedClient::Group(group.clone())),
-                (SubscriptionSpec::Partitions(partitions), None) => (partitions.clone(), ReportedClient::Consumer(*node)),
+        for (node, consumer) in world.consumers() {
+            let client = match (&consumer.subscription, &consumer.group) {
+                (_, Some(group)) => ReportedClient::Group(group.clone()),
+                (SubscriptionSpec::Partitions(_), None) => ReportedClient::Consumer(*node),
                 (SubscriptionSpec::Topics(_), None) => continue,
             };
+            let is_wanted = |partition: &TopicPartition| match &consumer.subscription {
+                SubscriptionSpec::Topics(topics) => topics.contains(&partition.topic),
+                SubscriptionSpec::Partitions(partitions) => partitions.contains(partition),
+            };
+            // A consumer that has had its assignment and was closed is not expected to come back.
+            let is_expected = world.is_up(*node) || self.killed.contains(node) || self.starting.contains_key(node);
+            let deleted = self.deleted.iter().filter(|of| of.starting.contains(node)).map(|of| (&of.partition, &of.account));
             let has_started = |reader: &ReaderProgress| reader.next.is_some() || reader.owner.is_some();
-            let is_unstarted = |of: &PartitionAccount| of.end > 0 && !of.readers.get(&client).is_some_and(has_started);
-            partitions.retain(|partition| self.partitions.get(partition).is_some_and(is_unstarted));
-            unstarted.extend(partitions.into_iter().map(|partition| (client.clone(), partition)));
+            for (partition, of) in self.partitions.iter().filter(|_| is_expected).chain(deleted) {
+                if of.end > 0 && is_wanted(partition) && !of.readers.get(&client).is_some_and(has_started) {
+                    unstarted.push((client.clone(), partition.clone()));
+                }
+            }
         }
         unstarted
     }
@@ -183,7 +189,7 @@ impl ClientAccounting {
     }
 
     fn notes(&self, world: &World) -> Vec<Note> {
-        let mut notes: Vec<Note> = self.killed_outside.iter().map(|node| Note::OnlyDisconnected(world.name(*node))).collect();
+        let mut notes: Vec<Note> = self.killed.intersection(&self.outside).map(|node| Note::OnlyDisconnected(world.name(*node))).collect();
         for (_, client) in world.outside_clients() {
             let repeats = client.repeats.iter().filter(|repeat| repeat.max_count >= MIN_REPORTED_REPEATS);
             notes.extend(repeats.map(|of| Note::RepeatedRequest { client: client.name.clone(), api: of.api, count: of.max_count }));
