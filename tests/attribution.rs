@@ -389,3 +389,20 @@ fn a_consumer_that_never_began_gets_no_all_clear_when_it_or_its_topic_is_gone() 
     }
     assert_verdict(&format!("{start} · wait 6s · close c · {recreate}"), "read-within 10s", (Kept, None));
 }
+
+#[test]
+fn a_share_group_reads_again_when_a_new_leader_has_forgotten_the_delivery() {
+    // Why: only a delivery count above 1 was noticed, and the new leader counts from 1.
+    let scenario = "cluster brokers=3 · topic a replicas=1,2,3 · producer p · config group=g share.auto.offset.reset=earliest \
+        · share s topics=a group=g · wait 15s · cut s -> 1 · produce p a · wait 100ms · kill 1 · wait 1m";
+    assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice))), 1);
+}
+
+#[test]
+fn a_commit_marker_that_is_lost_leaves_the_transaction_hanging() {
+    // Why: the marker had been appended once, so the records counted as committed although no `read_committed` consumer can read them.
+    let scenario = "cluster brokers=3 · topic a replicas=1 flush.messages=2 · producer p transactional.id=t · begin p \
+        · produce p a count=2 · commit p · wait 1s · power-loss 1 · wait 12s · start 1 · wait 1m";
+    assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::HangingTransaction)));
+    assert_verdict(scenario, "effect-once", (NotTested, None));
+}

@@ -27,7 +27,7 @@ use super::topic_ids::TopicIds;
 use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::fact::{Fact, FactKind, ShareChange, TransactionEndReason};
+use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
 use crate::kafka::log::Log;
 use crate::kafka::record::{RecordId, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SortedMap};
@@ -359,11 +359,6 @@ impl ClientAccounting {
             Fact::SharePositionLoaded { group, partition, offset: next }
             | Fact::ShareRecordsDelivered { group, partition, end: next, .. } => {
                 self.on_share_position(at, group, partition, *next);
-            }
-            Fact::RecordsShared { group, first_offset, last_offset, change: ShareChange::Acquired { deliveries: 2.. }, .. } => {
-                let count = (last_offset - first_offset + 1) as u64;
-                self.tallies.clients.entry(ReportedClient::Group(group.clone())).or_default().read_twice += count;
-                self.tallies.findings.add(Finding::ReadTwice, count, None);
             }
             Fact::PartitionsAssigned { group, partitions, .. } => self.on_assigned(at, node, group, partitions),
             Fact::ReadsForGroup { group, partitions } => self.on_reads_for_group(at, node, group, partitions),

@@ -66,6 +66,8 @@ impl Promise {
             (Some((wait, limit)), _) if wait == *finding => findings.longest(wait) > limit,
             (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack | Finding::PartlyOffline) => findings.longest(*finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
+            // Without a pipeline, `nothing-lost` alone reports a missing marker.
+            (_, Finding::HangingTransaction) if *self == Promise::EffectOnce && checked == 0 => false,
             _ => findings.count(*finding) > 0,
         };
         let first = |among: &[Finding]| among.iter().copied().find(is_found);
@@ -108,6 +110,7 @@ impl Promise {
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],
                 &[
                     F::MissingOutput,
+                    F::HangingTransaction,
                     F::SeparateCommit,
                     F::PossibleOmission,
                     F::PossibleRepeat,

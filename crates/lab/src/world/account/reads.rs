@@ -361,6 +361,12 @@ impl ClientAccounting {
                     self.tallies.findings.add_wait(Finding::ReadDelay, case);
                 }
             }
+            // The delivery count does not show every redelivery, because a new leader starts it from the persisted state (KIP-932).
+            if is_shared {
+                let count = read.len() - new.len();
+                self.tallies.clients.entry(client.clone()).or_default().read_twice += count;
+                self.tallies.findings.add(Finding::ReadTwice, count, None);
+            }
             let returned = read.intersection(&reader.records).within(read_to..i64::MAX);
             let mut repeated = reader.add_read(ranges.iter().copied());
             repeated.add_all(&returned);
@@ -383,7 +389,7 @@ impl ClientAccounting {
                 self.tallies.partition(partition).read += records;
             }
             // A reread below the committed offset is not counted, because the consumer has sought on purpose, unless it is a former owner
-            // that goes on from its old position. Share groups are skipped too, because the leader counts their redeliveries.
+            // that goes on from its old position. A share group's redeliveries are counted above.
             let is_counted = matches!(&client, ReportedClient::Group(_)) && !is_shared;
             if let (true, Some((before, before_at)), Some(lowest), Some(highest)) = (is_counted, before, repeated.lowest(), repeated.last())
                 && (committed <= first || !returned.is_empty() || (is_member && !is_owner))

@@ -79,6 +79,8 @@ impl Transactions {
                 (Some(false), _) => TransactionOutcome::Aborted,
                 // The commit marker was lost, and the marker of the next transaction takes its place.
                 (Some(true), Some(false)) if !gone.has(last) => TransactionOutcome::Undone,
+                // The commit marker was lost, so the transaction is open again in this log.
+                (Some(true), None) if !gone.has(last) => TransactionOutcome::Open,
                 (Some(true), _) => TransactionOutcome::Committed,
             };
             (batch, outcome)
