@@ -39,7 +39,7 @@ fn is_playing(browser: &Browser) -> Result<bool, String> {
 
 /// Waits for the search to show the `expected` verdict, and returns its text.
 fn verdict(browser: &Browser, expected: &str) -> Result<String, String> {
-    // On a busy machine, a search of the opening scene takes longer than the usual timeout.
+    // On a busy machine, a search of the opening scene can take longer than the usual timeout.
     let told = browser.wait_up_to(WAIT_TIMEOUT * 4, &format!("return document.querySelector('[data-verdict={expected}]')?.textContent"));
     let shown = || browser.js("return document.querySelector('[data-verdict]')?.textContent");
     let told = told.map_err(|error| format!("{error}\n  the search says: {:?}", shown()))?;

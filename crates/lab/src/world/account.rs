@@ -129,7 +129,7 @@ pub struct ClientAccounting {
     order: SortedMap<ReportedClient, LatestReads>,
     /// The external clients.
     outside: BTreeSet<NodeId>,
-    /// The nodes that `kill` has hit. It only disconnects an external client, unless its process is killed too.
+    /// The nodes that were killed, except external clients whose process has ended. The other external clients were only disconnected.
     killed: BTreeSet<NodeId>,
     /// The time at which an external client last disconnected.
     last_disconnect_at: Micros,

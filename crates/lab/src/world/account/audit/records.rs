@@ -112,7 +112,7 @@ impl Records {
         }
         let Some(known) = self.records.get_mut(&identity) else { return self.insert(identity, digest.key, send) };
         let waited = known.acknowledged_at.unwrap_or(send.when.at) - known.latest.when.at;
-        // A client that is retrying may close its connection before it has read the ack, as Sarama does when its metadata drops the broker.
+        // The cluster can't see whether a client has read an ack. Sarama has sent a retried batch again after its ack.
         let has_reason = last_trouble > known.first.when.fact || (known.latest.wants_ack && waited >= SLOW_ACK_DURATION);
         known.is_ambiguous |= !has_reason;
         self.has_equal_records |= !has_reason;
