@@ -15,7 +15,7 @@ impl Broker {
         let gated = self.settings.min_isr_gates_high_watermark;
         let min_isr = if gated { self.log_config(&partition.topic).min_insync_replicas } else { 0 };
         let Some(replica) = self.replicas.get_mut(partition) else { return };
-        if replica.leader_state().is_none_or(|leader| leader.isr.len() < replica.effective_min_isr(min_isr)) {
+        if replica.leader_state().is_none_or(|leader| leader.isr.len() < replica.effective_min_isr(min_isr, &self.settings)) {
             return;
         }
         let from = std::mem::replace(&mut replica.high_watermark, to);

@@ -23,7 +23,7 @@ pub struct LogConfig {
     /// `message.timestamp.after.max.ms`.
     pub timestamp_after_max_ms: i64,
     /// Determines when an append flushes the log.
-    pub(super) flush: FlushPolicy,
+    pub flush: FlushPolicy,
     /// `flush.ms`: the time after which the background flusher flushes the log.
     pub(super) flush_interval: Micros,
     pub(super) retention: RetentionConfig,

@@ -125,7 +125,7 @@ impl Broker {
     ) -> Result<AppendedOffsets, ErrorCode> {
         let config = self.log_config(&partition.topic);
         let Some(replica) = self.replicas.get_mut(partition) else { return Err(self.missing_replica_error(partition)) };
-        let min = replica.effective_min_isr(config.min_insync_replicas);
+        let min = replica.effective_min_isr(config.min_insync_replicas, &self.settings);
         let leader = replica.leader_state().ok_or(ErrorCode::NotLeaderOrFollower)?;
         if all && leader.isr.len() < min {
             return Err(ErrorCode::NotEnoughReplicas);
@@ -229,7 +229,7 @@ impl Broker {
         }
         let maximal_isr = leader.maximal_isr_len();
         let min_isr = self.log_config(&partition.topic).min_insync_replicas;
-        let min = self.replicas.get(partition).map_or(0, |replica| replica.effective_min_isr(min_isr));
+        let min = self.replicas.get(partition).map_or(0, |replica| replica.effective_min_isr(min_isr, &self.settings));
         Some(if min <= maximal_isr { Ok(()) } else { Err(ErrorCode::NotEnoughReplicasAfterAppend) })
     }
 

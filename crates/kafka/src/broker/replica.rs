@@ -1,5 +1,6 @@
 //! A replica of a partition as leader or follower: its high watermark and its ISR (Partition).
 
+use super::BrokerSettings;
 use crate::errors::ErrorCode;
 use crate::log::Log;
 use crate::log::producer_state::VerificationState;
@@ -224,9 +225,10 @@ impl Replica {
         is_new_epoch
     }
 
-    /// `min.insync.replicas`, but at most the number of replicas (Partition.effectiveMinIsr).
-    pub(crate) fn effective_min_isr(&self, min_insync_replicas: i32) -> usize {
-        usize::try_from(min_insync_replicas).unwrap_or(0).min(self.replicas.len())
+    /// `min.insync.replicas`, but since Kafka 3.7 at most the number of replicas (Partition.effectiveMinIsr).
+    pub(crate) fn effective_min_isr(&self, min_insync_replicas: i32, settings: &BrokerSettings) -> usize {
+        let configured = usize::try_from(min_insync_replicas).unwrap_or(0);
+        if settings.min_isr_gates_high_watermark { configured.min(self.replicas.len()) } else { configured }
     }
 
     /// Computes the high watermark from the followers' log end offsets. Returns `None` if it would not advance

@@ -50,6 +50,7 @@ pub struct BrokerSettings {
     /// The topic configuration defaults derived from `server.properties`.
     pub topic_defaults: Rc<Config>,
     /// Whether the high watermark stops advancing while the ISR is smaller than `min.insync.replicas`, as it does since Kafka 3.7.
+    /// The same change limits that setting to the number of replicas (KAFKA-15583).
     pub min_isr_gates_high_watermark: bool,
     pub truncation: TruncationProtocol,
     pub groups: GroupConfig,
