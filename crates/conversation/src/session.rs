@@ -156,7 +156,8 @@ impl<'a> Session<'a> {
                 break;
             }
         }
-        for broker in 1..=self.brokers.len() as i32 {
+        // On a busy machine, no broker may respond in time at the first attempt.
+        for broker in (1..=self.brokers.len() as i32).cycle().take(3 * self.brokers.len()) {
             let metadata = self.observe(broker, "Metadata", 12, json!({}));
             for topic in list(&metadata["Topics"]) {
                 self.symbols.bind(format!("$id:{}", text(&topic["Name"])), &topic["TopicId"]);
