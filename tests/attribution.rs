@@ -49,6 +49,7 @@ fn a_pipeline_that_reads_aborted_input_gets_no_all_clear() {
         )
     };
     assert_verdict(&scenario("read_uncommitted"), "effect-once", (NotTested, Some(Finding::AbortedInput)));
+    assert!(!run(&scenario("read_uncommitted")).review().has_passed(), "it fails a run without promises too");
     assert_verdict(&scenario("read_committed"), "effect-once", (Kept, None));
 }
 
@@ -353,6 +354,7 @@ fn transactional_input_does_not_replace_aborted_output() {
 fn offsets_that_are_committed_twice_without_output_are_no_second_effect() {
     // Why: the promise was called broken, although each input is in the output once.
     assert_verdict(include_str!("runs/separate-commits.txt"), "effect-once", (NotTested, Some(Finding::SeparateCommit)));
+    assert!(!run(include_str!("runs/separate-commits.txt")).review().has_passed(), "it fails a run without promises too");
 }
 
 #[test]
@@ -405,4 +407,19 @@ fn a_commit_marker_that_is_lost_leaves_the_transaction_hanging() {
         · produce p a count=2 · commit p · wait 1s · power-loss 1 · wait 12s · start 1 · wait 1m";
     assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::HangingTransaction)));
     assert_verdict(scenario, "effect-once", (NotTested, None));
+}
+
+#[test]
+fn a_slow_ack_explains_the_retries_of_the_records_behind_it() {
+    // Why: the last request of the queue was answered at once, so all 17 duplicates passed for equal records written on purpose.
+    assert_eq!(assert_verdict(include_str!("runs/slow-acks.txt"), "stored-once", (Broken, Some(Finding::StoredTwice))), 17);
+}
+
+#[test]
+fn before_3_7_a_topic_with_too_few_replicas_refuses_every_write() {
+    // Why: the writes were acknowledged as in 4.4, so a setting that stops an older cluster seemed harmless.
+    let scenario =
+        |profile| format!("cluster brokers=3 {profile} · topic t replicas=1 min.insync.replicas=2 · producer p · send p t · wait 20s");
+    assert_eq!(run(&format!("{} · promise write-within 10s", scenario("profile=3.4-kraft"))).review().verdicts[0].outcome, Broken);
+    assert_verdict(&scenario("profile=3.9-kraft"), "write-within 10s", (Kept, None));
 }

@@ -587,3 +587,14 @@ fn harm_in_the_scenario_is_no_all_clear_and_no_cure() {
     let all = remedies(&search(spec(&pending, &[FaultKind::Kill], 1)));
     assert_eq!(remedy(&all, "acks=all").replay, SearchOutcome::Broken);
 }
+
+#[test]
+fn the_search_finds_a_record_that_waits_for_flush_messages() {
+    // Why: a new producer put both of its records into one batch, which was flushed before the ack.
+    for count in 2..=6 {
+        for acks in ["1", "all"] {
+            let scenario = format!("cluster brokers=1\ntopic t flush.messages={count}\nproducer p acks={acks}\nwait 8s\n");
+            assert_eq!(search(spec(&scenario, &[FaultKind::PowerLoss], 1)).outcome(), SearchOutcome::Broken, "{scenario}");
+        }
+    }
+}

@@ -246,8 +246,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|은 트랜잭션을 중단한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했습니다. 애플리케이션이 메모리에 있던 입력으로 다시 처리한 것이 아니라면 그 입력은 반영되지 않았습니다.",
         ),
         Finding::PossibleRepeat => (
-            "Group %3 committed an output again, near input %1. An input may have taken effect twice. Check that each transaction commits the offset after its last input.",
-            "그룹 %3|이 입력 %1 부근에서 같은 출력을 다시 커밋했습니다. 입력이 두 번 반영되었을 수 있습니다. 각 트랜잭션이 마지막 입력의 다음 오프셋을 커밋하는지 확인하세요.",
+            "Group %3 committed an output or its key again, near input %1. An input may have taken effect twice. Check that each transaction commits the offset after its last input.",
+            "그룹 %3|이 입력 %1 부근에서 같은 출력이나 같은 키를 다시 커밋했습니다. 입력이 두 번 반영되었을 수 있습니다. 각 트랜잭션이 마지막 입력의 다음 오프셋을 커밋하는지 확인하세요.",
         ),
         Finding::SeparateCommit => (
             "Group %3 commits offsets and outputs in different transactions. %1 may have taken effect twice or not at all.",

@@ -83,6 +83,9 @@ def compare(promise, found, outcome, text, prefetches=False):
         return True, f"{outcome}, the checker can't decide: {min(found.undecided.values())}"
     if (pattern := COUNTS.get((promise, outcome))) and not found.undecided:
         count, match = len(found.harmed) if outcome == "BROKEN" else found.checked, re.search(pattern, text)
+        invented = len(found.invented) if outcome == "BROKEN" else 0
+        if match and count - invented <= int(match[1]) < count:
+            return True, "BROKEN, and the client reported success for another missing record, without an offset from a broker"
         if not match or not count <= int(match[1]) <= count + found.unseen:
             return False, f"{outcome} with another count"
         if int(match[1]) != count:

@@ -86,7 +86,9 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         let in_transaction = is_transactional && !partitions.is_empty();
         traffic.commands.extend(in_transaction.then(|| Command::Begin { producer: name() }));
         let count = if producer.client.config().acks == 1 { RECORDS_PER_PARTITION_WITH_ACKS_1 } else { RECORDS_PER_PARTITION };
-        let connects_first = *promise == Promise::KeyOrder && world.ledger.recent_sends(*node).next().is_none();
+        // Records in a single batch can't be reordered, and `flush.messages` may flush them all before their ack.
+        let needs_batches = *promise == Promise::KeyOrder || partitions.iter().any(|partition| flushes_in_groups(world, &partition.topic));
+        let connects_first = needs_batches && world.ledger.recent_sends(*node).next().is_none();
         // An open transaction holds back only the records that follow it in the log.
         let follows_transaction = matches!(promise, Promise::ReadWithin(_)) && has_transactions && !is_transactional;
         let (start, first) = if connects_first || follows_transaction { (CONNECT_DURATION, 0) } else { (0, 1) };
@@ -101,6 +103,11 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         traffic.commands.extend(in_transaction.then(|| after(start + count * interval, Command::Commit { client: name() })));
     }
     traffic
+}
+
+/// Whether `flush.messages` exceeds 1 for a topic, and is low enough for the default traffic to reach it.
+fn flushes_in_groups(world: &World, topic: &Rc<str>) -> bool {
+    world.brokers.values().any(|broker| (2..=RECORDS_PER_PARTITION_WITH_ACKS_1).contains(&broker.read_log_config(topic).flush.messages))
 }
 
 /// Returns the classes of partitions that a producer writes to, each with one of its partitions. The producer writes to `topic`, or else to

@@ -234,7 +234,8 @@ impl Audit {
                     }
                 }
                 // A second ack answers an attempt that the client has given up. More of those may be queued on the same connection.
-                if !digests.iter().any(|digest| records.is_unacknowledged(*digest)) {
+                // The same holds after a slow ack, because a client that has timed out drops the connection with all of its requests.
+                if !digests.iter().any(|digest| records.awaits_prompt_ack(*digest, when.at)) {
                     self.last_trouble = when.fact;
                 }
                 return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();

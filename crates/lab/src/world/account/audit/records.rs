@@ -147,8 +147,13 @@ impl Records {
         Some(known.first.when.at).filter(|_| !known.is_ambiguous && known.first.origin.may_be(known.latest.origin))
     }
 
-    pub(super) fn is_unacknowledged(&self, digest: RecordDigest) -> bool {
+    fn is_unacknowledged(&self, digest: RecordDigest) -> bool {
         self.unacknowledged.contains(&Identity::Content(digest.content))
+    }
+
+    /// Whether an external client's record has no acknowledgement, and one that comes `now` is not slow.
+    pub(super) fn awaits_prompt_ack(&self, digest: RecordDigest, now: Micros) -> bool {
+        self.is_unacknowledged(digest) && now - self.records[&Identity::Content(digest.content)].latest.when.at < SLOW_ACK_DURATION
     }
 
     pub(super) fn on_commit_requested(&mut self, digest: RecordDigest) {

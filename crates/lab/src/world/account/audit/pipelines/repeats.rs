@@ -67,7 +67,7 @@ impl<'a> Pipelines<'a> {
     /// Finds outputs of one group that are repeated although its inputs are distinct. An application may write equal outputs on purpose,
     /// but then not only after it has gone back, or in transactions without new input.
     fn find_repeated_outputs(&self, inputs: &[&Input], advancing: &BTreeSet<u64>, findings: &mut Findings) {
-        let is_own = |batch: &TransactionalBatch| inputs.iter().any(|input| input.producers.contains(&batch.producer_id));
+        let is_own = |batch| is_output_of(inputs, batch);
         let is_input_key = |key| inputs.iter().any(|input| input.has_key(key));
         let contents = self.by_content.repeats().filter(|(.., again)| is_own(again)).collect();
         let keys = self.by_key.repeats().filter(|(key, _, again)| is_own(again) && is_input_key(*key)).collect();
@@ -100,7 +100,7 @@ impl<'a> Pipelines<'a> {
         without_offsets: &[&TransactionalBatch],
         findings: &mut Findings,
     ) {
-        let is_own = |batch: &TransactionalBatch| inputs.iter().any(|input| input.producers.contains(&batch.producer_id));
+        let is_own = |batch| is_output_of(inputs, batch);
         let commits = || inputs.iter().flat_map(|input| input.progress.transactional_commits.iter().map(move |commit| (input, commit)));
         if commits().any(|(_, commit)| first_outputs.contains_key(&commit.when.fact)) || !without_offsets.iter().any(|batch| is_own(batch))
         {
@@ -117,6 +117,11 @@ impl<'a> Pipelines<'a> {
     fn has_gone_back(&self, group: &Rc<str>) -> bool {
         self.inputs.iter().any(|input| input.group == group && input.progress.has_gone_back())
     }
+}
+
+/// Whether the producer of a batch commits offsets of one of the inputs.
+fn is_output_of(inputs: &[&Input], batch: &TransactionalBatch) -> bool {
+    inputs.iter().any(|input| input.producers.contains(&batch.producer_id))
 }
 
 /// Finds the commits that cover input which an earlier commit had covered. `duplicating` holds the producers with equal outputs.
