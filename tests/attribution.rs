@@ -423,3 +423,11 @@ fn before_3_7_a_topic_with_too_few_replicas_refuses_every_write() {
     assert_eq!(run(&format!("{} · promise write-within 10s", scenario("profile=3.4-kraft"))).review().verdicts[0].outcome, Broken);
     assert_verdict(&scenario("profile=3.9-kraft"), "write-within 10s", (Kept, None));
 }
+
+#[test]
+fn going_back_in_another_partition_does_not_excuse_an_omission() {
+    // Why: only in-1 has the key of the aborted output, but the run passed because that key is also used by other inputs.
+    let recording = include_str!("runs/wrong-rewind.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert!(!run(recording).review().has_passed());
+}

@@ -60,11 +60,14 @@ impl<'a> Pipelines<'a> {
                 // The aborted transaction may have processed only another partition, which the group then read again.
                 let next_abort =
                     aborts.get(aborts.partition_point(|abort| abort.facts.end < number) + 1).map_or(u64::MAX, |of| of.facts.end);
-                let mut others = self.inputs.iter().filter(|other| other.group == input.group && other.partition != input.partition);
-                let has_other_gone_back = others.any(|other| other.has_gone_back_in(number..next_abort));
+                let others = self.inputs.iter().filter(|other| other.group == input.group && other.partition != input.partition);
+                let reread: Vec<_> = others.filter(|other| other.has_gone_back_in(number..next_abort)).collect();
+                let has_other_gone_back = !reread.is_empty();
+                let is_own_key = |key| input.has_key(key) && !reread.iter().any(|other| other.has_key(key));
+                let may_be_reread = |batch| has_other_gone_back && !has_lost_key(batch) && !digests(batch).any(|of| is_own_key(of.key));
                 let finding = match aborted {
                     Aborted::Batch(batch) if batch.digests.is_none() => Finding::UncertainEffect,
-                    Aborted::Batch(batch) if batch.is_external && has_other_gone_back && !has_lost_key(batch) => Finding::UncertainEffect,
+                    Aborted::Batch(batch) if batch.is_external && may_be_reread(batch) => Finding::UncertainEffect,
                     Aborted::Batch(batch) if may_be_unrelated && !(lacks_output && self.may_write_to(*producer, batch)) => {
                         Finding::UncertainEffect
                     }
