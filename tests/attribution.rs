@@ -431,3 +431,11 @@ fn going_back_in_another_partition_does_not_excuse_an_omission() {
     assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     assert!(!run(recording).review().has_passed());
 }
+
+#[test]
+fn a_second_omission_does_not_hide_the_first() {
+    // Why: two transactions had too few outputs, so neither was an exception, and the run passed.
+    let recording = include_str!("runs/two-omissions.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert!(!run(recording).review().has_passed());
+}

@@ -47,6 +47,7 @@ impl<'a> Pipelines<'a> {
                 let aborting = if may_be_unrelated { *producer } else { aborting };
                 let (own, _) = sizes.compare(*producer, commit, aborting);
                 let lacks_output = sizes.lacks_output(*producer, commit, aborting);
+                let may_lack_output = lacks_output || sizes.may_lack_output(*producer, commit, aborting);
                 // A key that no input has may be generated anew for each attempt.
                 let has_lost_key =
                     |batch| digests(batch).any(|digest| input.has_key(digest.key) && !self.by_key.replaces(digest.key, batch));
@@ -72,7 +73,7 @@ impl<'a> Pipelines<'a> {
                         Finding::UncertainEffect
                     }
                     Aborted::Batch(batch) if lacks_output && !may_be_unrelated && is_certain(batch) => Finding::NoEffect,
-                    Aborted::Batch(batch) if !lacks_output && !has_lost_key(batch) => Finding::UncertainEffect,
+                    Aborted::Batch(batch) if !may_lack_output && !has_lost_key(batch) => Finding::UncertainEffect,
                     Aborted::Batch(_) => Finding::PossibleOmission,
                     Aborted::Transaction if !lacks_output => continue,
                     Aborted::EmptyTransaction if sizes.has_usual_output(*producer, commit, aborting) => continue,

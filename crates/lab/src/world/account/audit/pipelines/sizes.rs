@@ -13,6 +13,8 @@ pub(super) struct TransactionSize {
     keys: BTreeSet<u64>,
     /// Whether it wrote to a topic without aborted records, such as a dead-letter topic.
     pub(super) has_other_topic: bool,
+    /// Whether its producer has had output aborted since its previous commit.
+    follows_abort: bool,
 }
 
 /// The size of each committed transaction, by its producer id and the number of its commit's fact.
@@ -28,8 +30,11 @@ impl TransactionSizes {
             }
         }
         let aborted_topics: BTreeSet<_> = with_outcome(outputs, TransactionOutcome::Aborted).map(|batch| &batch.topic).collect();
-        for batch in with_outcome(outputs, TransactionOutcome::Committed) {
-            if let Some((_, size)) = sizes.range_mut((batch.producer_id, batch.appended.fact)..(batch.producer_id, u64::MAX)).next() {
+        for (batch, outcome) in outputs {
+            let mut later = sizes.range_mut((batch.producer_id, batch.appended.fact)..(batch.producer_id, u64::MAX));
+            let Some((_, size)) = later.next() else { continue };
+            size.follows_abort |= *outcome == TransactionOutcome::Aborted;
+            if *outcome == TransactionOutcome::Committed {
                 size.outputs += record_count(batch);
                 size.keys.extend(digests(batch).map(|digest| digest.key));
                 size.has_other_topic |= !aborted_topics.contains(&batch.topic);
@@ -77,11 +82,25 @@ impl TransactionSizes {
     /// Whether a transaction has too few outputs for its inputs. An application may have repeated aborted work from memory, with outputs
     /// that differ. So the other transactions must show how many outputs to expect.
     pub(super) fn lacks_output(&self, producer: i64, commit: &TransactionalCommit, aborting: i64) -> bool {
-        let (own, mut others) = self.compare(producer, commit, aborting);
+        let (own, others) = self.compare(producer, commit, aborting);
+        own.is_short_of(others)
+    }
+
+    /// Like [`Self::lacks_output`], but ignores the other transactions that follow an abort, because they may lack output too.
+    pub(super) fn may_lack_output(&self, producer: i64, commit: &TransactionalCommit, aborting: i64) -> bool {
+        let (own, others) = self.compare(producer, commit, aborting);
+        let undisturbed = others.filter(|other| !other.follows_abort);
+        undisturbed.clone().next().is_some() && own.is_short_of(undisturbed)
+    }
+}
+
+impl TransactionSize {
+    /// Whether it has fewer outputs per input than the fixed number that all `others` have, or none although they all have some.
+    fn is_short_of<'a>(&self, mut others: impl Iterator<Item = &'a TransactionSize> + Clone) -> bool {
         let per_input = others.clone().find_map(|other| other.outputs.checked_div(other.inputs)).unwrap_or(1);
-        match own.outputs {
+        match self.outputs {
             0 => others.all(|other| other.outputs > 0),
-            outputs => outputs < per_input * own.inputs && others.all(|other| other.outputs == per_input * other.inputs),
+            outputs => outputs < per_input * self.inputs && others.all(|other| other.outputs == per_input * other.inputs),
         }
     }
 }
