@@ -1,5 +1,6 @@
 //! Tests importing pasted output of Kafka's tools: every line is parsed or reported, and the simulated cluster matches the pasted one.
 
+use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
 use kafka_playground::text::{Lang, in_out};
 use kafka_playground::world::paste::{ImportNote, LineStatus, PasteError, PasteExpected, PastedCluster, parse_tool_output};
@@ -32,7 +33,7 @@ fn assert_builds(paste: &PastedCluster) -> String {
     assert!(outcome.stopped.is_none(), "{text}\n{:?}", outcome.stopped);
     let image = outcome.world.metadata().expect("metadata");
     let broker_ids: Vec<i32> = paste.brokers.iter().map(|b| b.id).collect();
-    assert_eq!(image.brokers.keys().copied().collect::<Vec<_>>(), broker_ids);
+    assert_eq!(outcome.world.brokers.keys().copied().collect::<Vec<_>>(), broker_ids);
     for broker in &paste.brokers {
         assert_eq!(image.brokers.get(&broker.id).and_then(|b| b.rack.clone()), broker.rack, "{}", broker.id);
     }
@@ -326,7 +327,7 @@ fn controllers_are_where_the_pasted_text_puts_them() {
 fn remarks_agree_with_the_pasted_lines() {
     // Why: the remark "is in no ISR" beside a line that says `Isr: 0` would make users doubt the whole import.
     let stopped = read_without_errors("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
-    assert_eq!(remarks(&stopped), ["No leader has broker-0 in its ISR, so it is simulated as stopped"]);
+    assert_eq!(remarks(&stopped)[1..], ["No leader has broker-0 in its ISR, so it is simulated as stopped"]);
 }
 
 #[test]
@@ -402,4 +403,69 @@ fn groups_work_with_a_partly_pasted_offsets_topic() {
     let group = "consumer c1 group=g topics=t\nwait 10s\nproducer p1\nproduce p1 t value=x\nwait 1s\nread c1\n";
     let outcome = runner::run(&(paste.scenario().expect("a cluster") + group));
     assert!(outcome.answers.last().expect("an answer").join(" ").contains("t-0@0"), "{:?}", outcome.answers);
+}
+
+/// A section of `kafka-configs.sh --describe`. Each entry has the form `SOURCE name=value`.
+fn section(of: &str, entries: &[&str]) -> String {
+    let line =
+        |entry: &&str| entry.split_once(' ').map(|(source, set)| format!("  {set} sensitive=false synonyms={{{source}_CONFIG:{set}}}\n"));
+    format!("All configs for {of} are:\n{}", entries.iter().filter_map(line).collect::<String>())
+}
+
+#[test]
+fn each_broker_gets_its_own_configuration() {
+    // Why: one broker that flushes every record made all of them do so, and a power loss seemed harmless.
+    let loses = |sections: &[String]| {
+        let paste = read_without_errors(&format!("Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n{}", sections.concat()));
+        // The settings must also outlast a restart.
+        let faults = "wait 1s\nstop 1\nstart 1\nproducer p\nproduce p t\npower-loss 1\nstart 1\nwait 20s\n";
+        Player::open(&(assert_builds(&paste) + faults)).expect("a run").lab.review().report.lost_count() > 0
+    };
+    let flush = |of: &str, source: &str, count: i64| section(of, &[&format!("{source} log.flush.interval.messages={count}")]);
+    let default = |of| flush(of, "DEFAULT", i64::MAX);
+    assert!(loses(&[default("broker 1"), flush("broker 2", "STATIC_BROKER", 1), flush("broker 3", "STATIC_BROKER", 1)]));
+    assert!(!loses(&[flush("broker 1", "STATIC_BROKER", 1), default("broker 2"), default("broker 3")]));
+    assert!(loses(&[flush("broker 2", "DYNAMIC_BROKER", 1)]));
+    assert!(!loses(&[flush("broker 2", "STATIC_BROKER", 1)]), "the brokers are assumed to share their files");
+    assert!(loses(&[flush("brokers in the cluster", "DYNAMIC_DEFAULT_BROKER", 1), flush("broker 1", "DYNAMIC_BROKER", 100)]));
+    let timed = |of, value| {
+        section(of, &[&format!("STATIC_BROKER log.flush.interval.ms={value}"), "STATIC_BROKER log.flush.scheduler.interval.ms=1"])
+    };
+    assert!(loses(&[timed("broker 1", "null"), timed("broker 2", "1"), timed("broker 3", "1")]));
+    assert!(!loses(&[section("topic t", &["STATIC_BROKER flush.messages=1"])]));
+}
+
+#[test]
+fn the_cluster_keeps_its_version_and_its_defaults() {
+    // Why: ZooKeeper takes twice as long as KRaft to notice a dead broker, so an outage seemed shorter than it is.
+    let (zookeeper, session) = ("STATIC_BROKER zookeeper.connect=a:2181,b:2181", "STATIC_BROKER zookeeper.session.timeout.ms=9000");
+    let cases: [(&[&str], &str); 7] = [
+        (&[zookeeper, session], "profile=3.9-zk zookeeper.session.timeout.ms=9000"),
+        (
+            &[zookeeper, "DEFAULT inter.broker.protocol.version=2.8-IV1"],
+            "profile=2.3-zk replica.lag.time.max.ms=30000 zookeeper.session.timeout.ms=18000",
+        ),
+        (&["DEFAULT inter.broker.protocol.version=3.6-IV2"], "profile=3.4-kraft"),
+        (&["DEFAULT inter.broker.protocol.version=3.7-IV4"], "profile=3.9-kraft"),
+        (&[zookeeper, session, "STATIC_BROKER process.roles=broker"], "elr=off"),
+        (&["DEFAULT replica.lag.time.max.ms=10000", "DEFAULT min.insync.replicas=1"], "elr=off replica.lag.time.max.ms=10000"),
+        (&["STATIC_BROKER broker.rack=eu,1"], "racks=eu;1 elr=off"),
+    ];
+    for (entries, options) in cases {
+        let paste = read_without_errors(&format!("Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n{}", section("broker 1", entries)));
+        assert_eq!(assert_builds(&paste).lines().next(), Some(&*format!("cluster brokers=1 {options}")));
+    }
+}
+
+#[test]
+fn a_zookeeper_cluster_in_trouble_is_rebuilt() {
+    // Why: with ZooKeeper, the pasted topics were silently left out.
+    let text = assert_builds(&read_without_errors(
+        "zookeeper.connect=zk:2181\n\
+         Topic: t Partition: 0 Leader: 2 Replicas: 1,2,3 Isr: 2\n\
+         Topic: t Partition: 1 Leader: none Replicas: 3,1 Isr: 3\n\
+         Topic: t Partition: 2 Leader: 1 Replicas: 1,2 Isr: 1,2\n",
+    ));
+    let answers = runner::run(&format!("{text}start 3\nwait 40s\ndescribe topic t\n")).answers.pop().expect("an answer");
+    assert!(answers[0].contains(" isr=2,3") && answers[1].contains("leader=3 "), "{answers:?}");
 }

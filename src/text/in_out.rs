@@ -165,11 +165,23 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "%0: Kafka 4.4에서는 %1|을 쓸 수 없어 %2|로 대체",
             &[Arg::Code(name), Arg::Text(value), Arg::Text(taken)],
         ),
+        ImportNote::Profile(profile) => say(
+            lang,
+            "Simulated as Kafka %0. Settings that the text does not show have their defaults",
+            "Kafka %0 기준으로 재현. 붙여 넣은 내용에 없는 설정은 기본값",
+            &[Arg::Code(profile)],
+        ),
         ImportNote::Differs { name } => say(
             lang,
-            "%0 differs between brokers: the first value is used for all",
-            "%0: 브로커마다 값이 달라 첫 번째 값을 모두에 적용",
+            "%0 differs between brokers: each gets its own value, and controllers the most common one",
+            "%0: 브로커마다 값이 달라 각자의 값을 적용. 컨트롤러에는 가장 흔한 값을 적용",
             &[Arg::Code(name)],
+        ),
+        ImportNote::AssumedConfigs { brokers } => say(
+            lang,
+            "Some settings are not shown for %0, so those of the other brokers are assumed",
+            "%0: 일부 설정이 없어 다른 브로커와 같다고 가정",
+            &[Arg::Name(&broker_names(lang, brokers))],
         ),
         ImportNote::NoPartitions { topic } => {
             say(lang, "%0 is left out, because none of its partitions is described", "%0: 파티션 행이 없어 제외", &[Arg::Code(topic)])

@@ -5,15 +5,18 @@
 //! older formats.
 
 mod build;
+mod configs;
 mod quorum;
 
-use super::command::Configs;
+use super::command::{Configs, Profile};
 use super::grammar::{MAX_BROKER_ID, MAX_BROKERS};
 use crate::kafka::config::nearest::{edit_distance, nearest_word};
 use crate::kafka::config::{self, ConfigError, ConfigRequirement, Scope, ValidValues};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
+use configs::ShownConfig;
 use quorum::NodeProperties;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// The maximum number of partitions of an imported topic.
@@ -142,8 +145,12 @@ pub enum ImportNote {
     UnknownConfig { name: String },
     /// Only older Kafka versions allow this value, so the nearest valid value is used instead.
     OutOfRange { name: String, value: String, taken: Cow<'static, str> },
-    /// The brokers have different values for this configuration. The first broker's value is used for all.
+    /// The cluster is simulated with this profile. Configurations that the text does not show have their defaults.
+    Profile(Profile),
+    /// The brokers have different values for this configuration. Those without the most common value are restarted with their own.
     Differs { name: String },
+    /// The text shows some configurations only for other brokers. These brokers get the same values.
+    AssumedConfigs { brokers: Vec<i32> },
     /// The topic has no partitions, so it is left out.
     NoPartitions { topic: Rc<str> },
     /// These dedicated controllers get different ids in the simulation.
@@ -168,8 +175,16 @@ pub struct PastedCluster {
     pub(crate) controller_racks: Vec<Rc<str>>,
     /// What the configurations say about single nodes.
     pub(crate) properties: Vec<NodeProperties>,
-    /// Configurations of the brokers.
+    /// The values that the text shows for the brokers' configurations.
+    pub(crate) shown_configs: Vec<ShownConfig>,
+    /// The configurations that most brokers have.
     pub configs: Configs,
+    /// The configurations in which each broker differs from those.
+    pub(crate) own_configs: BTreeMap<i32, Configs>,
+    /// The major and minor version of the oldest broker, if it is older than 4.0 and the text shows it.
+    pub(crate) version: Option<(u32, u32)>,
+    /// Whether the brokers keep their metadata in ZooKeeper.
+    pub(crate) has_zookeeper: bool,
     /// Whether the cluster has eligible leader replicas (ELR), as inferred from the pasted partitions.
     pub(crate) has_elr: bool,
     /// The brokers that are known to be running, even if no ISR contains them. The tools' output does not provide this information.
@@ -693,48 +708,6 @@ impl PastedCluster {
         })
     }
 
-    /// Parses `  name=value sensitive=false synonyms={SOURCE:name=value, …}`.
-    fn config(&mut self, line: &str, section: &Section) -> PasteResult<LineStatus> {
-        let begin = line.len() - line.trim_start().len();
-        let end = line.rfind(" sensitive=").unwrap_or(line.len());
-        let piece = Part { at: begin, text: line.get(begin..end).unwrap_or("") };
-        let Some((name, value)) = piece.text.split_once('=') else { return Err(piece.error(PasteExpected::Config, None)) };
-        let rest = Part { at: end + 1, text: line.get(end + 1..).unwrap_or("").trim_end() };
-        let source = match rest.text.split_once("synonyms={") {
-            Some((_, synonyms)) if synonyms.ends_with('}') => synonyms.split(':').next().unwrap_or(""),
-            _ => return Err(rest.error(PasteExpected::Config, None)),
-        };
-        let is_set = !matches!(source, "DEFAULT_CONFIG" | "}") && value != "null";
-        match section {
-            Section::Topic(topic) if source == "DYNAMIC_TOPIC_CONFIG" && is_set => {
-                let topic = self.topic(topic);
-                self.topic_config(topic, piece, name, value)?;
-            }
-            Section::Broker(Some(id))
-                if is_set && self.node_property(Some(*id), name, Part { at: begin + name.len() + 1, text: value })? => {}
-            Section::Broker(_) if is_set => self.broker_config(piece, name, value)?,
-            Section::Broker(_) | Section::Topic(_) => {}
-            Section::Other => return Ok(LineStatus::LeftOut),
-            Section::None | Section::Replication | Section::Nodes { .. } => return Err(piece.error(PasteExpected::Section, None)),
-        }
-        Ok(LineStatus::Understood)
-    }
-
-    /// Keeps a broker configuration if the simulation supports it. Host-specific configurations are skipped.
-    fn broker_config(&mut self, piece: Part<'_>, name: &str, value: &str) -> PasteResult<()> {
-        let is_read = config::lookup(Scope::Broker, name).is_some_and(|key| key.simulated);
-        if !is_read || matches!(name, "node.id" | "broker.id" | "log.dirs" | "log.dir") {
-            return Ok(());
-        }
-        let Some(value) = self.value(Scope::Broker, piece, name, value)? else { return Ok(()) };
-        match self.configs.iter().find(|(other, _)| **other == *name) {
-            Some((_, other)) if *other == value => {}
-            Some(_) => self.remark(ImportNote::Differs { name: name.to_owned() }),
-            None => self.configs.push((name.into(), value)),
-        }
-        Ok(())
-    }
-
     // ---- the whole text
 
     fn remark(&mut self, remark: ImportNote) {
@@ -746,6 +719,9 @@ impl PastedCluster {
     /// Completes the result after the last line: decides which nodes are brokers and controllers, and adds the remaining remarks.
     fn finish(&mut self) {
         self.place_controllers();
+        if self.describes_cluster() {
+            self.place_configs();
+        }
         for topic in &self.topics {
             let described = topic.partitions.iter().filter(|partition| partition.state.is_some()).count();
             let remark = match topic.partition_count().saturating_sub(described) {

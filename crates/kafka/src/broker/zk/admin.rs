@@ -9,7 +9,7 @@ use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::ConfigResource;
-use crate::metadata::registration::NO_LEADER;
+use crate::metadata::registration::{LeaderRecoveryState, NO_LEADER};
 use crate::metadata::znodes::ZkWrite;
 use crate::protocol::{AdminError, AdminRequest, AlterConfigOp, CreatableTopic, ElectionType, Placement};
 use crate::record::{Topic, TopicId, TopicPartition, is_internal, is_valid_topic_name};
@@ -52,7 +52,10 @@ impl ZkController {
                 }
                 assignments.clone()
             }
-            Placement::Existing(_) => return Err(ErrorCode::UnsupportedVersion.into()),
+            Placement::Existing(states) if states.iter().all(|p| p.leader == NO_LEADER || self.image.brokers.contains_key(&p.leader)) => {
+                states.iter().map(|state| state.replicas.clone()).collect()
+            }
+            Placement::Existing(_) => return Err(ErrorCode::InvalidReplicaAssignment.into()),
         };
         if !is_valid_topic_name(&topic.topic) {
             return Err(ErrorCode::InvalidTopicException.into());
@@ -71,7 +74,16 @@ impl ZkController {
         let name = topic.topic.clone();
         self.effects.facts.push(Fact::TopicCreated { topic: name.clone(), id, partitions: assignments.len() as i32, replication_factor });
         self.write(ZkWrite::Topic { topic: name.clone(), id, assignments });
-        Ok(self.initialize_all(&name, 0)?)
+        let Placement::Existing(states) = &topic.placement else { return Ok(self.initialize_all(&name, 0)?) };
+        for (number, state) in (0..).zip(states) {
+            let partition = TopicPartition::new(&name, number);
+            self.write_partition_state(&partition, state.leader, 0, state.isr.clone(), LeaderRecoveryState::Recovered);
+            let online: Vec<i32> = state.replicas.iter().copied().filter(|id| self.is_online(*id, &partition)).collect();
+            self.add_leader_and_isr(&online, &partition);
+        }
+        self.mark_partitions_offline();
+        self.send_batch();
+        Ok(())
     }
 
     /// Elects the first leaders of new partitions. The request times out if a partition has no live replica.

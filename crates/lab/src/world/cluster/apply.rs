@@ -501,16 +501,21 @@ impl Cluster {
     /// Creates a topic with partition states copied from another cluster. Running followers outside the ISR stop fetching. Otherwise they
     /// would rejoin the ISR at once, because all logs are empty.
     fn adopt_topic(&mut self, topic: &CreatableTopic, partitions: &[PartitionRegistration]) -> PendingCommand {
-        let Some(controller) = self.active_controller().map(|controller| controller.id) else {
-            return self.answer_later(vec![ErrorCode::NotController.name().into()]);
+        let pending = if self.zookeeper.is_some() {
+            self.send_admin_request(AdminRequest::CreateTopics(vec![topic.clone()]))
+        } else {
+            let Some(controller) = self.active_controller().map(|controller| controller.id) else {
+                return self.answer_later(vec![ErrorCode::NotController.name().into()]);
+            };
+            let adopt = |cluster: &mut Cluster, now: Micros, out: &mut Effects| match cluster.controllers.get_mut(&controller) {
+                Some(controller) => controller.create_topic_directly(now, topic, out),
+                None => Err(ErrorCode::NotController),
+            };
+            if let Err(error) = self.act(NodeId(controller), adopt) {
+                return self.answer_later(vec![error.name().into()]);
+            }
+            PendingCommand::Wait { until: self.now + SECOND }
         };
-        let adopt = |cluster: &mut Cluster, now: Micros, out: &mut Effects| match cluster.controllers.get_mut(&controller) {
-            Some(controller) => controller.create_topic_directly(now, topic, out),
-            None => Err(ErrorCode::NotController),
-        };
-        if let Err(error) = self.act(NodeId(controller), adopt) {
-            return self.answer_later(vec![error.name().into()]);
-        }
         for (number, partition) in (0..).zip(partitions).filter(|(_, partition)| partition.leader != NO_LEADER) {
             for id in partition.replicas.iter().filter(|id| !partition.isr.contains(id)) {
                 if self.is_up(NodeId(*id))
@@ -520,7 +525,7 @@ impl Cluster {
                 }
             }
         }
-        PendingCommand::Wait { until: self.now + SECOND }
+        pending
     }
 
     pub(super) fn bootstrap_servers(&self) -> Vec<NodeId> {

@@ -62,6 +62,10 @@ impl PastedCluster {
         let number = |id: &mut i32| *id = ids.iter().position(|other| other == id).map_or(*id, |at| at as i32 + 1);
         self.brokers.iter_mut().for_each(|broker| number(&mut broker.id));
         self.running.iter_mut().chain(&mut self.combined).for_each(number);
+        for (mut id, configs) in std::mem::take(&mut self.own_configs) {
+            number(&mut id);
+            self.own_configs.insert(id, configs);
+        }
         for state in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions).filter_map(|partition| partition.state.as_mut()) {
             number(&mut state.leader);
             PARTITION_LISTS.iter().for_each(|(_, ids)| ids(state).iter_mut().for_each(number));
@@ -130,9 +134,13 @@ impl PastedCluster {
         down.extend(spare_voters);
         let stop = |broker: &i32| Command::Stop { node: NodeName::Node(*broker) };
         let mut commands = vec![Command::Cluster(cluster)];
+        // Wait first, because a broker that has only just started would stop without a controlled shutdown.
+        let wait = || Command::Wait { duration: SECOND };
+        for (broker, configs) in &self.own_configs {
+            commands.extend([wait(), stop(broker), Command::Start { node: NodeName::Node(*broker), configs: configs.clone() }]);
+        }
         if !down.is_empty() {
-            // Wait first, because a broker that has only just started would stop without a controlled shutdown.
-            commands.push(Command::Wait { duration: SECOND });
+            commands.push(wait());
             commands.extend(down.iter().map(stop));
         }
         if !spare_voters.is_empty() {
@@ -143,7 +151,7 @@ impl PastedCluster {
             let partitions: Vec<PartitionRegistration> = topic.partitions.iter().filter_map(|partition| partition.state.clone()).collect();
             if !partitions.is_empty() {
                 let placement = Placement::Existing(partitions);
-                commands.push(Command::Topic { topic: topic.name.clone(), placement, configs: topic.configs.clone() });
+                commands.push(Command::Topic { topic: topic.name.clone(), placement, configs: self.supported(&topic.configs) });
             }
         }
         commands.extend(needed_voters.iter().map(stop));
@@ -184,7 +192,8 @@ impl PastedCluster {
             combined,
             controller_racks: if has_controller_racks { self.controller_racks.clone() } else { Vec::new() },
             racks,
-            elr: if self.has_no_elr() { Some(false) } else { None },
+            profile: self.profile(),
+            elr: (self.profile().has_elr() && self.has_no_elr()).then_some(false),
             configs,
             ..NewCluster::default()
         }

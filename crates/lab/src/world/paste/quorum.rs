@@ -82,9 +82,14 @@ impl PastedCluster {
                     text.split(',').filter(|voter| !voter.is_empty()).map(|voter| voter.split('@').next().unwrap_or_default().trim());
                 return ids.try_for_each(|text| self.node(Part { text, ..value }, true)).map(|()| true);
             }
+            "zookeeper.connect" => {
+                self.has_zookeeper |= !text.is_empty();
+                return Ok(true);
+            }
             "node.id" => new.id = Some(Part { text, ..value }.broker()?),
             "process.roles" => new.roles = Some(text.into()),
-            "broker.rack" => new.rack = Some(text.into()).filter(|_| !text.is_empty()),
+            // A scenario separates racks with commas.
+            "broker.rack" => new.rack = Some(text.replace(',', ";").into()).filter(|_| !text.is_empty()),
             _ => return Ok(false),
         }
         // The lines of a file come in any order, so the next file begins where a name is repeated.
@@ -127,6 +132,8 @@ impl PastedCluster {
                 let _ = self.broker(id, Part { at: 0, text: "" });
             }
         }
+        // After a migration, the files often still name ZooKeeper.
+        self.has_zookeeper &= self.voters.is_empty() && !properties.iter().any(|node| node.has_role("broker"));
         let rack_of = |id: i32| properties.iter().filter(|node| node.id == Some(id)).find_map(|node| node.rack.clone());
         for broker in &mut self.brokers {
             broker.rack = rack_of(broker.id);

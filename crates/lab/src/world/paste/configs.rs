@@ -1,0 +1,138 @@
+//! Finds the version of a pasted cluster and the configuration of each of its brokers, in the output of `kafka-configs.sh --describe`.
+
+use super::{ImportNote, LineStatus, Part, PasteExpected, PasteResult, PastedCluster, Section};
+use crate::kafka::config::{self, Scope};
+use crate::world::command::{Configs, Profile};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// The first version in which the high watermark waits for `min.insync.replicas`. The profiles differ mainly in this.
+const GATING_VERSION: (u32, u32) = (3, 7);
+/// What the tool prints for a configuration without a value.
+const UNSET: &str = "null";
+
+/// A value that is shown for a broker configuration.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ShownConfig {
+    /// The broker, or `None` for the dynamic default of all brokers.
+    broker: Option<i32>,
+    name: Rc<str>,
+    value: Rc<str>,
+    /// Whether it was set at run time for this broker alone. Other values come from files that the brokers usually share.
+    is_override: bool,
+}
+
+impl PastedCluster {
+    /// Parses `  name=value sensitive=false synonyms={SOURCE:name=value, …}`.
+    pub(super) fn config(&mut self, line: &str, section: &Section) -> PasteResult<LineStatus> {
+        let begin = line.len() - line.trim_start().len();
+        let end = line.rfind(" sensitive=").unwrap_or(line.len());
+        let piece = Part { at: begin, text: line.get(begin..end).unwrap_or("") };
+        let Some((name, value)) = piece.text.split_once('=') else { return Err(piece.error(PasteExpected::Config, None)) };
+        let rest = Part { at: end + 1, text: line.get(end + 1..).unwrap_or("").trim_end() };
+        let Some(synonyms) = rest.text.split_once("synonyms={").and_then(|(_, synonyms)| synonyms.strip_suffix('}')) else {
+            return Err(rest.error(PasteExpected::Config, None));
+        };
+        let source = synonyms.split(':').next().unwrap_or("");
+        let value_from = |source: &str| synonyms.split(", ").find_map(|one| one.strip_prefix(&format!("{source}:{name}=")));
+        let is_set = !matches!(source, "DEFAULT_CONFIG" | "") && value != UNSET;
+        match section {
+            Section::Other => return Ok(LineStatus::LeftOut),
+            Section::None | Section::Replication | Section::Nodes { .. } => return Err(piece.error(PasteExpected::Section, None)),
+            Section::Topic(topic) if is_set => {
+                let topic = self.topic(topic);
+                self.topic_config(topic, piece, name, value)?;
+            }
+            Section::Topic(_) => {}
+            // Its default is the version of the broker. Kafka 4.0 removed it.
+            Section::Broker(_) if name == "inter.broker.protocol.version" => {
+                let mut numbers = value_from("DEFAULT_CONFIG").unwrap_or(value).split(['.', '-']).map(|number| number.parse().ok());
+                let version = numbers.next().flatten().zip(numbers.next().flatten());
+                self.version = self.version.into_iter().chain(version).min();
+            }
+            Section::Broker(Some(id))
+                if is_set && self.node_property(Some(*id), name, Part { at: begin + name.len() + 1, text: value })? => {}
+            Section::Broker(broker) => {
+                let is_override = source == "DYNAMIC_BROKER_CONFIG";
+                // An override hides the value that the other brokers have.
+                let hidden = value_from("DYNAMIC_DEFAULT_BROKER_CONFIG").or(value_from("STATIC_BROKER_CONFIG")).filter(|_| is_override);
+                if let Some(hidden) = hidden {
+                    self.broker_config(*broker, piece, (name, hidden), false)?;
+                }
+                self.broker_config(*broker, piece, (name, value), is_override)?;
+            }
+        }
+        Ok(LineStatus::Understood)
+    }
+
+    /// Keeps a broker configuration if the simulation supports it. Host-specific configurations are skipped.
+    fn broker_config(&mut self, broker: Option<i32>, piece: Part<'_>, (name, value): (&str, &str), is_override: bool) -> PasteResult<()> {
+        let is_read = config::lookup(Scope::Broker, name).is_some_and(|key| key.simulated);
+        if !is_read || matches!(name, "node.id" | "broker.id" | "log.dirs" | "log.dir" | "broker.rack" | "process.roles") {
+            return Ok(());
+        }
+        let value = if value == UNSET { Some(value.into()) } else { self.value(Scope::Broker, piece, name, value)? };
+        self.shown_configs.extend(value.map(|value| ShownConfig { broker, name: name.into(), value, is_override }));
+        Ok(())
+    }
+
+    /// The profile that is closest to the cluster's version. A text that doesn't reveal the version gets the newest one.
+    pub(super) fn profile(&self) -> Profile {
+        match (self.has_zookeeper, self.version) {
+            (true, Some(version)) if version < GATING_VERSION => Profile::Kafka23Zk,
+            (true, _) => Profile::Kafka39Zk,
+            (false, Some(version)) if version < GATING_VERSION => Profile::Kafka34Kraft,
+            (false, Some(_)) => Profile::Kafka39Kraft,
+            (false, None) => Profile::Kafka44,
+        }
+    }
+
+    /// Gives the cluster the most common value of each configuration, and keeps the other values for their brokers.
+    pub(super) fn place_configs(&mut self) {
+        let (shown, profile) = (std::mem::take(&mut self.shown_configs), self.profile());
+        self.remark(ImportNote::Profile(profile));
+        // The oldest profile has the shorter timeouts of Kafka 2.3, but only 2.5 and later print their version.
+        let changed: BTreeSet<&str> = profile.default_overrides().iter().map(|(name, _)| *name).collect();
+        let mut by_name: BTreeMap<&str, Vec<&ShownConfig>> = changed.iter().map(|name| (*name, Vec::new())).collect();
+        shown.iter().for_each(|one| by_name.entry(&one.name).or_default().push(one));
+        let mut assumed = BTreeSet::new();
+        for (name, all) in by_name {
+            let Some(key) = config::lookup(Scope::Broker, name).filter(|key| profile.supports_config(key)) else { continue };
+            let default = key.default.unwrap_or(UNSET);
+            let value_of = |one: &&ShownConfig| if &*one.value == UNSET { Rc::from(default) } else { one.value.clone() };
+            let for_all = all.iter().find(|one| one.broker.is_none()).map(value_of);
+            let shared = most_common(all.iter().filter(|one| !one.is_override).map(value_of).collect()).unwrap_or(default.into());
+            let mut values = BTreeMap::new();
+            for broker in &self.brokers {
+                let own = all.iter().filter(|one| one.broker == Some(broker.id)).max_by_key(|one| one.is_override);
+                let known = own.map(value_of).or(for_all.clone());
+                assumed.extend((known.is_none() && *shared != *default).then_some(broker.id));
+                values.insert(broker.id, known.unwrap_or(shared.clone()));
+            }
+            // A broker can't be started without a value that the cluster has.
+            let unset = values.values().find(|value| ***value == *UNSET).cloned();
+            let Some(common) = unset.or(most_common(values.values().cloned().collect())) else { continue };
+            if *common != *default || changed.contains(name) {
+                self.configs.push((name.into(), common.clone()));
+            }
+            for (id, value) in values.into_iter().filter(|(_, value)| *value != common) {
+                self.own_configs.entry(id).or_default().push((name.into(), value));
+                self.remark(ImportNote::Differs { name: name.to_owned() });
+            }
+        }
+        if !assumed.is_empty() {
+            self.remark(ImportNote::AssumedConfigs { brokers: Vec::from_iter(assumed) });
+        }
+    }
+
+    /// The configurations of a topic that the cluster's profile knows.
+    pub(super) fn supported(&self, configs: &Configs) -> Configs {
+        let is_supported = |name: &str| config::lookup(Scope::Topic, name).is_none_or(|key| self.profile().supports_config(key));
+        configs.iter().filter(|(name, _)| is_supported(name)).cloned().collect()
+    }
+}
+
+/// The value that occurs most often, or the first of several such values.
+fn most_common(values: Vec<Rc<str>>) -> Option<Rc<str>> {
+    values.iter().rev().max_by_key(|value| values.iter().filter(|other| other == value).count()).cloned()
+}
