@@ -598,3 +598,15 @@ fn the_search_finds_a_record_that_waits_for_flush_messages() {
         }
     }
 }
+
+#[test]
+fn a_remedy_names_the_pasted_internal_topic_that_needs_replicas() {
+    // Why: `offsets.topic.replication.factor` has no effect on an existing topic, and a fourth replica for `orders` seemed to be the cure.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1\ntopic __consumer_offsets leader=1 replicas=1 isr=1\n\
+        topic orders replicas=2,3,1 min.insync.replicas=2\nproducer p\nconsumer c topics=orders group=g auto.offset.reset=earliest\n\
+        produce p orders\nwait 12s\nclose c\nafter 20s consumer d topics=orders group=g auto.offset.reset=earliest\n";
+    let lasts = vec![FaultDuration::For(SECOND)];
+    let all = remedies(&search(SearchSpec { promise: Promise::ReadOnce, lasts, ..spec(scenario, &[FaultKind::LoseDisk], 1) }));
+    assert_eq!(remedy(&all, "__consumer_offsets: replication.factor=3").replay, SearchOutcome::Kept);
+    assert_ne!(remedy(&all, "replication.factor=4 brokers=4").replay, SearchOutcome::Kept);
+}

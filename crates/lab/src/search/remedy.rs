@@ -4,6 +4,7 @@ use super::partitions::controller_role;
 use super::partitions::user_topics;
 use super::schedule::Schedule;
 use crate::kafka::protocol::Placement;
+use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::change::Change;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
@@ -57,7 +58,12 @@ pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: 
     let quorum = hits_controller.then(|| with_safer_quorum(&script, world, found.fails_a_rack())).flatten();
     let internal = INTERNAL_TOPICS.iter().filter_map(|(topic, name)| {
         let count = replication_factor(world, topic).filter(|count| *count < USUAL_REPLICATION_FACTOR).map(|_| USUAL_REPLICATION_FACTOR)?;
-        Some(with_settings(&script, with_enough_brokers(world, name, count)))
+        // The configuration applies only when the topic is created, so it has no effect on a pasted one.
+        if !is_declared(&script, topic) {
+            return Some(with_settings(&script, with_enough_brokers(world, name, count)));
+        }
+        let remedy = with_replicas(&script, world, count, |other| other == *topic)?;
+        Some(Remedy { setting: format!("{topic}: {}", remedy.setting), ..remedy })
     });
     let unchanged = rewrite(&script, |command| command);
     let all = settings
@@ -89,8 +95,7 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<Stri
     let min_isr = user_topics(world).filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
     let flushes = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages")).is_some_and(|set| &**set == "1");
     // A topic that a producer has created has the brokers' defaults.
-    let is_declared = |topic: &Rc<str>| commands().any(|command| matches!(command, Command::Topic { topic: name, .. } if name == topic));
-    let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(topic)).collect();
+    let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
     let has_few_replicas = |topic: &&Rc<str>| replication_factor(world, topic) < Some(USUAL_REPLICATION_FACTOR);
     let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder);
     let has_transactions = producers().any(|config| config.transactional_id.is_some());
@@ -195,6 +200,11 @@ fn with_safer_quorum(script: &Script, world: &World, has_rack_failed: bool) -> O
     Some(Remedy { can_compare: !setting.contains(' '), setting, scenario })
 }
 
+/// Whether a `topic` command creates the topic.
+fn is_declared(script: &Script, topic: &str) -> bool {
+    script.steps.iter().any(|step| matches!(&step.command, Command::Topic { topic: name, .. } if **name == *topic))
+}
+
 /// The smallest number of replicas of a topic's partitions, or `None` if the topic does not exist.
 fn replication_factor(world: &World, topic: &str) -> Option<usize> {
     world.metadata()?.topics.get(topic)?.partitions.iter().map(|partition| partition.replicas.len()).min()
@@ -208,6 +218,11 @@ fn with_enough_brokers(world: &World, name: &str, count: usize) -> String {
 /// Gives the topics with the fewest replicas one more replica, and at least three. Adds brokers if there are too few.
 fn with_more_replicas(script: &Script, world: &World) -> Option<Remedy> {
     let count = (user_topics(world).filter_map(|topic| replication_factor(world, topic)).min()? + 1).max(USUAL_REPLICATION_FACTOR);
+    with_replicas(script, world, count, |topic| !is_internal(topic))
+}
+
+/// Gives each of the chosen topics at least `count` replicas, which begin in sync.
+fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl Fn(&str) -> bool) -> Option<Remedy> {
     let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
     let first_new = brokers.last()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
@@ -229,6 +244,7 @@ fn with_more_replicas(script: &Script, world: &World) -> Option<Remedy> {
                     cluster.ids.extend(&added);
                 }
             }
+            Command::Topic { topic, .. } | Command::Reassign { partition: TopicPartition { topic, .. }, .. } if !is_chosen(topic) => {}
             Command::Topic { topic, placement: Placement::Automatic { replication_factor: factor, .. }, .. } => {
                 *factor = replication_factor(world, topic).unwrap_or(0).max(count) as i16;
             }
