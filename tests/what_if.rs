@@ -5,8 +5,8 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::storm::Storm;
-use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, Fork, QuorumImpact, WhatIfTable};
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
+use kafka_playground::search::what_if::{BrokerFailure, FailureImpact, FailureMode, Fork, QuorumImpact, WhatIfTable};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::{Lang, what_if_caption};
@@ -277,4 +277,24 @@ fn a_rack_that_fails_for_good_stops_the_acks() {
     let (said, because) = what_if_caption(Lang::En, failure, &table.rows[at]).expect("a caption");
     let caption = format!("{} {}", said.text(), because.text());
     assert!(caption.contains("would get no more acks"), "{caption}");
+}
+
+#[test]
+fn an_empty_log_is_no_evidence_that_nothing_is_lost() {
+    // Why: a pasted cluster has no records, so the loss of the only disk showed 0 lost.
+    let mut lab = run_scenario("cluster brokers=3\ntopic t replicas=1\ntopic u replicas=2\nproducer p\nwait 3s\n");
+    let failure = BrokerFailure { mode: FailureMode::DiskLoss, duration: Some(10 * SECOND) };
+    let mut table = WhatIfTable::with_traffic(lab.world(), failure);
+    while table.advance(0..3, 100_000) {}
+    let outcome = |row: usize| table.rows[row].outcome.clone().expect("an outcome");
+    assert_eq!(
+        [0, 1, 2].map(|row| (outcome(row).report.lost_count() > 0, outcome(row).untested.len())),
+        [(true, 0), (false, 1), (false, 0)]
+    );
+    let (_, because) = what_if_caption(Lang::En, failure, &table.rows[1]).expect("a caption");
+    assert!(because.text().contains("Not tested: 1 partition without records, such as u-0"), "{because:?}");
+    // ▶ must lose the same records.
+    table.commands(0).iter().for_each(|command| apply_line(&mut lab, &command.to_string()));
+    lab.advance_to(outcome(0).report.until, usize::MAX);
+    assert_eq!(lab.review().report.lost, outcome(0).report.lost);
 }

@@ -4,7 +4,7 @@ use super::account::{PartitionImpact, partition_line, significant_wait};
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
-use crate::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
+use crate::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
 use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
 
@@ -61,8 +61,8 @@ pub fn rows_measured_label(lang: Lang, counted: usize, all: usize) -> String {
 pub fn describe_assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich {
     say(
         lang,
-        "No producer is sending now, so the table assumes %1 records a second from %0. ▶ also starts that traffic.",
-        "지금은 계속 보내는 프로듀서가 없어, %0|이 레코드를 초당 %1개 보낸다고 가정했습니다. ▶를 누르면 이 트래픽도 시작됩니다.",
+        "No producer is sending now, so the table assumes %1 records a second from %0, and the failure two seconds later. ▶ also starts that traffic.",
+        "지금은 계속 보내는 프로듀서가 없어, %0|이 레코드를 초당 %1개 보내기 시작하고 2초 뒤에 장애가 난다고 가정했습니다. ▶를 누르면 이 트래픽도 시작됩니다.",
         &[Arg::Name(&producers), Arg::Text(&rate)],
     )
 }
@@ -144,7 +144,22 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
     if !outcome.report.offline.is_empty() {
         let args = [Arg::Code(&format_list(&outcome.report.offline))];
         because.push(say(lang, "%0 would be left without a leader.", "%0|은 리더가 없는 상태로 남습니다.", &args));
-    } else if lost == 0 && outcome.report.total(|tally| tally.acknowledged) > 0 {
+    }
+    if !outcome.untested.is_empty() {
+        because.push(say(
+            lang,
+            "Not tested: %0 partition|s without records, such as %1, would have no in-sync replica elsewhere.",
+            "확인하지 못함: %1 등 레코드가 없는 파티션 %0개는 다른 곳에 동기화된 복제본이 없습니다.",
+            &[Arg::Text(&outcome.untested.len()), Arg::Code(&outcome.untested[0])],
+        ));
+    } else if outcome.may_have_lost_more() {
+        because.push(say(
+            lang,
+            "It is not known whether some acknowledged records would survive.",
+            "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.",
+            &[],
+        ));
+    } else if lost == 0 && outcome.report.offline.is_empty() && outcome.report.total(|tally| tally.acknowledged) > 0 {
         because.push(say(lang, "No acknowledged record would be lost.", "ack를 받은 레코드는 유실되지 않습니다.", &[]));
     }
     if !outcome.healed && outcome.report.offline.is_empty() {

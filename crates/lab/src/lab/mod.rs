@@ -21,7 +21,6 @@ pub mod runner;
 mod scenario;
 pub mod storm;
 pub mod twin;
-pub mod what_if;
 pub mod why;
 
 pub use prefix::CommandPrefix;

@@ -29,6 +29,7 @@ mod scope;
 pub mod traffic;
 pub mod trials;
 mod trouble;
+pub mod what_if;
 
 use crate::lab::runner;
 use crate::sim::EPOCH;

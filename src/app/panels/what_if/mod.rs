@@ -9,9 +9,9 @@ use crate::app::screen::Screen;
 use crate::app::stage::supposed::WhatIfOverlay;
 use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use kafka_playground::lab::player::{PlaybackRate, Player, REAL_TIME};
-use kafka_playground::lab::what_if::{BrokerFailure, WhatIfRow, WhatIfTable};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
-use kafka_playground::search::traffic::{has_something_to_lose, has_stream, stream_commands};
+use kafka_playground::search::traffic::has_something_to_lose;
+use kafka_playground::search::what_if::{ASSUMED_RECORDS_PER_SECOND, BrokerFailure, WhatIfRow, WhatIfTable};
 use kafka_playground::text::{self, Lang, Rich};
 use kafka_playground::world::ClientNode;
 use kafka_playground::world::command::Command;
@@ -23,15 +23,11 @@ use yew::{Html, html};
 const STEPS_PER_SLICE: usize = 500;
 /// The playback speed after the user applies a failure.
 const OUTAGE_SPEED: PlaybackRate = 10 * REAL_TIME;
-/// The send rate to simulate if no producer sends continuously. Client wait times can't be measured without traffic.
-const ASSUMED_RECORDS_PER_SECOND: u32 = 5;
 
 #[derive(Default)]
 pub(crate) struct WhatIfState {
     failure: BrokerFailure,
     table: Option<WhatIfTable>,
-    /// The commands that start the assumed traffic, if the run has no traffic of its own.
-    assumed: Vec<Command>,
     /// The rows of the previous table, shown until they are recomputed.
     previous_rows: Vec<WhatIfRow>,
     cluster_state: ReplicationState,
@@ -68,7 +64,7 @@ impl WhatIfState {
         run.session.borrow_mut().branch_at(table.start_time());
         let first = run.session.borrow().player.lab.commands().len();
         run.outage = Some(first);
-        for command in self.assumed.iter().chain(&table.commands(row)) {
+        for command in &table.commands(row) {
             _ = run.apply(command);
         }
         run.session.borrow_mut().player.lab.group_for_undo(first);
@@ -95,12 +91,7 @@ impl WhatIfState {
         if self.table.as_ref().is_some_and(|table| !player.playing && table.start_time() != world.now) {
             self.invalidate();
         }
-        let table = self.table.get_or_insert_with(|| {
-            self.assumed = if has_stream(world) { Vec::new() } else { stream_commands(world, ASSUMED_RECORDS_PER_SECOND) };
-            let mut base = world.clone();
-            self.assumed.retain(|stream| base.apply(stream).is_ok());
-            WhatIfTable::new(Rc::new(base), self.failure)
-        });
+        let table = self.table.get_or_insert_with(|| WhatIfTable::with_traffic(world, self.failure));
         let shown = if self.has_pairs { table.rows.len() } else { table.rows.iter().take_while(|row| !row.is_pair()).count() };
         let wanted = || self.selected.into_iter().chain(0..shown);
         run_within_budget(|| table.advance(wanted(), STEPS_PER_SLICE))
@@ -142,7 +133,7 @@ impl WhatIfState {
             None => row.brokers.iter().map(rack_of).collect(),
         };
         let senders =
-            self.assumed.iter().filter_map(|stream| if let Command::Rate { producer, .. } = stream { Some(producer) } else { None });
+            table.assumed.iter().filter_map(|stream| if let Command::Rate { producer, .. } = stream { Some(producer) } else { None });
         let view = WhatIfView {
             at: format_run_time(table.start_time()).into(),
             failure: self.failure,
@@ -150,7 +141,7 @@ impl WhatIfState {
             rows,
             selected: self.selected,
             has_pairs: self.has_pairs,
-            assumed: (!self.assumed.is_empty())
+            assumed: (!table.assumed.is_empty())
                 .then(|| text::describe_assumed_traffic(lang, &text::format_list(senders), ASSUMED_RECORDS_PER_SECOND)),
             is_empty: !has_something_to_lose(player.lab.world()),
             has_outside: player.lab.world().clients.values().any(|client| matches!(client, ClientNode::Outside(_))),

@@ -4,7 +4,7 @@
 use crate::app::act::{self, Act};
 use crate::app::panels::summary::client_impacts;
 use crate::app::ui::{Ui, ViewProps, aria_bool, icon, rich};
-use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
+use kafka_playground::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{
     MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_controllers_elsewhere, describe_measured_duration, failing_brokers_label,
@@ -181,7 +181,7 @@ fn waits(ui: &Ui, outcome: Option<&FailureImpact>, of: fn(&ClientStats) -> Optio
 }
 
 /// Renders the number of acknowledged records that were lost. Appends `+` if a producer also gave up on records, or if records were
-/// skipped, duplicated, reordered, or lost with acks=0.
+/// skipped, duplicated, reordered, or lost with acks=0. Appends `?` if the number may be too low.
 fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
     let harmed = |tally: &ClientStats| tally.given_up + tally.skipped + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
@@ -191,6 +191,9 @@ fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
     html! {
         <td class="num">
             <span class={if lost > 0 { "what-if-lost" } else { "dim" }}>{ lost }</span>
+            if outcome.may_have_lost_more() || !outcome.untested.is_empty() {
+                <span class="bad" title={ui.translate(Word::LossNotTested)} role="img" aria-label={ui.translate(Word::LossNotTested)}>{ " ?" }</span>
+            }
             if has_more {
                 <span class="bad" title={ui.translate(Word::OtherHarm)} role="img" aria-label={ui.translate(Word::OtherHarm)}>{ " +" }</span>
             }

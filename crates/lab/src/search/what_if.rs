@@ -1,9 +1,11 @@
 //! Answers "What if?": how would a broker failure affect each client? The failure is injected into a fork of the run, and the fork is
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
-use crate::sim::{Micros, NodeId, SECOND};
+use super::traffic::{has_stream, stream_commands, user_topics};
+use crate::kafka::record::TopicPartition;
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport};
+use crate::world::account::{ClientAccounting, ClientImpactReport, Finding};
 use crate::world::command::{Command, NodeName};
 use std::rc::Rc;
 
@@ -16,6 +18,10 @@ const RECOVERY_TIMEOUT: Micros = 90 * SECOND;
 const PERMANENT_FAILURE_DURATION: Micros = 150 * SECOND;
 /// How long all clients must go without waiting before the cluster counts as recovered.
 const QUIET_DURATION: Micros = 2 * SECOND;
+/// The send rate to simulate if no producer sends continuously. Client wait times can't be measured without traffic.
+pub const ASSUMED_RECORDS_PER_SECOND: u32 = 5;
+/// How long that traffic runs before the failure, so that there are records to lose. It ends between two sends.
+const ASSUMED_LEAD: Micros = 2100 * MILLISECOND;
 
 /// How brokers fail.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -91,6 +97,15 @@ pub struct FailureImpact {
     pub report: ClientImpactReport,
     /// Whether the cluster recovered. If not, `report` describes the state when the fork timed out.
     pub healed: bool,
+    /// The partitions that the failure would have damaged in every in-sync replica, but that had no acknowledged record.
+    pub untested: Vec<TopicPartition>,
+}
+
+impl FailureImpact {
+    /// Whether the fork ended before it was known if some acknowledged records survive.
+    pub fn may_have_lost_more(&self) -> bool {
+        Finding::LOSS_DOUBTS.iter().any(|doubt| self.report.findings.count(*doubt) > 0)
+    }
 }
 
 /// A row of the "What if" table: a set of nodes that fail together.
@@ -139,6 +154,11 @@ pub struct WhatIfTable {
     pub(crate) failure: BrokerFailure,
     /// The rows, in this order: single brokers, racks that are more than one broker, pairs of brokers.
     pub rows: Vec<WhatIfRow>,
+    /// The commands that start the assumed traffic, if the run has no traffic of its own.
+    pub assumed: Vec<Command>,
+    /// The instant of the run for which the table was made.
+    start_time: Micros,
+    /// The world in which the failures begin.
     base: Rc<World>,
     /// The fork being simulated, with the index of its row.
     fork: Option<(usize, Fork)>,
@@ -155,6 +175,7 @@ pub struct Fork {
     checked_at: Micros,
     /// How many dedicated controllers were down before the failure, and are not started when it ends.
     controllers_left_down: usize,
+    untested: Vec<TopicPartition>,
 }
 
 /// Drains the world's new facts and passes them to `account`.
@@ -175,7 +196,14 @@ impl Fork {
         let ends_at = back_at.map_or(base.now + PERMANENT_FAILURE_DURATION, |at| at + RECOVERY_TIMEOUT);
         let controllers_left_down =
             base.dedicated_controllers().filter(|node| !base.is_running(node.0) && !nodes.contains(&node.0)).count();
-        Fork { world, account, back_at, ends_at, checked_at: base.now, controllers_left_down }
+        let destroys_data = matches!(failure.mode, FailureMode::PowerLoss | FailureMode::DiskLoss);
+        let is_untested = |partition: &TopicPartition| {
+            let state = base.metadata().and_then(|image| image.partition(partition));
+            let is_exposed = state.is_some_and(|state| !state.isr.is_empty() && state.isr.iter().all(|id| nodes.contains(id)));
+            destroys_data && is_exposed && base.ledger.acknowledged_count(partition) == 0
+        };
+        let untested = user_topics(base).flat_map(|topic| base.partitions(topic)).filter(is_untested).collect();
+        Fork { world, account, back_at, ends_at, checked_at: base.now, controllers_left_down, untested }
     }
 
     /// Simulates at most `steps` steps. Returns the impact once the cluster has recovered or the fork has timed out.
@@ -186,7 +214,7 @@ impl Fork {
                 self.checked_at = look_at;
                 let healed = self.is_settled();
                 if healed || look_at == self.ends_at {
-                    return Some(FailureImpact { report: self.account.report(&self.world), healed });
+                    return Some(FailureImpact { report: self.account.report(&self.world), healed, untested: self.untested.clone() });
                 }
                 continue;
             }
@@ -233,12 +261,23 @@ impl WhatIfTable {
                 }
             }
         }
-        WhatIfTable { failure, rows, base, fork: None }
+        WhatIfTable { failure, rows, assumed: Vec::new(), start_time: base.now, base, fork: None }
     }
 
-    /// The instant at which the failures begin.
+    /// Like [`WhatIfTable::new`], but if no producer sends continuously, they start to, and the failures begin two seconds later.
+    pub fn with_traffic(world: &World, failure: BrokerFailure) -> WhatIfTable {
+        let mut assumed = if has_stream(world) { Vec::new() } else { stream_commands(world, ASSUMED_RECORDS_PER_SECOND) };
+        let mut base = world.clone();
+        assumed.retain(|stream| base.apply(stream).is_ok());
+        while !assumed.is_empty() && base.step_until(world.now + ASSUMED_LEAD) {
+            base.drain_facts();
+        }
+        WhatIfTable { assumed, start_time: world.now, ..WhatIfTable::new(Rc::new(base), failure) }
+    }
+
+    /// The instant of the run for which the table was made.
     pub fn start_time(&self) -> Micros {
-        self.base.now
+        self.start_time
     }
 
     /// Finds the first row in `wanted` that has no outcome yet, and simulates it for at most `steps` steps. Returns false if there is no
@@ -259,8 +298,15 @@ impl WhatIfTable {
         true
     }
 
-    /// The commands that inject the failure of a row.
+    /// The commands that start the assumed traffic and inject the failure of a row, if they are applied at the start time.
     pub fn commands(&self, row: usize) -> Vec<Command> {
-        self.rows.get(row).map(|row| self.failure.commands(&self.base, &row.nodes())).unwrap_or_default()
+        let lead = self.base.now - self.start_time;
+        let delayed = |command| match command {
+            Command::After { delay, command } => Command::After { delay: lead + delay, command },
+            command if lead > 0 => Command::After { delay: lead, command: Rc::new(command) },
+            command => command,
+        };
+        let failure = self.rows.get(row).into_iter().flat_map(|row| self.failure.commands(&self.base, &row.nodes()));
+        self.assumed.iter().cloned().chain(failure.map(delayed)).collect()
     }
 }
