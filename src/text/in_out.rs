@@ -167,8 +167,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ),
         ImportNote::Profile(profile) => say(
             lang,
-            "Simulated as Kafka %0. Settings that the text does not show have their defaults",
-            "Kafka %0 기준으로 재현. 붙여 넣은 내용에 없는 설정은 기본값",
+            "Simulated with the profile %0. Settings that the text does not show have their defaults",
+            "%0 프로필로 재현. 붙여 넣은 내용에 없는 설정은 기본값",
             &[Arg::Code(profile)],
         ),
         ImportNote::Differs { name } => say(

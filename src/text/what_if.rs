@@ -52,6 +52,21 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
     }
 }
 
+/// Says why a table row's number of lost records may be too low. Returns `None` if there is no such reason.
+pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> {
+    let Some(example) = outcome.untested.first() else {
+        let (en, ko) =
+            ("It is not known whether some acknowledged records would survive.", "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.");
+        return outcome.may_have_lost_more().then(|| say(lang, en, ko, &[]));
+    };
+    Some(say(
+        lang,
+        "Not tested: %0 partition|s without records, such as %1, would have no in-sync replica elsewhere.",
+        "확인하지 못함: %1 등 레코드가 없는 파티션 %0개는 다른 곳에 동기화된 복제본이 없습니다.",
+        &[Arg::Text(&outcome.untested.len()), Arg::Code(example)],
+    ))
+}
+
 /// The progress label for table rows: "3 of 10 measured".
 pub fn rows_measured_label(lang: Lang, counted: usize, all: usize) -> String {
     say(lang, "%0 of %1 measured", "%1개 중 %0개 측정", &[Arg::Text(&counted), Arg::Text(&all)]).text()
@@ -145,20 +160,8 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
         let args = [Arg::Code(&format_list(&outcome.report.offline))];
         because.push(say(lang, "%0 would be left without a leader.", "%0|은 리더가 없는 상태로 남습니다.", &args));
     }
-    if !outcome.untested.is_empty() {
-        because.push(say(
-            lang,
-            "Not tested: %0 partition|s without records, such as %1, would have no in-sync replica elsewhere.",
-            "확인하지 못함: %1 등 레코드가 없는 파티션 %0개는 다른 곳에 동기화된 복제본이 없습니다.",
-            &[Arg::Text(&outcome.untested.len()), Arg::Code(&outcome.untested[0])],
-        ));
-    } else if outcome.may_have_lost_more() {
-        because.push(say(
-            lang,
-            "It is not known whether some acknowledged records would survive.",
-            "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.",
-            &[],
-        ));
+    if let Some(doubt) = describe_loss_doubt(lang, outcome) {
+        because.push(doubt);
     } else if lost == 0 && outcome.report.offline.is_empty() && outcome.report.total(|tally| tally.acknowledged) > 0 {
         because.push(say(lang, "No acknowledged record would be lost.", "ack를 받은 레코드는 유실되지 않습니다.", &[]));
     }

@@ -7,8 +7,8 @@ use crate::app::ui::{Ui, ViewProps, aria_bool, icon, rich};
 use kafka_playground::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{
-    MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_controllers_elsewhere, describe_measured_duration, failing_brokers_label,
-    failure_duration_label, format_duration_us, inject_failure_label, rows_measured_label, table_time_label,
+    MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_controllers_elsewhere, describe_loss_doubt, describe_measured_duration,
+    failing_brokers_label, failure_duration_label, format_duration_us, inject_failure_label, rows_measured_label, table_time_label,
 };
 use kafka_playground::world::account::{ClientStats, ClientWait, Finding};
 use std::ops::Range;
@@ -159,6 +159,9 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
                 <tr class="is-selected">
                     <td colspan="5">
                         { client_impacts(ui, &outcome.report) }
+                        if let Some(doubt) = describe_loss_doubt(ui.lang, outcome) {
+                            <p>{ rich(&doubt) }</p>
+                        }
                         <p class="dim">{ rich(&describe_measured_duration(ui.lang, outcome)) }</p>
                     </td>
                 </tr>
@@ -191,7 +194,7 @@ fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
     html! {
         <td class="num">
             <span class={if lost > 0 { "what-if-lost" } else { "dim" }}>{ lost }</span>
-            if outcome.may_have_lost_more() || !outcome.untested.is_empty() {
+            if describe_loss_doubt(ui.lang, outcome).is_some() {
                 <span class="bad" title={ui.translate(Word::LossNotTested)} role="img" aria-label={ui.translate(Word::LossNotTested)}>{ " ?" }</span>
             }
             if has_more {
