@@ -33,7 +33,9 @@ fn assert_builds(paste: &PastedCluster) -> String {
     assert!(outcome.stopped.is_none(), "{text}\n{:?}", outcome.stopped);
     let image = outcome.world.metadata().expect("metadata");
     let broker_ids: Vec<i32> = paste.brokers.iter().map(|b| b.id).collect();
-    assert_eq!(outcome.world.brokers.keys().copied().collect::<Vec<_>>(), broker_ids);
+    // With ZooKeeper, a stopped broker is not registered.
+    let is_stopped = |id: &i32| outcome.world.zookeeper.is_some() && paste.remarks.contains(&ImportNote::Stopped { broker: *id });
+    assert_eq!(Vec::from_iter(image.brokers.keys()), Vec::from_iter(broker_ids.iter().filter(|id| !is_stopped(id))));
     for broker in &paste.brokers {
         assert_eq!(image.brokers.get(&broker.id).and_then(|b| b.rack.clone()), broker.rack, "{}", broker.id);
     }
@@ -327,7 +329,8 @@ fn controllers_are_where_the_pasted_text_puts_them() {
 fn remarks_agree_with_the_pasted_lines() {
     // Why: the remark "is in no ISR" beside a line that says `Isr: 0` would make users doubt the whole import.
     let stopped = read_without_errors("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
-    assert_eq!(remarks(&stopped)[1..], ["No leader has broker-0 in its ISR, so it is simulated as stopped"]);
+    let profile = "Simulated with the profile 4.4. Settings that the text does not show have their defaults";
+    assert_eq!(remarks(&stopped), [profile, "No leader has broker-0 in its ISR, so it is simulated as stopped"]);
 }
 
 #[test]
@@ -459,7 +462,7 @@ fn the_cluster_keeps_its_version_and_its_defaults() {
 
 #[test]
 fn a_zookeeper_cluster_in_trouble_is_rebuilt() {
-    // Why: with ZooKeeper, the pasted topics were silently left out.
+    // Why: the ZooKeeper controller has its own code for creating topics, and it refused the pasted leaders and ISRs.
     let text = assert_builds(&read_without_errors(
         "zookeeper.connect=zk:2181\n\
          Topic: t Partition: 0 Leader: 2 Replicas: 1,2,3 Isr: 2\n\

@@ -57,7 +57,7 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
     let Some(example) = outcome.untested.first() else {
         let (en, ko) =
             ("It is not known whether some acknowledged records would survive.", "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.");
-        return outcome.may_have_lost_more().then(|| say(lang, en, ko, &[]));
+        return (outcome.report.maybe_lost_count() > 0).then(|| say(lang, en, ko, &[]));
     };
     Some(say(
         lang,

@@ -68,7 +68,7 @@ impl RunMetrics {
             acknowledged: report.total(|tally| tally.acknowledged),
             read: report.total(|tally| tally.read),
             lost: report.lost_count(),
-            maybe_lost: Finding::LOSS_DOUBTS.iter().map(|doubt| report.findings.count(*doubt)).sum(),
+            maybe_lost: report.maybe_lost_count(),
             aborted_reads: report.findings.count(Finding::AbortedRead),
             wrong_effects: report.findings.count(Finding::EffectTwice) + report.findings.count(Finding::NoEffect),
             slowest_read: Some(report.findings.longest(Finding::ReadDelay)).filter(|delay| *delay >= SECOND).unwrap_or(0),

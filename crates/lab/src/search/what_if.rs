@@ -5,7 +5,7 @@ use super::traffic::{has_stream, stream_commands, user_topics};
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport, Finding};
+use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::command::{Command, NodeName};
 use std::rc::Rc;
 
@@ -99,13 +99,6 @@ pub struct FailureImpact {
     pub healed: bool,
     /// The partitions that the failure would have damaged in every in-sync replica, but that had no acknowledged record.
     pub untested: Vec<TopicPartition>,
-}
-
-impl FailureImpact {
-    /// Whether the fork ended before it was known if some acknowledged records survive.
-    pub fn may_have_lost_more(&self) -> bool {
-        Finding::LOSS_DOUBTS.iter().any(|doubt| self.report.findings.count(*doubt) > 0)
-    }
 }
 
 /// A row of the "What if" table: a set of nodes that fail together.

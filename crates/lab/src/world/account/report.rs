@@ -194,6 +194,11 @@ pub struct ClientReport {
 }
 
 impl ClientImpactReport {
+    /// The number of acknowledged records of which it is not known whether they are stored.
+    pub fn maybe_lost_count(&self) -> u64 {
+        Finding::LOSS_DOUBTS.iter().map(|doubt| self.findings.count(*doubt)).sum()
+    }
+
     pub fn client(&self, client: &ReportedClient) -> Option<&ClientStats> {
         self.clients.iter().find(|report| report.client == *client).map(|report| &report.tally)
     }

@@ -151,7 +151,11 @@ impl PastedCluster {
             let partitions: Vec<PartitionRegistration> = topic.partitions.iter().filter_map(|partition| partition.state.clone()).collect();
             if !partitions.is_empty() {
                 let placement = Placement::Existing(partitions);
-                commands.push(Command::Topic { topic: topic.name.clone(), placement, configs: self.supported(&topic.configs) });
+                commands.push(Command::Topic {
+                    topic: topic.name.clone(),
+                    placement,
+                    configs: self.supported_topic_configs(&topic.configs),
+                });
             }
         }
         commands.extend(needed_voters.iter().map(stop));

@@ -109,7 +109,7 @@ impl PastedCluster {
                 assumed.extend((known.is_none() && *shared != *default).then_some(broker.id));
                 values.insert(broker.id, known.unwrap_or(shared.clone()));
             }
-            // A broker can't be started without a value that the cluster has.
+            // `start` can set a configuration but not unset it. So if one broker has no value, the `cluster` line gets none.
             let unset = values.values().find(|value| ***value == *UNSET).cloned();
             let Some(common) = unset.or(most_common(values.values().cloned().collect())) else { continue };
             if *common != *default || changed.contains(name) {
@@ -126,7 +126,7 @@ impl PastedCluster {
     }
 
     /// The configurations of a topic that the cluster's profile knows.
-    pub(super) fn supported(&self, configs: &Configs) -> Configs {
+    pub(super) fn supported_topic_configs(&self, configs: &Configs) -> Configs {
         let is_supported = |name: &str| config::lookup(Scope::Topic, name).is_none_or(|key| self.profile().supports_config(key));
         configs.iter().filter(|(name, _)| is_supported(name)).cloned().collect()
     }
