@@ -2,6 +2,7 @@
 
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
+use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Lang, in_out};
 use kafka_playground::world::paste::{ImportNote, LineStatus, PasteError, PasteExpected, PastedCluster, parse_tool_output};
 
@@ -471,4 +472,35 @@ fn a_zookeeper_cluster_in_trouble_is_rebuilt() {
     ));
     let answers = runner::run(&format!("{text}start 3\nwait 40s\ndescribe topic t\n")).answers.pop().expect("an answer");
     assert!(answers[0].contains(" isr=2,3") && answers[1].contains("leader=3 "), "{answers:?}");
+}
+
+#[test]
+fn a_voter_that_is_behind_is_stopped() {
+    // Why: with one of three voters down, one more crash takes the majority. A healthy copy of the cluster would survive that crash.
+    let topic = "Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2 Elr: LastKnownElr:\n";
+    let table = |now: &str, row: &str| {
+        let header = "NodeId DirectoryId LogEndOffset Lag LastFetchTimestamp LastCaughtUpTimestamp Status";
+        format!("{header}\n9 AAAA 900 0 {now} {now} Leader\n7 AAAA 900 0 {now} {now} Follower\n{row} Follower\n")
+    };
+    let status = |lag: i32, ms: i32| format!("LeaderId: 9\nMaxFollowerLag: {lag}\nMaxFollowerLagTimeMs: {ms}\nCurrentVoters: [7,8,9]\n");
+    let cases: [(String, &[i32]); 11] = [
+        (table("1795598568898", "8 AAAA 899 1 1795598568400 1795598568400"), &[]),
+        (table("1795598568898", "8 AAAA -1 901 -1 -1"), &[3002]),
+        (table("1795598568898", "8 AAAA 700 200 1795598468898 1795598468898"), &[3002]),
+        (table("1795598568898", "8 AAAA 700 200 1795598568800 -1"), &[3002]),
+        (table("60013 ms ago", "8 AAAA 900 0 60400 ms ago 60400 ms ago"), &[]),
+        (table("13 ms ago", "8 AAAA 700 200 60400 ms ago 60400 ms ago"), &[3002]),
+        // The first controller belongs to the combined node, which has no replica that could show that it is down.
+        (table("13 ms ago", "3 AAAA -1 901 -1 -1") + "node.id=3\nprocess.roles=broker,controller\n", &[3001]),
+        (status(1, 400), &[]),
+        (status(901, -1), &[3002]),
+        (status(200, 100_000), &[3002]),
+        (status(901, -1) + &table("13 ms ago", "8 AAAA 900 0 13 ms ago 13 ms ago"), &[]),
+    ];
+    for (quorum, stopped) in cases {
+        let paste = read_without_errors(&format!("{topic}{quorum}"));
+        let world = runner::run(&assert_builds(&paste)).world;
+        assert_eq!(Vec::from_iter(world.controllers.keys().copied().filter(|id| !world.is_up(NodeId(*id)))), stopped, "{quorum}");
+        assert_eq!(remarks(&paste).iter().filter(|remark| remark.contains("simulated as stopped")).count(), stopped.len(), "{quorum}");
+    }
 }

@@ -13,8 +13,8 @@ const MAX_LISTED_BROKERS: usize = 12;
 pub fn describe_supported_outputs(lang: Lang) -> Rich {
     say(
         lang,
-        "the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe`",
-        "`kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe`의 출력",
+        "the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`",
+        "`kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`의 출력",
         &[],
     )
 }
@@ -173,8 +173,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ),
         ImportNote::Differs { name } => say(
             lang,
-            "%0 differs between brokers: each gets its own value, and controllers the most common one",
-            "%0: 브로커마다 값이 달라 각자의 값을 적용. 컨트롤러에는 가장 흔한 값을 적용",
+            "%0 differs between brokers: each gets its own value, and controllers that of the `cluster` line",
+            "%0: 브로커마다 값이 달라 각자의 값을 적용. 컨트롤러에는 `cluster` 행의 값을 적용",
             &[Arg::Code(name)],
         ),
         ImportNote::AssumedConfigs { brokers } => say(
@@ -192,6 +192,21 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "투표자 %0|은 번호를 새로 받음(여기서는 컨트롤러가 3001번부터)",
             &[Arg::Ids(ids)],
         ),
+        ImportNote::VoterBehind { id, is_assumed: false } => say(
+            lang,
+            "Voter %0 does not keep up with the metadata log, so it is simulated as stopped",
+            "투표자 %0|이 메타데이터 로그를 따라가지 못함: 종료된 상태로 재현",
+            &[Arg::Text(id)],
+        ),
+        ImportNote::VoterBehind { id, is_assumed: true } => say(
+            lang,
+            "At least one voter is behind. Voter %0 is assumed, and simulated as stopped. Add `describe --replication` to be exact",
+            "뒤처진 투표자가 하나 이상 있음: 투표자 %0|로 가정하고 종료된 상태로 재현. 정확히 하려면 `describe --replication` 출력을 추가",
+            &[Arg::Text(id)],
+        ),
+        ImportNote::NotInProfile { name } => {
+            say(lang, "%0 is left out, because this profile does not have it", "%0: 이 프로필에 없는 설정이어서 제외", &[Arg::Code(name)])
+        }
         ImportNote::Combined { brokers } => say(
             lang,
             "Broker and controller in one process: %0. Both roles fail together",

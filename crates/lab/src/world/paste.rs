@@ -14,7 +14,7 @@ use crate::kafka::config::nearest::{edit_distance, nearest_word};
 use crate::kafka::config::{self, ConfigError, ConfigRequirement, Scope, ValidValues};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use configs::ShownConfig;
-use quorum::NodeProperties;
+use quorum::{NodeProperties, QuorumProgress};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -155,6 +155,11 @@ pub enum ImportNote {
     NoPartitions { topic: Rc<str> },
     /// These dedicated controllers get different ids in the simulation.
     Voters { ids: Vec<i32> },
+    /// This voter does not keep up with the metadata log, so it will be stopped. If `is_assumed`, the text only shows that some voter
+    /// does not.
+    VoterBehind { id: i32, is_assumed: bool },
+    /// The profile does not have this configuration, so it is left out.
+    NotInProfile { name: String },
     /// These brokers are also controllers.
     Combined { brokers: Vec<i32> },
 }
@@ -173,6 +178,10 @@ pub struct PastedCluster {
     pub(crate) combined: Vec<i32>,
     /// The rack of each of the other voters. It is empty if the text does not say.
     pub(crate) controller_racks: Vec<Rc<str>>,
+    /// How far the voters have replicated the metadata log.
+    pub(crate) progress: QuorumProgress,
+    /// The controllers to stop, by their ids in the simulation.
+    pub(crate) stopped_controllers: Vec<i32>,
     /// What the configurations say about single nodes.
     pub(crate) properties: Vec<NodeProperties>,
     /// The values that the text shows for the brokers' configurations.
@@ -735,6 +744,11 @@ impl PastedCluster {
             self.remark(ImportNote::Renumbered { ids: self.brokers.iter().map(|broker| broker.id).collect() });
         }
         self.add_partition_remarks();
+        self.stop_lagging_voters();
         self.add_quorum_remarks();
+        // The page shows only the first remarks, and a stopped node changes every result.
+        self.remarks.sort_by_cached_key(|remark| {
+            !matches!(remark, ImportNote::Profile(_) | ImportNote::Stopped { .. } | ImportNote::VoterBehind { .. })
+        });
     }
 }

@@ -3,10 +3,13 @@
 use super::{ImportNote, PastedCluster, PastedPartition, PastedTopic};
 use crate::kafka::config::{Config, Scope};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
-use crate::sim::SECOND;
+use crate::sim::{Micros, SECOND};
+use crate::world::FIRST_CONTROLLER;
 use crate::world::command::{Command, NewCluster, NodeName, PARTITION_LISTS, Placement};
 use crate::world::grammar::{MAX_BROKER_ID, MAX_CONTROLLERS};
 
+/// How long to wait after stopping a voter, which may have been the active controller.
+const ELECTION_DURATION: Micros = 5 * SECOND;
 /// Kafka's internal topics, each with the broker configuration that sets its partition count.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
     ("__consumer_offsets", "offsets.topic.num.partitions"),
@@ -98,7 +101,7 @@ impl PastedCluster {
 
     /// The brokers that are assumed to be down. These brokers have replicas, but no online partition lists them in its ISR or among its
     /// adding replicas.
-    fn down_brokers(&self) -> Vec<i32> {
+    pub(super) fn down_brokers(&self) -> Vec<i32> {
         let of = |id: i32| self.partition_states().filter(move |state| state.replicas.contains(&id));
         let lives = |id: i32| of(id).any(|p| p.leader != NO_LEADER && (p.isr.contains(&id) || p.adding_replicas.contains(&id)));
         let ids = self.brokers.iter().map(|broker| broker.id);
@@ -144,8 +147,7 @@ impl PastedCluster {
             commands.extend(down.iter().map(stop));
         }
         if !spare_voters.is_empty() {
-            // The active controller may have stopped.
-            commands.push(Command::Wait { duration: 5 * SECOND });
+            commands.push(Command::Wait { duration: ELECTION_DURATION });
         }
         for topic in &self.topics {
             let partitions: Vec<PartitionRegistration> = topic.partitions.iter().filter_map(|partition| partition.state.clone()).collect();
@@ -154,11 +156,16 @@ impl PastedCluster {
                 commands.push(Command::Topic {
                     topic: topic.name.clone(),
                     placement,
-                    configs: self.supported_topic_configs(&topic.configs),
+                    configs: topic.configs.iter().filter(|(name, _)| self.is_supported_topic_config(name)).cloned().collect(),
                 });
             }
         }
         commands.extend(needed_voters.iter().map(stop));
+        let process_of = |controller: &i32| self.combined.get((controller - FIRST_CONTROLLER) as usize).copied().unwrap_or(*controller);
+        commands.extend(self.stopped_controllers.iter().map(|controller| stop(&process_of(controller))));
+        if !self.stopped_controllers.is_empty() {
+            commands.push(Command::Wait { duration: ELECTION_DURATION });
+        }
         commands
     }
 

@@ -2,7 +2,7 @@
 
 use super::{ImportNote, LineStatus, Part, PasteExpected, PasteResult, PastedCluster, Section};
 use crate::kafka::config::{self, Scope};
-use crate::world::command::{Configs, Profile};
+use crate::world::command::Profile;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -97,8 +97,14 @@ impl PastedCluster {
         shown.iter().for_each(|one| by_name.entry(&one.name).or_default().push(one));
         let mut assumed = BTreeSet::new();
         for (name, all) in by_name {
-            let Some(key) = config::lookup(Scope::Broker, name).filter(|key| profile.supports_config(key)) else { continue };
+            let Some(key) = config::lookup(Scope::Broker, name) else { continue };
             let default = key.default.unwrap_or(UNSET);
+            if !profile.supports_config(key) {
+                if all.iter().any(|one| ![default, UNSET].contains(&&*one.value)) {
+                    self.remark(ImportNote::NotInProfile { name: name.to_owned() });
+                }
+                continue;
+            }
             let value_of = |one: &&ShownConfig| if &*one.value == UNSET { Rc::from(default) } else { one.value.clone() };
             let for_all = all.iter().find(|one| one.broker.is_none()).map(value_of);
             let shared = most_common(all.iter().filter(|one| !one.is_override).map(value_of).collect()).unwrap_or(default.into());
@@ -120,15 +126,17 @@ impl PastedCluster {
                 self.remark(ImportNote::Differs { name: name.to_owned() });
             }
         }
+        let of_topics = self.topics.iter().flat_map(|topic| &topic.configs).map(|(name, _)| name.clone());
+        for name in of_topics.filter(|name| !self.is_supported_topic_config(name)).collect::<BTreeSet<_>>() {
+            self.remark(ImportNote::NotInProfile { name: name.to_string() });
+        }
         if !assumed.is_empty() {
             self.remark(ImportNote::AssumedConfigs { brokers: Vec::from_iter(assumed) });
         }
     }
 
-    /// The configurations of a topic that the cluster's profile knows.
-    pub(super) fn supported_topic_configs(&self, configs: &Configs) -> Configs {
-        let is_supported = |name: &str| config::lookup(Scope::Topic, name).is_none_or(|key| self.profile().supports_config(key));
-        configs.iter().filter(|(name, _)| is_supported(name)).cloned().collect()
+    pub(super) fn is_supported_topic_config(&self, name: &str) -> bool {
+        config::lookup(Scope::Topic, name).is_none_or(|key| self.profile().supports_config(key))
     }
 }
 

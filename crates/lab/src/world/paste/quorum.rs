@@ -3,6 +3,8 @@
 use super::{ImportNote, Part, PasteExpected, PasteResult, PastedCluster, Section};
 use crate::kafka::config::nearest::nearest_word;
 use crate::world::FIRST_CONTROLLER;
+use crate::world::grammar::MAX_CONTROLLERS;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// The lines of a node's configuration that say what the node is and where it runs.
@@ -20,6 +22,23 @@ impl NodeProperties {
     }
 }
 
+/// A voter that has not caught up with the leader for this long counts as down. A running one does so at least twice a second.
+const MAX_VOTER_LAG_MS: i64 = 5_000;
+/// What the tool prints for an offset or a time that the leader does not know.
+const UNKNOWN: i64 = -1;
+
+/// What the output of `kafka-metadata-quorum.sh describe` says about the progress of the voters.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct QuorumProgress {
+    leader: Option<i32>,
+    /// `MaxFollowerLag`, in records.
+    max_lag: i64,
+    /// `MaxFollowerLagTimeMs`.
+    max_lag_ms: i64,
+    /// For each voter in `describe --replication`, the time in milliseconds at which it last caught up, or `i64::MIN` if it never did.
+    caught_up_at: BTreeMap<i32, i64>,
+}
+
 impl PastedCluster {
     /// Parses a line of `describe --status`, and returns the section of the following lines.
     pub(super) fn status(&mut self, name: &str, line: &str, first: Part<'_>) -> PasteResult<Section> {
@@ -28,8 +47,12 @@ impl PastedCluster {
         let value = Part { at: behind + rest.len() - rest.trim_start().len(), text: rest.trim() };
         let are_voters = name == "CurrentVoters";
         if !are_voters && name != "CurrentObservers" {
-            if name != "ClusterId" && value.text.parse::<i64>().is_err() {
-                return Err(value.error(PasteExpected::Number, None));
+            match (name, value.text.parse::<i64>()) {
+                ("LeaderId", Ok(id)) => self.progress.leader = id.try_into().ok(),
+                ("MaxFollowerLag", Ok(lag)) => self.progress.max_lag = lag,
+                ("MaxFollowerLagTimeMs", Ok(lag)) => self.progress.max_lag_ms = lag,
+                ("ClusterId", _) | (_, Ok(_)) => {}
+                _ => return Err(value.error(PasteExpected::Number, None)),
             }
             return Ok(Section::None);
         }
@@ -62,6 +85,12 @@ impl PastedCluster {
                 return Err(status.error(PasteExpected::Status, nearest_word(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
             }
         };
+        if is_voter {
+            self.progress.caught_up_at.insert(id.broker()?, last_caught_up_at(words));
+        }
+        if status.text == "Leader" {
+            self.progress.leader = Some(id.broker()?);
+        }
         self.node(*id, is_voter)
     }
 
@@ -146,6 +175,30 @@ impl PastedCluster {
         self.voters.iter().copied().filter(|id| !self.combined.contains(id))
     }
 
+    /// Stops the voters that do not keep up with the leader. They don't count towards a majority, so the cluster survives fewer faults.
+    pub(super) fn stop_lagging_voters(&mut self) {
+        let QuorumProgress { leader, max_lag, max_lag_ms, caught_up_at } = std::mem::take(&mut self.progress);
+        let down = self.down_brokers();
+        let in_order: Vec<i32> = self.combined.iter().copied().chain(self.dedicated_voters()).collect();
+        let followers =
+            in_order.into_iter().zip(FIRST_CONTROLLER..FIRST_CONTROLLER + MAX_CONTROLLERS).filter(|(id, _)| Some(*id) != leader);
+        let (stopped, mut running): (Vec<_>, Vec<_>) = followers.partition(|(id, _)| down.contains(id));
+        let now = caught_up_at.values().max().copied();
+        let lagging = match now {
+            Some(now) => {
+                let is_behind = |at: &i64| *at == i64::MIN || now.saturating_sub(*at) > MAX_VOTER_LAG_MS;
+                running.into_iter().filter(|(id, _)| caught_up_at.get(id).is_some_and(is_behind)).collect()
+            }
+            // `describe --status` shows only the greatest lag. A combined node that is down accounts for it.
+            None if max_lag > 0 && !(0..=MAX_VOTER_LAG_MS).contains(&max_lag_ms) && stopped.is_empty() => Vec::from_iter(running.pop()),
+            None => Vec::new(),
+        };
+        for (id, controller) in lagging {
+            self.stopped_controllers.push(controller);
+            self.remark(ImportNote::VoterBehind { id, is_assumed: now.is_none() });
+        }
+    }
+
     pub(super) fn add_quorum_remarks(&mut self) {
         if !self.combined.is_empty() {
             self.remark(ImportNote::Combined { brokers: self.combined.clone() });
@@ -154,6 +207,23 @@ impl PastedCluster {
         if ids.iter().zip(FIRST_CONTROLLER + self.combined.len() as i32..).any(|(id, simulated)| *id != simulated) {
             self.remark(ImportNote::Voters { ids });
         }
+    }
+}
+
+/// The `LastCaughtUpTimestamp` in a row of `describe --replication`, or `i64::MIN` if the replica never caught up with this leader. Times
+/// that `--human-readable` prints (`13 ms ago`) are negative. A row without times gives 0.
+fn last_caught_up_at(words: &[Part<'_>]) -> i64 {
+    let numbers: Vec<i64> = words.iter().skip(1).filter_map(|word| word.text.parse().ok()).collect();
+    let is_relative = words.iter().any(|word| word.text == "ago");
+    // The columns are LogEndOffset, Lag, LastFetchTimestamp and LastCaughtUpTimestamp.
+    match numbers[..] {
+        [UNKNOWN, ..] => i64::MIN,
+        // Before Kafka 3.3, the leader reports no times.
+        [_, _, UNKNOWN, UNKNOWN] => 0,
+        [_, _, _, UNKNOWN] => i64::MIN,
+        [_, _, _, ago] if is_relative => ago.saturating_neg(),
+        [_, _, _, at] => at,
+        _ => 0,
     }
 }
 
