@@ -176,7 +176,7 @@ fn obstacle(world: &World, sent: &LedgerSend, needs_all: bool) -> Option<Obstacl
     let (leader, isr) = (registration.leader, &registration.isr);
     let is_silent = |broker: i32| !world.is_up(NodeId(broker)) || world.is_paused(NodeId(broker));
     let is_cut = |node: i32| world.network.link(NodeId(node), NodeId(leader)).cut || world.network.link(NodeId(leader), NodeId(node)).cut;
-    let min = (world.min_insync_replicas(&sent.partition.topic) as usize).min(registration.replicas.len());
+    let min = world.required_isr_size(&sent.partition.topic, registration.replicas.len());
     if leader < 0 {
         Some(Obstacle::NoLeader)
     } else if is_silent(leader) {

@@ -377,9 +377,7 @@ impl<'a> Observer<'a> {
             Some((_, state)) if state.leader < 0 => (CaptionTrigger::Waiting, state.replicas.clone()),
             Some((_, state)) if !is_running(world, state.leader) => (CaptionTrigger::Waiting, vec![state.leader]),
             Some(_) if world.producers().any(|(_, producer)| producer.client.config().acks != -1) => return None,
-            Some((partition, state))
-                if (state.isr.len() as i32) < world.min_insync_replicas(&partition.topic).min(state.replicas.len() as i32) =>
-            {
+            Some((partition, state)) if state.isr.len() < world.required_isr_size(&partition.topic, state.replicas.len()) => {
                 (CaptionTrigger::Refused, state.replicas.clone())
             }
             Some((_, state)) => (CaptionTrigger::Waiting, state.isr.clone()),

@@ -198,6 +198,12 @@ impl Cluster {
         set.unwrap_or_else(|| self.brokers.values().next().map_or(1, |b| b.settings.min_insync_replicas))
     }
 
+    /// The smallest ISR with which a partition accepts writes with `acks=all`. Since Kafka 3.7, it is at most the number of `replicas`.
+    pub fn required_isr_size(&self, topic: &Rc<str>, replicas: usize) -> usize {
+        let configured = usize::try_from(self.min_insync_replicas(topic)).unwrap_or(0);
+        if self.brokers.values().all(|broker| broker.settings.min_isr_gates_high_watermark) { configured.min(replicas) } else { configured }
+    }
+
     /// Whether a topic is compacted.
     pub(crate) fn is_compacted(&self, topic: &Rc<str>) -> bool {
         let image = self.metadata();
