@@ -298,3 +298,14 @@ fn an_empty_log_is_no_evidence_that_nothing_is_lost() {
     lab.advance_to(outcome(0).report.until, usize::MAX);
     assert_eq!(lab.review().report.lost, outcome(0).report.lost);
 }
+
+#[test]
+fn a_transactional_producer_gets_no_assumed_traffic() {
+    // Why: it refuses records outside a transaction, so even the failure of an unused broker showed an outage.
+    let lab = run_scenario("cluster brokers=4\ntopic t replicas=1,2,3\nproducer tx transactional.id=a\nproducer p\nwait 3s\n");
+    let mut table = WhatIfTable::with_traffic(lab.world(), BrokerFailure::default());
+    while table.advance([3], 100_000) {}
+    let report = &table.rows[3].outcome.as_ref().expect("an outcome").report;
+    assert!(tally_of(report, "p").acknowledged > 0);
+    assert!(report.clients.iter().all(|client| client.tally.given_up == 0 && seconds(&client.tally.longest_ack_wait) == 0), "{report:?}");
+}

@@ -35,16 +35,23 @@ pub fn stream_commands(world: &World, count: u32) -> Vec<Command> {
 }
 
 /// Returns one running producer for each `acks` value, with the topic of its latest record. A producer that has sent nothing gets the topic
-/// with the smallest ISR.
+/// with the smallest ISR. Transactional producers are left out, because a stream does not begin or commit transactions.
 pub fn streaming_producers(world: &World) -> Vec<(Rc<str>, Rc<str>)> {
     let smallest_isr = |topic: &&Rc<str>| Some(world.metadata()?.topics.get(*topic)?.partitions.iter().map(|state| state.isr.len()).min());
     let mut known = BTreeSet::new();
-    let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
+    let can_stream = |node: &NodeId, producer: &ProducerNode| world.is_up(*node) && producer.client.config().transactional_id.is_none();
+    let running = world.producers().filter(|(node, producer)| can_stream(node, producer) && known.insert(producer.client.config().acks));
     let with_topic = |(node, producer): (&NodeId, &ProducerNode)| {
         let latest = world.ledger.recent_sends(*node).next_back().map(|sent| &sent.partition.topic);
         Some((producer.name.clone(), latest.or_else(|| user_topics(world).min_by_key(smallest_isr))?.clone()))
     };
     running.filter_map(with_topic).collect()
+}
+
+/// Returns the names of the running producers that have transactions, and so get no stream from [`stream_commands`].
+pub fn transactional_producers(world: &World) -> Vec<Rc<str>> {
+    let running = world.producers().filter(|(node, of)| world.is_up(**node) && of.client.config().transactional_id.is_some());
+    running.map(|(_, producer)| producer.name.clone()).collect()
 }
 
 /// Whether a running producer sends a steady stream.
@@ -65,7 +72,7 @@ pub(super) struct DefaultTraffic {
 pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> DefaultTraffic {
     let mut traffic = DefaultTraffic::default();
     let mut written = BTreeSet::new();
-    let has_transactions = world.producers().any(|(node, of)| world.is_up(*node) && of.client.config().transactional_id.is_some());
+    let has_transactions = !transactional_producers(world).is_empty();
     for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
         let is_transactional = producer.client.config().transactional_id.is_some();
         // The transactional id is part of this, because it selects the coordinator.
@@ -167,6 +174,7 @@ pub fn writes(commands: &[Command]) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
 pub fn has_something_to_lose(world: &World) -> bool {
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
     !streaming_producers(world).is_empty()
+        || !transactional_producers(world).is_empty()
         || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.ledger.acknowledged_count(&partition) > 0)
 }
 

@@ -10,7 +10,7 @@ use crate::app::stage::supposed::WhatIfOverlay;
 use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use kafka_playground::lab::player::{PlaybackRate, Player, REAL_TIME};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
-use kafka_playground::search::traffic::has_something_to_lose;
+use kafka_playground::search::traffic::{has_something_to_lose, transactional_producers};
 use kafka_playground::search::what_if::{ASSUMED_RECORDS_PER_SECOND, BrokerFailure, WhatIfRow, WhatIfTable};
 use kafka_playground::text::{self, Lang, Rich};
 use kafka_playground::world::ClientNode;
@@ -134,6 +134,7 @@ impl WhatIfState {
         };
         let senders =
             table.assumed.iter().filter_map(|stream| if let Command::Rate { producer, .. } = stream { Some(producer) } else { None });
+        let transactional = transactional_producers(player.lab.world());
         let view = WhatIfView {
             at: format_run_time(table.start_time()).into(),
             failure: self.failure,
@@ -143,6 +144,7 @@ impl WhatIfState {
             has_pairs: self.has_pairs,
             assumed: (!table.assumed.is_empty())
                 .then(|| text::describe_assumed_traffic(lang, &text::format_list(senders), ASSUMED_RECORDS_PER_SECOND)),
+            untested: (!transactional.is_empty()).then(|| text::describe_untested_transactions(lang, &text::format_list(transactional))),
             is_empty: !has_something_to_lose(player.lab.world()),
             has_outside: player.lab.world().clients.values().any(|client| matches!(client, ClientNode::Outside(_))),
             is_counting: table.rows.iter().any(|row| row.outcome.is_none() && !row.is_pair()),

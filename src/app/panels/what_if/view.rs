@@ -33,6 +33,8 @@ pub(crate) struct WhatIfView {
     pub(crate) has_pairs: bool,
     /// A sentence about the assumed traffic, if the run has no traffic of its own.
     pub(crate) assumed: Option<Rich>,
+    /// A sentence about the transactional producers, if there are any.
+    pub(crate) untested: Option<Rich>,
     /// Whether external applications have connected. The "What if" simulations can't include them.
     pub(crate) has_outside: bool,
     /// Whether there is nothing to lose: no client writes, and no records exist.
@@ -67,6 +69,9 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             </div>
             if let Some(assumed) = &view.assumed {
                 <p class="dim">{ rich(assumed) }</p>
+            }
+            if let Some(untested) = &view.untested {
+                <p class="note">{ rich(untested) }</p>
             }
             if view.has_outside {
                 <p class="note">{ ui.translate(Word::WhatIfOutside) }</p>
