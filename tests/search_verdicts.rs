@@ -610,3 +610,20 @@ fn a_remedy_names_the_pasted_internal_topic_that_needs_replicas() {
     assert_eq!(remedy(&all, "__consumer_offsets: replication.factor=3").replay, SearchOutcome::Kept);
     assert_ne!(remedy(&all, "replication.factor=4 brokers=4").replay, SearchOutcome::Kept);
 }
+
+#[test]
+fn a_reset_to_the_log_end_is_no_all_clear() {
+    // Why: the default traffic has ended when the group loses its offsets, so nothing is skipped. With steady traffic, records are.
+    let outcome = |reset: &str, traffic: &str| {
+        let scenario = format!(
+            "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\n\
+             topic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nconsumer c topics=t group=g auto.offset.reset={reset}\n\
+             wait 8s\nproduce p t\nwait 6s\n{traffic}"
+        );
+        search(SearchSpec { promise: Promise::ReadAll, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }).outcome()
+    };
+    assert_eq!(outcome("latest", "rate p t 2/s\n"), SearchOutcome::Broken);
+    let idle = outcome("latest", "");
+    assert!(matches!(idle, SearchOutcome::NotTested(NotTestedReason::ResetToLatest { .. })), "{idle:?}");
+    assert_eq!(outcome("earliest", ""), SearchOutcome::Kept);
+}

@@ -308,6 +308,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "most controllers can lose their disks together, and chance then decides whether the metadata survives",
             "컨트롤러 과반이 함께 디스크를 잃을 수 있고, 그러면 메타데이터가 남을지는 우연에 달려 있음",
         ),
+        NotTestedReason::ResetToLatest { faults } => say(
+            lang,
+            "after “%0”, a consumer reset its position with auto.offset.reset=latest, which skips records if any are written at that time",
+            "‘%0’ 뒤에 컨슈머가 auto.offset.reset=latest로 위치를 재설정함. 그때 쓰인 레코드가 있다면 건너뜀",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::AlreadyBroken => plain(
             "the promise was already broken before the search began, though no further harm was found",
             "추가 피해는 발견되지 않았지만, 탐색을 시작하기 전에 이미 조건이 깨짐",

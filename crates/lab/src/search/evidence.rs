@@ -62,6 +62,10 @@ pub enum NotTestedReason {
     },
     /// Most controllers lost their disks together. Whether the metadata survives is then a matter of chance.
     ElectionRace,
+    /// After these faults, a consumer moved its position to the end of a log. It skipped nothing only because no record was written then.
+    ResetToLatest {
+        faults: Vec<String>,
+    },
     /// The scenario has broken the promise before the search began, and the search found no further harm.
     AlreadyBroken,
     /// Nothing that the promise is about happened in any run.
@@ -107,6 +111,12 @@ pub struct Evidence {
     /// Whether a run had a race between controllers with and without the metadata.
     #[serde(default)]
     has_election_race: bool,
+    /// How often consumers reset their position to the end of a log in the run without faults.
+    #[serde(default)]
+    initial_resets: u32,
+    /// The faults of the first run of a `read-all` search in which they did so more often.
+    #[serde(default)]
+    reset_faults: Option<Vec<String>>,
     /// The largest number of records that were sent with acks=0 and not stored, in any one run.
     missing_without_ack: u64,
 }
@@ -143,6 +153,7 @@ impl Evidence {
         self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
         self.has_traffic |= !self.failed_producers.is_empty();
         self.idle_lines = idle_lines(run);
+        self.initial_resets = run.resets_to_latest;
         let world = &run.world;
         let has_followers =
             |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);
@@ -158,14 +169,18 @@ impl Evidence {
     }
 
     pub(super) fn on_verdict(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
+        let faults = || run.injections.iter().map(|injection| injection.fault.to_string()).collect();
         if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && run.active.is_empty() {
-            self.undecided.get_or_insert_with(|| run.injections.iter().map(|injection| injection.fault.to_string()).collect());
+            self.undecided.get_or_insert_with(faults);
         }
         if run.injections.is_empty() {
             return;
         }
         self.idle_lines.retain(|line| idle_lines(run).contains(line));
         self.has_election_race |= run.has_election_race();
+        if verdict.promise == Promise::ReadAll && run.resets_to_latest > self.initial_resets {
+            self.reset_faults.get_or_insert_with(faults);
+        }
         match SearchOutcome::of(verdict) {
             SearchOutcome::Kept => self.kept_runs += 1,
             SearchOutcome::NotTested(_) => self.open_runs += 1,
@@ -178,6 +193,7 @@ impl Evidence {
         self.idle_lines.retain(|line| other.idle_lines.contains(line));
         self.struck.extend(other.struck);
         self.undecided = self.undecided.take().or(other.undecided);
+        self.reset_faults = self.reset_faults.take().or(other.reset_faults);
         self.has_election_race |= other.has_election_race;
         self.kept_runs += other.kept_runs;
         self.open_runs += other.open_runs;
@@ -209,6 +225,8 @@ impl Evidence {
             Some(NotTestedReason::Undecided { faults: faults.clone() })
         } else if self.has_election_race {
             Some(NotTestedReason::ElectionRace)
+        } else if let Some(faults) = &self.reset_faults {
+            Some(NotTestedReason::ResetToLatest { faults: faults.clone() })
         } else if let Some(line) = self.idle_lines.first() {
             Some(NotTestedReason::IdleLine(line.clone()))
         } else if self.struck.is_empty() {

@@ -5,9 +5,11 @@ use super::durations;
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::trouble::Trouble;
 use crate::kafka::broker::{Broker, BrokerState};
+use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::world::ConsumerNode;
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use crate::world::apply::Refusal;
@@ -67,6 +69,8 @@ pub(super) struct SearchRun {
     /// Whether consumers can affect the verdict.
     pub(super) follows_readers: bool,
     pub(super) milestones: ClientMilestones,
+    /// How often a consumer has moved its position to the end of a log, because of `auto.offset.reset=latest`.
+    pub(super) resets_to_latest: u32,
     /// All faults so far, in the order of their injection.
     pub(super) injections: Vec<Injection>,
     /// The indices of the injections that have not ended.
@@ -113,6 +117,7 @@ impl SearchRun {
             checked_before: 0,
             follows_readers,
             milestones: ClientMilestones::default(),
+            resets_to_latest: 0,
             injections: Vec::new(),
             active: Vec::new(),
             prolonged: BTreeSet::new(),
@@ -169,6 +174,10 @@ impl SearchRun {
         let facts = self.world.drain_facts();
         self.account.on_facts(&self.world, &facts);
         for entry in &facts {
+            let prefers_latest = |consumer: &ConsumerNode| consumer.client.config().auto_offset_reset == OffsetReset::Latest;
+            if matches!(entry.fact, Fact::PositionReset { .. }) && self.world.consumer(entry.node).is_some_and(prefers_latest) {
+                self.resets_to_latest += 1;
+            }
             match &entry.fact {
                 Fact::OffsetsCommitted { group, offsets, .. } if self.follows_readers => {
                     for (partition, offset) in offsets {
