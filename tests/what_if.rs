@@ -309,3 +309,43 @@ fn a_transactional_producer_gets_no_assumed_traffic() {
     assert!(tally_of(report, "p").acknowledged > 0);
     assert!(report.clients.iter().all(|client| client.tally.given_up == 0 && seconds(&client.tally.longest_ack_wait) == 0), "{report:?}");
 }
+
+#[test]
+fn a_row_includes_the_harm_that_comes_after_the_cluster_looks_healthy() {
+    // Why: a consumer waits for a host that has lost power until its request times out. The table once stopped measuring before that, and
+    // showed an outage of 17 s as 372 ms, and skipped records not at all.
+    let harm = |report: &ClientImpactReport| {
+        let of_client = |tally: &ClientStats| {
+            let waits = [&tally.longest_ack_wait, &tally.unread].map(seconds);
+            (waits, tally.given_up, tally.skipped, tally.read_twice)
+        };
+        (report.lost_count(), report.clients.iter().map(|client| of_client(&client.tally)).collect::<Vec<_>>())
+    };
+    let setups = [
+        ("", "", ""),
+        ("offsets.topic.replication.factor=1", "", ""),
+        ("", "acks=1", "group.protocol=consumer"),
+        ("profile=3.9-zk", "acks=0", "session.timeout.ms=10000"),
+        ("", "request.timeout.ms=60000 acks=1", "request.timeout.ms=90000"),
+    ];
+    let (mut longest_stall, mut skipped) = (0, 0);
+    for (cluster, producer, consumer) in setups {
+        let scenario = format!(
+            "cluster brokers=3 {cluster}\ntopic a replicas=1,2,3 min.insync.replicas=2\nproducer p {producer}\n\
+             consumer c topics=a group=g {consumer}\nrate p a 5/s\nwait 12s\n"
+        );
+        for mode in [FailureMode::Crash, FailureMode::PowerLoss, FailureMode::DiskLoss, FailureMode::CutOff] {
+            for broker in 1..=3 {
+                let (mut lab, failure) = (run_scenario(&scenario), BrokerFailure { mode, duration: Some(10 * SECOND) });
+                let row = outcome(&lab, failure, &[broker]);
+                let later = apply_failure(&mut lab, failure, &[broker], row.report.until + 90 * SECOND);
+                assert!(!row.healed || harm(&row.report) == harm(&later), "{mode:?} of {broker}\n{scenario}{row:?}\n{later:?}");
+                if row.healed {
+                    longest_stall = longest_stall.max(seconds(&tally_of(&later, "g").unread));
+                    skipped += tally_of(&later, "g").skipped;
+                }
+            }
+        }
+    }
+    assert!(longest_stall >= 17 && skipped > 0, "{longest_stall} s, {skipped} skipped");
+}

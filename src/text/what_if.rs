@@ -38,8 +38,8 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
     if outcome.healed {
         say(
             lang,
-            "Measured for %0, until every replica was in sync again.",
-            "모든 복제본이 다시 동기화될 때까지 %0 동안 측정했습니다.",
+            "Measured for %0. By then, every replica was in sync and no client was waiting.",
+            "%0 동안 측정했습니다. 그때는 모든 복제본이 동기화되었고 기다리는 클라이언트도 없었습니다.",
             &args,
         )
     } else {

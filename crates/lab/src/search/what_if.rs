@@ -1,7 +1,9 @@
 //! Answers "What if?": how would a broker failure affect each client? The failure is injected into a fork of the run, and the fork is
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
+use super::durations;
 use super::traffic::{has_stream, stream_commands, user_topics};
+use super::trouble::Trouble;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
@@ -12,8 +14,10 @@ use std::rc::Rc;
 /// A cluster with at least this many brokers counts as large. In a large cluster, a pair of brokers is examined only if they share a
 /// partition.
 pub(crate) const LARGE_CLUSTER_BROKERS: usize = 13;
-/// The maximum time that a fork runs after the brokers have come back.
-const RECOVERY_TIMEOUT: Micros = 90 * SECOND;
+/// The longest timeout of a client or broker that a fork waits for after the brokers have come back.
+const MAX_SETTLING_TIME: Micros = 300 * SECOND;
+/// How much longer a fork then waits for a cluster that has not recovered.
+const RECOVERY_TIMEOUT: Micros = 40 * SECOND;
 /// How long a fork runs if the brokers never come back. Producers give up after two minutes.
 const PERMANENT_FAILURE_DURATION: Micros = 150 * SECOND;
 /// How long all clients must go without waiting before the cluster counts as recovered.
@@ -162,12 +166,14 @@ pub struct WhatIfTable {
 pub struct Fork {
     pub(crate) world: World,
     account: ClientAccounting,
-    /// The time at which the failure ends, or `None` if it is permanent.
-    back_at: Option<Micros>,
+    /// The time by which every timeout that began during the failure has expired, or `None` if the failure is permanent. Until then, a
+    /// client can be waiting for a host that has forgotten its request, although the cluster looks healthy.
+    settles_at: Option<Micros>,
     ends_at: Micros,
     checked_at: Micros,
     /// How many dedicated controllers were down before the failure, and are not started when it ends.
     controllers_left_down: usize,
+    initial_trouble: Trouble,
     untested: Vec<TopicPartition>,
 }
 
@@ -185,8 +191,8 @@ impl Fork {
             debug_assert!(given.is_ok(), "{command}: {given:?}");
         }
         drain_facts_into(&mut account, &mut world);
-        let back_at = failure.duration.map(|lasts| base.now + lasts);
-        let ends_at = back_at.map_or(base.now + PERMANENT_FAILURE_DURATION, |at| at + RECOVERY_TIMEOUT);
+        let settles_at = failure.duration.map(|lasts| base.now + lasts + durations::settling_time(base).min(MAX_SETTLING_TIME));
+        let ends_at = settles_at.map_or(base.now + PERMANENT_FAILURE_DURATION, |at| at + RECOVERY_TIMEOUT);
         let controllers_left_down =
             base.dedicated_controllers().filter(|node| !base.is_running(node.0) && !nodes.contains(&node.0)).count();
         let destroys_data = matches!(failure.mode, FailureMode::PowerLoss | FailureMode::DiskLoss);
@@ -196,7 +202,8 @@ impl Fork {
             destroys_data && is_exposed && base.ledger.acknowledged_count(partition) == 0
         };
         let untested = user_topics(base).flat_map(|topic| base.partitions(topic)).filter(is_untested).collect();
-        Fork { world, account, back_at, ends_at, checked_at: base.now, controllers_left_down, untested }
+        let initial_trouble = Trouble::count(base, true);
+        Fork { world, account, settles_at, ends_at, checked_at: base.now, controllers_left_down, initial_trouble, untested }
     }
 
     /// Simulates at most `steps` steps. Returns the impact once the cluster has recovered or the fork has timed out.
@@ -216,11 +223,12 @@ impl Fork {
         None
     }
 
-    /// Whether all brokers are back, every replica is in sync, and no client has had to wait recently.
+    /// Whether all brokers are back, every replica is in sync, every consumer is in its group, and no client has had to wait recently.
     fn is_settled(&self) -> bool {
         let world = &self.world;
-        self.back_at.is_some_and(|at| at < world.now)
+        self.settles_at.is_some_and(|at| at < world.now)
             && world.has_healed(self.controllers_left_down)
+            && !Trouble::count(world, true).exceeds(&self.initial_trouble)
             && !self.account.has_waited_since(world.now - QUIET_DURATION)
     }
 }
