@@ -9,7 +9,7 @@ use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::search::what_if::{BrokerFailure, FailureImpact, FailureMode, Fork, QuorumImpact, WhatIfTable};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::text::{Lang, what_if_caption};
+use kafka_playground::text::{Lang, describe_loss_doubt, what_if_caption};
 use kafka_playground::world::account::{ClientImpactReport, ClientStats, ClientWait, ReportedClient};
 use kafka_playground::world::command::Command;
 use std::collections::{BTreeMap, BTreeSet};
@@ -339,13 +339,28 @@ fn a_row_includes_the_harm_that_comes_after_the_cluster_looks_healthy() {
                 let (mut lab, failure) = (run_scenario(&scenario), BrokerFailure { mode, duration: Some(10 * SECOND) });
                 let row = outcome(&lab, failure, &[broker]);
                 let later = apply_failure(&mut lab, failure, &[broker], row.report.until + 90 * SECOND);
-                assert!(!row.healed || harm(&row.report) == harm(&later), "{mode:?} of {broker}\n{scenario}{row:?}\n{later:?}");
-                if row.healed {
-                    longest_stall = longest_stall.max(seconds(&tally_of(&later, "g").unread));
-                    skipped += tally_of(&later, "g").skipped;
-                }
+                // A partition whose only replica has lost its disk may have no leader for minutes.
+                assert!(row.healed || (row.is_unfinished && mode == FailureMode::DiskLoss), "{mode:?} of {broker}\n{scenario}");
+                assert_eq!(harm(&row.report), harm(&later), "{mode:?} of {broker}\n{scenario}");
+                longest_stall = longest_stall.max(seconds(&tally_of(&later, "g").unread));
+                skipped += tally_of(&later, "g").skipped;
             }
         }
     }
     assert!(longest_stall >= 17 && skipped > 0, "{longest_stall} s, {skipped} skipped");
+}
+
+#[test]
+fn a_row_waits_for_a_group_without_a_coordinator() {
+    // Why: the group gets a coordinator only after five minutes, and then skips records. The table once showed a plain 0 for that.
+    let lab = run_scenario(
+        "cluster brokers=3 offsets.topic.replication.factor=1\ntopic a replicas=1,2,3\nproducer p\nconsumer c topics=a group=g\n\
+         wait 8s\nrate p a 5/s\nwait 8s\n",
+    );
+    let row = outcome(&lab, BrokerFailure { mode: FailureMode::DiskLoss, duration: Some(10 * SECOND) }, &[3]);
+    assert!(tally_of(&row.report, "g").skipped > 0 && !row.is_unfinished, "{row:?}");
+    // If the coordinator never comes back, the measurement cannot tell what the group will do. Another broker is not missed.
+    let for_good = BrokerFailure { mode: FailureMode::Crash, duration: None };
+    let doubts = [3, 2].map(|broker| describe_loss_doubt(Lang::En, &outcome(&lab, for_good, &[broker])));
+    assert_eq!(doubts.map(|doubt| doubt.is_some_and(|doubt| doubt.text().starts_with("Not tested"))), [true, false]);
 }

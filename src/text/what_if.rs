@@ -54,17 +54,25 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
 
 /// Says why a table row's number of lost records may be too low. Returns `None` if there is no such reason.
 pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> {
-    let Some(example) = outcome.untested.first() else {
+    if let Some(example) = outcome.untested.first() {
+        Some(say(
+            lang,
+            "Not tested: %0 partition|s without records, such as %1, would have no in-sync replica elsewhere.",
+            "확인하지 못함: %1 등 레코드가 없는 파티션 %0개는 다른 곳에 동기화된 복제본이 없습니다.",
+            &[Arg::Text(&outcome.untested.len()), Arg::Code(example)],
+        ))
+    } else if outcome.report.maybe_lost_count() > 0 {
+        Some(say(
+            lang,
+            "It is not known whether some acknowledged records would survive.",
+            "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.",
+            &[],
+        ))
+    } else {
         let (en, ko) =
-            ("It is not known whether some acknowledged records would survive.", "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.");
-        return (outcome.report.maybe_lost_count() > 0).then(|| say(lang, en, ko, &[]));
-    };
-    Some(say(
-        lang,
-        "Not tested: %0 partition|s without records, such as %1, would have no in-sync replica elsewhere.",
-        "확인하지 못함: %1 등 레코드가 없는 파티션 %0개는 다른 곳에 동기화된 복제본이 없습니다.",
-        &[Arg::Text(&outcome.untested.len()), Arg::Code(example)],
-    ))
+            ("Not tested: the harm that may follow after the measurement.", "확인하지 못함: 측정이 끝난 뒤에 생길 수 있는 피해.");
+        outcome.is_unfinished.then(|| say(lang, en, ko, &[]))
+    }
 }
 
 /// The progress label for table rows: "3 of 10 measured".

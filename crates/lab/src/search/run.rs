@@ -3,7 +3,7 @@
 
 use super::durations;
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
-use super::trouble::Trouble;
+use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::fact::Fact;
@@ -22,10 +22,6 @@ use std::rc::Rc;
 
 /// The shortest time that a run waits for a cluster that does not recover.
 const MIN_RECOVERY_TIMEOUT: Micros = 30 * SECOND;
-/// How much longer a run waits for a group that has no coordinator or does not read. The coordinator's partition may get a leader only in a
-/// periodic election (`leader.imbalance.check.interval.seconds`), and a consumer may notice a new partition only when it refreshes its
-/// metadata (`metadata.max.age.ms`).
-const GROUP_RECOVERY_DURATION: Micros = 300 * SECOND;
 /// An ack within this time shows that the faults did not affect the record. A stream that sends at least this often would soon be affected.
 const PROMPT_DURATION: Micros = SECOND;
 

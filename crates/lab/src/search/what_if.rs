@@ -3,7 +3,7 @@
 
 use super::durations;
 use super::traffic::{has_stream, stream_commands, user_topics};
-use super::trouble::Trouble;
+use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
@@ -101,6 +101,8 @@ pub struct FailureImpact {
     pub report: ClientImpactReport,
     /// Whether the cluster recovered. If not, `report` describes the state when the fork timed out.
     pub healed: bool,
+    /// Whether the fork timed out although the failure had ended, or while a consumer was not in its group. More harm may then follow.
+    pub is_unfinished: bool,
     /// The partitions that the failure would have damaged in every in-sync replica, but that had no acknowledged record.
     pub untested: Vec<TopicPartition>,
 }
@@ -170,6 +172,8 @@ pub struct Fork {
     /// client can be waiting for a host that has forgotten its request, although the cluster looks healthy.
     settles_at: Option<Micros>,
     ends_at: Micros,
+    /// Whether `ends_at` has been postponed for a consumer that is not in its group.
+    awaits_members: bool,
     checked_at: Micros,
     /// How many dedicated controllers were down before the failure, and are not started when it ends.
     controllers_left_down: usize,
@@ -203,7 +207,17 @@ impl Fork {
         };
         let untested = user_topics(base).flat_map(|topic| base.partitions(topic)).filter(is_untested).collect();
         let initial_trouble = Trouble::count(base, true);
-        Fork { world, account, settles_at, ends_at, checked_at: base.now, controllers_left_down, initial_trouble, untested }
+        Fork {
+            world,
+            account,
+            settles_at,
+            ends_at,
+            awaits_members: false,
+            checked_at: base.now,
+            controllers_left_down,
+            initial_trouble,
+            untested,
+        }
     }
 
     /// Simulates at most `steps` steps. Returns the impact once the cluster has recovered or the fork has timed out.
@@ -212,15 +226,25 @@ impl Fork {
             let look_at = (self.checked_at + SECOND).min(self.ends_at);
             if !self.world.step_until(look_at) {
                 self.checked_at = look_at;
+                if look_at == self.ends_at && !self.awaits_members && self.has_removed_members() {
+                    (self.ends_at, self.awaits_members) = (self.ends_at + GROUP_RECOVERY_DURATION, true);
+                }
                 let healed = self.is_settled();
                 if healed || look_at == self.ends_at {
-                    return Some(FailureImpact { report: self.account.report(&self.world), healed, untested: self.untested.clone() });
+                    let is_unfinished = !healed && (self.settles_at.is_some() || self.has_removed_members());
+                    let report = self.account.report(&self.world);
+                    return Some(FailureImpact { report, healed, is_unfinished, untested: self.untested.clone() });
                 }
                 continue;
             }
             drain_facts_into(&mut self.account, &mut self.world);
         }
         None
+    }
+
+    /// Whether a consumer's group has no coordinator, or has removed the consumer without its knowledge.
+    fn has_removed_members(&self) -> bool {
+        Trouble::count(&self.world, true).removed_members > self.initial_trouble.removed_members
     }
 
     /// Whether all brokers are back, every replica is in sync, every consumer is in its group, and no client has had to wait recently.
