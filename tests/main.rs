@@ -28,5 +28,6 @@ mod text;
 mod tidy;
 mod twins;
 mod verdicts;
+mod verdicts_after_loss;
 mod what_if;
 mod why;

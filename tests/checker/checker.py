@@ -90,10 +90,28 @@ def check(history):
         "read-all": read_all(history, sends, copies, stored, acked, unknown, len(read)),
         "no-aborted-read": finding(aborted | unknown, read_committed & (aborted | unknown)),
     }
+    add_harm_of_lost_copies(history, sends, copies, findings)
     if history.prefetches:
         findings["nothing-read-lost"].undecided |= dict.fromkeys(acked - stored - read, "a lost record may have been fetched")
     findings["nothing-lost"].invented = findings["read-all"].invented = {value for value in acked - stored if sends[value].offset < 0}
     return findings
+
+
+def add_harm_of_lost_copies(history, sends, copies, findings):
+    """A lost copy that was read can be a duplicate, or out of order. The clients can't tell whether the log held it together with the
+    other record, because offsets are used again after a loss."""
+    offsets = defaultdict(set, {value: set(at) for value, at in copies.items()})
+    lost = {(read.value, read.offset) for read in history.reads if read.offset not in copies.get(read.value, ())}
+    for value, offset in lost:
+        offsets[value].add(offset)
+    for value, offset in lost:
+        send = sends[value]
+        if min(offsets[value]) < offset:
+            findings["stored-once"].undecided[value] = "a lost copy was read, and another had a lower offset"
+        later = history.sends[history.sends.index(send) + 1 :]
+        same_key = (other for other in later if (other.producer, other.partition, other.key) == (send.producer, send.partition, send.key))
+        if any(min(offsets[other.value], default=offset) < offset for other in same_key):
+            findings["key-order"].undecided[value] = "a lost record was read, and a later one had a lower offset"
 
 
 def key_order(history, first_copy, acked, aborted):

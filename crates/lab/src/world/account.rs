@@ -22,7 +22,6 @@ pub use report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientStats
 use super::command::SubscriptionSpec;
 use super::fate::Losses;
 use super::overwrite::Overwrite;
-use super::record_set::RecordSet;
 use super::topic_ids::TopicIds;
 use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
@@ -290,6 +289,9 @@ impl ClientAccounting {
         if let Some((partition, overwrite)) = Overwrite::of(at, &entry.fact) {
             self.on_overwrite(partition, overwrite);
         }
+        if let Fact::TopicCreated { topic, .. } = &entry.fact {
+            self.on_topic_created(when, topic);
+        }
         self.holes.on_fact(number, entry);
         self.leaders.on_fact(when, entry);
         let first_sent = self.audit.on_fact(when, entry);
@@ -379,11 +381,6 @@ impl ClientAccounting {
             Fact::ProcessKilled => _ = self.killed.remove(&node),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
-            // A topic that replaces one which the controllers have lost uses the same offsets and epochs again.
-            Fact::TopicCreated { topic, .. } => {
-                let readers = self.partitions.iter_mut().filter(|(of, _)| of.topic == *topic).flat_map(|(_, of)| of.readers.iter_mut());
-                readers.for_each(|(_, reader)| reader.records = RecordSet::default());
-            }
             Fact::TopicDeleted { topic } => {
                 let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);
                 self.deleted.extend(deleted.map(|(partition, of)| DeletedPartition {
@@ -399,17 +396,41 @@ impl ClientAccounting {
     }
 
     fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
+        self.rename_earlier_losses(partition, overwrite);
+        if self.audit.on_overwrite(partition, overwrite) {
+            self.rename(partition, overwrite);
+        }
+    }
+
+    /// Handles a new topic. If it replaces one that the controllers have lost, it uses the same offsets and epochs again.
+    fn on_topic_created(&mut self, when: FactAt, topic: &Topic) {
+        for (partition, written) in self.audit.lost_partitions(topic) {
+            let of = self.partitions.entry(partition.clone()).or_default();
+            of.history.truncate_to(0, when);
+            of.leader_epoch = 0;
+            self.on_new_leader(&partition, 0, 0);
+            self.update_reader_waits(when.at, &partition);
+            for overwrite in Overwrite::of_lost_topic(&written) {
+                self.rename_earlier_losses(&partition, overwrite);
+                self.rename(&partition, overwrite);
+            }
+        }
+    }
+
+    fn rename_earlier_losses(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
         if let Some(Losses { gone, acknowledged, read }) =
             self.lost_before.get_mut(partition).filter(|of| of.gone.overlaps(overwrite.offsets))
         {
             [gone, acknowledged, read].into_iter().for_each(|records| overwrite.rename_all(records));
         }
-        if self.audit.on_overwrite(partition, overwrite) {
-            self.holes.on_overwrite(partition, overwrite);
-            let of = self.partitions.entry(partition.clone()).or_default();
-            of.history.on_overwrite(overwrite);
-            of.readers.iter_mut().for_each(|(_, reader)| overwrite.rename_all(&mut reader.records));
-        }
+    }
+
+    fn rename(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
+        self.audit.rename(partition, overwrite);
+        self.holes.on_overwrite(partition, overwrite);
+        let of = self.partitions.entry(partition.clone()).or_default();
+        of.history.on_overwrite(overwrite);
+        of.readers.iter_mut().for_each(|(_, reader)| overwrite.rename_all(&mut reader.records));
     }
 
     /// Notes the first fact of a fault. One command, such as `isolate`, can cause several facts.

@@ -1,22 +1,26 @@
 //! Keeps lost records apart from new ones that take their offsets within the same leader epoch.
 //!
 //! That happens in ZooKeeper mode if a leader loses the end of its log while no controller is running, because the next controller finds the
-//! leader alive and elects no new one (`KafkaController.onControllerFailover`). The lost records then get a negative epoch, which no log has.
+//! leader alive and elects no new one (`KafkaController.onControllerFailover`). It also happens when a new topic takes the name of
+//! one that the controllers have lost. The lost records then get a negative epoch, which no log has.
 
 use super::record_set::{OffsetAndEpoch, RecordSet};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{OffsetRange, TopicPartition};
 use crate::sim::{EPOCH, Micros, SECOND};
+use std::collections::BTreeSet;
 
 /// Leaves the other negative epochs to the records of topics that the controllers have lost.
 const MAX_SECONDS: i32 = i32::MAX / 2;
+/// How far the epochs of a lost topic's records are moved when a new topic takes its name.
+const FORMER_TOPIC_EPOCHS: i32 = 1 << 16;
 
 /// An append that may take the position of an earlier record or marker.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Overwrite {
     /// The offsets of the leader epoch from the append on. The leader has lost all that it had written there.
     pub(super) offsets: OffsetRange,
-    /// The epoch that the lost records get: the second of the append, counted from `i32::MIN`.
+    /// The epoch that the lost records get. For an append, it is the second of the append, counted from `i32::MIN`.
     former_epoch: i32,
 }
 
@@ -30,6 +34,14 @@ impl Overwrite {
         };
         let former_epoch = i32::MIN + ((at - EPOCH) / SECOND).clamp(0, MAX_SECONDS.into()) as i32;
         Some((partition, Overwrite { offsets: OffsetRange { epoch: *leader_epoch, from: *from, to: i64::MAX }, former_epoch }))
+    }
+
+    /// Returns the overwrites with which a new topic takes all positions of a lost one. They must be applied in this order.
+    pub(super) fn of_lost_topic(written: &RecordSet) -> Vec<Overwrite> {
+        let epochs: BTreeSet<i32> = written.ranges().map(|range| range.epoch).filter(|epoch| *epoch > i32::MIN + MAX_SECONDS).collect();
+        let of_epoch =
+            |epoch| Overwrite { offsets: OffsetRange { epoch, from: 0, to: i64::MAX }, former_epoch: epoch - FORMER_TOPIC_EPOCHS };
+        epochs.into_iter().map(of_epoch).collect()
     }
 
     pub(super) fn rename(&self, position: &mut OffsetAndEpoch) {

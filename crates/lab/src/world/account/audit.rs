@@ -331,9 +331,9 @@ impl Audit {
                 let groups: SortedMap<_, _> = started.map(|(group, _)| (group.clone(), GroupProgress::assigned_at(0))).collect();
                 (*from..*to).for_each(|index| partitions.entry(index).or_default().groups = groups.clone());
             }
-            // A topic can take the name of one that the controllers have lost. The ledger keeps the losses of that one.
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
-            Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => _ = self.topics.remove(topic),
+            // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
+            Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => {}
             // A consumer that outlives its topic keeps its positions, and applies them to a new topic with the same name.
             Fact::TopicCreated { topic, partitions, .. } => {
                 let (.., before) = self.deleted.iter().rfind(|(name, ..)| name == topic)?;
@@ -344,6 +344,7 @@ impl Audit {
                 }
             }
             Fact::TopicDeleted { topic } => {
+                self.lost_topics.remove(topic);
                 self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit)));
                 self.producer_transactions
                     .iter_mut()
@@ -387,11 +388,23 @@ impl Audit {
         }
     }
 
-    /// Renames the records and markers whose positions an append takes. Returns whether there are any.
+    /// If the controllers have lost the topic, returns its partitions, each with all that was written to it.
+    pub(super) fn lost_partitions(&self, topic: &Topic) -> Vec<(TopicPartition, RecordSet)> {
+        let partitions = self.topics.get(topic).filter(|_| self.lost_topics.contains(topic)).into_iter().flat_map(|of| &of.partitions);
+        partitions.map(|(index, of)| (TopicPartition::new(topic, *index), of.written.clone())).collect()
+    }
+
+    /// Returns whether an append takes the positions of records or markers, which must then be renamed.
     pub(super) fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) -> bool {
-        let Some(TopicAudit { records, partitions, .. }) = self.topics.get_mut(&partition.topic) else { return false };
-        let of = partitions.get_mut(&partition.partition);
+        let of = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(&partition.partition));
         let Some(of) = of.filter(|of| of.has_leader_lost_records && of.written.overlaps(overwrite.offsets)) else { return false };
+        of.overwritten.push(OffsetAndEpoch { epoch: overwrite.offsets.epoch, offset: overwrite.offsets.from });
+        true
+    }
+
+    pub(super) fn rename(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
+        let Some(TopicAudit { records, partitions, .. }) = self.topics.get_mut(&partition.topic) else { return };
+        let Some(of) = partitions.get_mut(&partition.partition) else { return };
         let PartitionAudit {
             written,
             appended,
@@ -415,8 +428,6 @@ impl Audit {
         markers.chain(acks).chain(records.positions_mut(partition.partition)).for_each(|position| overwrite.rename(position));
         let open = self.producer_transactions.iter_mut().flat_map(|(_, transaction)| &mut transaction.acknowledged);
         open.filter(|(of, _)| of == partition).for_each(|(_, offsets)| overwrite.rename_batch(offsets));
-        of.overwritten.push(OffsetAndEpoch { epoch: overwrite.offsets.epoch, offset: overwrite.offsets.from });
-        true
     }
 
     /// Handles an appended batch or marker.

@@ -1,13 +1,12 @@
 //! The fate of records when the controllers lose committed metadata.
 
-use super::{OffsetAndEpoch, OffsetRange, PartitionLedger, RecordLedger, RecordSet, leader_log, records_of};
+use super::{Failover, RecordLedger, leader_log, records_of};
 use crate::kafka::record::Topic;
 use crate::world::Cluster;
+use crate::world::overwrite::Overwrite;
 
 /// The leader epoch of a partition whose topic is lost. Every leader that still appends to it is deposed, so its records are lost too.
 const TOPIC_LOST: i32 = i32::MAX;
-/// How far the epochs of a lost topic's records are moved when a new topic takes its name, so that they differ from the new topic's.
-const FORMER_TOPIC_EPOCHS: i32 = 1 << 16;
 
 impl RecordLedger {
     /// Marks all records of the lost topics as lost. The brokers still have the files, but set them aside at their next start
@@ -38,21 +37,12 @@ impl RecordLedger {
 
     /// Starts afresh for a topic that takes the name of a lost one. The records of the lost topic stay lost.
     pub(super) fn on_topic_created(&mut self, topic: &Topic) {
-        for (_, old) in self.partitions.iter_mut().filter(|(of, old)| of.topic == *topic && old.failover.leader_epoch == TOPIC_LOST) {
-            let former = |records: &RecordSet| -> RecordSet {
-                let moved = |at: OffsetAndEpoch| OffsetAndEpoch { epoch: at.epoch.saturating_sub(FORMER_TOPIC_EPOCHS), ..at };
-                records.intersection(&old.lost).iter().map(|position| OffsetRange::from(moved(position))).collect()
-            };
-            *old = PartitionLedger {
-                appended: former(&old.appended),
-                acknowledged: former(&old.acknowledged),
-                read: former(&old.read),
-                written: former(&old.written),
-                gone: former(&old.gone),
-                lost: former(&old.lost),
-                producers: old.producers.iter().map(|(producer, sent)| (*producer, former(sent))).collect(),
-                ..PartitionLedger::default()
-            };
+        let mut overwrites = Vec::new();
+        for (partition, old) in self.partitions.iter_mut().filter(|(of, old)| of.topic == *topic && old.failover.leader_epoch == TOPIC_LOST)
+        {
+            (old.failover, old.early, old.deleted_to) = (Failover::default(), None, 0);
+            overwrites.extend(Overwrite::of_lost_topic(&old.gone).into_iter().map(|overwrite| (partition.clone(), overwrite)));
         }
+        overwrites.into_iter().for_each(|(partition, overwrite)| self.on_overwrite(&partition, overwrite));
     }
 }

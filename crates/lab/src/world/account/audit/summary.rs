@@ -170,7 +170,12 @@ impl TopicAudit {
         let case = |copy: &StoredCopy| {
             WorstCase::of_record(&TopicPartition::new(topic, copy.partition), copy.position.offset, Some(copy.appended), now)
         };
-        for (copy, is_certain) in self.records.extra_copies(&counts) {
+        // A duplicate or a reordering that a consumer has read has done its harm, even if the log loses the record later.
+        let read_and_lost: SortedMap<i32, RecordSet> = fates.iter().map(|(index, of)| (*index, of.read_and_lost())).collect();
+        let is_read_and_lost = |copy: &StoredCopy| read_and_lost.get(&copy.partition).is_some_and(|records| records.has(copy.position));
+        let was_readable = |copy: &StoredCopy| counts(copy) || is_read_and_lost(copy);
+        let lost_duplicates = self.records.extra_copies(&was_readable).filter(|(copy, _)| is_read_and_lost(copy));
+        for (copy, is_certain) in self.records.extra_copies(&counts).chain(lost_duplicates) {
             let case = case(copy);
             if is_certain {
                 summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.stored_twice += 1);
@@ -179,7 +184,11 @@ impl TopicAudit {
         }
         let with_falling_epochs: Vec<i32> =
             fates.iter().filter(|(_, of)| of.has_falling_epochs(summary.world)).map(|(index, _)| *index).collect();
-        for Reordering { copy, is_certain } in self.records.reorderings(&counts, &with_falling_epochs) {
+        let mut reorderings = self.records.reorderings(&counts, &with_falling_epochs);
+        if read_and_lost.values().any(|records| !records.is_empty()) {
+            reorderings.extend(self.records.reorderings(&was_readable, &[]).into_iter().filter(|found| is_read_and_lost(&found.copy)));
+        }
+        for Reordering { copy, is_certain } in reorderings {
             let case = case(&copy);
             if is_certain {
                 summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.out_of_order += 1);
@@ -271,6 +280,11 @@ impl<'a> Fates<'a> {
             versions: Vec::new(),
             is_deleted: deleted_at.is_some(),
         }
+    }
+
+    /// The copies that a consumer has read and that are gone, outside of transactions that have not committed.
+    fn read_and_lost(&self) -> RecordSet {
+        self.losses.gone.intersection(&self.audit.read).without(&self.aborted).without(&self.open)
     }
 
     fn summarize(&self, summary: &mut Summary) {

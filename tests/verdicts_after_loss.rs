@@ -1,0 +1,46 @@
+//! Tests that a loss of records or of the metadata does not erase what had happened before it.
+
+use crate::verdicts::{assert_says, assert_verdict, run};
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, Kept};
+
+const CLUSTER: &str = "cluster brokers=2 · topic t replicas=1,2 · producer p enable.idempotence=false";
+const CONSUMER: &str = "consumer c topics=t group=g auto.offset.reset=earliest · wait 6s";
+/// The controller loses the topic, and a new one takes its name.
+const NEW_TOPIC: &str =
+    "lose-disk 3001 · start 3001 · wait 20s · start 1 · start 2 · wait 20s · kill p · start p · produce p t value=new count=2 · wait 2m";
+const EMPTY_LOGS: &str = "lose-disk 1 · lose-disk 2 · start 1 · start 2 · wait 6m · produce p t value=new count=2 · wait 1m";
+
+#[test]
+fn a_group_has_read_a_lost_topic_even_after_it_was_replaced() {
+    // Why: the new topic once erased all reads of the old one, so that the group seemed to have skipped them.
+    for elections in ["wait 1s", "stop 1 · wait 5s · start 1 · wait 15s"] {
+        let before = format!("{CLUSTER} · {CONSUMER} · {elections} · produce p t value=old · wait 1s");
+        let scenario = format!("{before} · stop c · wait 1s · {NEW_TOPIC}");
+        let reading = format!("{scenario} · start c · wait 20s");
+        assert_eq!(assert_verdict(&reading, "read-all", (Kept, None)), 3);
+        assert_eq!(assert_verdict(&reading, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+        assert_verdict(&reading, "read-once", (Kept, None));
+        assert_says(&run(&reading), &["Based on 3 records acknowledged and 3 read"]);
+        // The records of the new topic wait for the group, whatever epoch the old topic had reached.
+        let late = format!("{before} · kill c · {NEW_TOPIC} · start c · wait 20s");
+        assert_verdict(&late, "read-within 1m", (Broken, Some(Finding::ReadDelay)));
+        let unread = format!("{before} · kill c · produce p t value=unread · {NEW_TOPIC} · start c · wait 20s");
+        assert_eq!(assert_verdict(&unread, "read-all", (Broken, Some(Finding::Skipped))), 1);
+    }
+}
+
+#[test]
+fn a_duplicate_or_a_reordering_that_was_read_outlasts_its_loss() {
+    // Why: the consumer has acted on these records. A later loss once turned the broken promises into kept ones.
+    let harm = "on Produce t-0 lose response · produce p t value=twice \
+        · on Produce t-0 error NOT_ENOUGH_REPLICAS · send p t value=a · wait 6ms · send p t value=b · wait 10s";
+    for loss in [NEW_TOPIC, EMPTY_LOGS] {
+        let read = format!("{CLUSTER} · {CONSUMER} · {harm} · {loss}");
+        assert_eq!(assert_verdict(&read, "stored-once", (Broken, Some(Finding::StoredTwice))), 1);
+        assert_eq!(assert_verdict(&read, "key-order", (Broken, Some(Finding::OutOfOrder))), 1);
+        let unread = format!("{CLUSTER} · wait 6s · {harm} · {loss}");
+        assert_verdict(&unread, "stored-once", (Kept, None));
+        assert_verdict(&unread, "key-order", (Kept, None));
+    }
+}
