@@ -26,6 +26,8 @@ const BROKER_TIMEOUTS: &str = "broker.heartbeat.interval.ms=500 replica.lag.time
 const PRODUCER_TIMEOUTS: &str = "request.timeout.ms=5000 delivery.timeout.ms=14000";
 const CONSUMER_TIMEOUTS: &str =
     "session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=2000 request.timeout.ms=7000 metadata.max.age.ms=10000";
+/// The earliest repetition of the traffic after a fault. It follows the brokers' session timeout.
+const LATE_WRITE_DELAY: Micros = 4 * SECOND;
 /// How long a run continues after its last command.
 const SETTLE_DURATION: Micros = 30 * SECOND;
 
@@ -157,6 +159,11 @@ fn random_schedule(rng: &mut Rng, spec: &SearchSpec, faults: &[Fault], start: Mi
         lines.extend(lasts.into_iter().flat_map(|lasts| fault.end.iter().map(move |line| (at + lasts, line.clone()))));
         anchors = [at, at, at + 3 * SECOND].into_iter().chain(lasts.map(|lasts| at + lasts)).collect();
         last = Some((fault, lasts.map_or(Micros::MAX, |lasts| at + lasts)));
+    }
+    // The traffic comes again some time after the fault has been noticed. A transaction can't, because the first may still be open.
+    if !spec.scenario.contains("transactional.id") && rng.ratio(1, 3) {
+        let at = anchors[0] + LATE_WRITE_DELAY + rng.up_to(LATE_WRITE_DELAY);
+        lines.extend(spec.meanwhile.iter().map(|command| (at, command.to_string())));
     }
     lines.sort_by_cached_key(|(at, _)| *at);
     lines

@@ -627,3 +627,24 @@ fn a_reset_to_the_log_end_is_no_all_clear() {
     assert!(matches!(idle, SearchOutcome::NotTested(NotTestedReason::ResetToLatest { .. })), "{idle:?}");
     assert_eq!(outcome("earliest", ""), SearchOutcome::Kept);
 }
+
+#[test]
+fn a_fault_is_tested_with_writes_that_follow_its_timeouts() {
+    // Why: a leader that is cut off from the controller works as usual until it is fenced, nine seconds after the first traffic is over. On
+    // Kafka 4.4.0, a write with acks=all then timed out after two minutes.
+    let reader = "consumer c topics=orders group=g auto.offset.reset=earliest\nwait 6s\n";
+    for (producer, promise) in
+        [("", "write-within 20s"), ("", "read-within 60s"), ("transactional.id=t", "write-within 20s"), ("acks=1", "nothing-lost")]
+    {
+        let earlier = if producer.starts_with("transactional") { "" } else { "produce p1 orders value=a\n" };
+        let scenario = SAFE.replace("producer p1", &format!("producer p1 {producer}")) + earlier + reader;
+        let report = search(SearchSpec {
+            promise: kafka_playground::search::parse_promise(&format!("promise {promise}")).expect("a promise"),
+            nodes: ["1", "3001"].map(|name| NodeSelector::from(name.to_owned())).to_vec(),
+            ..spec(&scenario, &[FaultKind::Cut], 1)
+        });
+        assert_eq!(found_faults(&report), ["cut 1 3001"], "{producer}, {promise}");
+        let found = report.found.expect("a run").scenario;
+        assert!(found.contains("-late") && !Player::open(&found).expect("a scenario").lab.review().has_passed(), "{found}");
+    }
+}

@@ -62,6 +62,13 @@ pub fn more_untried_topics_label(lang: Lang, count: usize) -> String {
     say(lang, "writes to %0 more topic|s…", "다른 토픽 %0개에 쓰기…", &[Arg::Text(&count)]).text()
 }
 
+/// Says how long after a fault the search repeats its traffic. Returns `None` if it never does.
+pub fn describe_late_writes(lang: Lang, delays: &[Micros]) -> Option<Rich> {
+    let delays = Vec::from_iter(delays.iter().map(|delay| format_duration_us(lang, *delay))).join(lang.pick(" or ", " 또는 "));
+    let (en, ko) = ("In further cases, they are sent again %0 after a fault.", "일부 경우에는 장애 %0 뒤에 한 번 더 보냅니다.");
+    (!delays.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&delays)]))
+}
+
 /// Describes what a producer sends while faults are injected.
 pub fn describe_search_traffic(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
     let args = [Arg::Name(&producer), Arg::Code(&format_list(partitions))];

@@ -17,9 +17,9 @@ use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run};
 use kafka_playground::text::report::format_cause_step;
 use kafka_playground::text::search::{
-    describe_durations, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost, describe_remedy_result,
-    describe_search_evidence, describe_violation_evidence, fault_duration_label, stopped_producer_label, time_left_label,
-    untried_brokers_label,
+    describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost,
+    describe_remedy_result, describe_search_evidence, describe_violation_evidence, fault_duration_label, stopped_producer_label,
+    time_left_label, untried_brokers_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
@@ -449,6 +449,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     writeln!(out, "Faults: {}", or_none(report.faults.join(", ")))?;
     writeln!(out, "Each lasts: {}", describe_durations(Lang::En, &question.lasts))?;
     writeln!(out, "Traffic: {}", or_none(format_list(&question.meanwhile)))?;
+    describe_late_writes(Lang::En, &report.late_writes).iter().try_for_each(|late| writeln!(out, "  {}", late.text()))?;
     for level in &report.levels {
         let unfinished = if level.is_done { "" } else { " so far" };
         writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried_count(), level.tally.broken))?;

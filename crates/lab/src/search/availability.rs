@@ -85,7 +85,7 @@ fn outage(base: &SearchRun, send: &SendSpec, is_leader: bool, at: Micros) -> Opt
     let state = partitions.get(usize::try_from(send.partition.unwrap_or(0)).ok()?)?;
     let broker = state.isr.iter().find(|id| (**id == state.leader) == is_leader)?;
     let fault = Rc::new(CandidateFault::of_node(&base.world, FaultKind::Kill, NodeId(*broker))?);
-    Some(Injection { when: When { at, steps: None }, fault, lasts: FaultDuration::For(OUTAGE_DURATION) })
+    Some(Injection::new(When { at, steps: None }, fault, FaultDuration::For(OUTAGE_DURATION)))
 }
 
 /// Returns the traffic, followed by commands that repeat one of its writes once per `WRITE_INTERVAL`.

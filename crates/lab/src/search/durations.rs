@@ -7,6 +7,8 @@ use crate::world::World;
 
 /// The longest time by which a duration exceeds the timeout that it was chosen for.
 const MAX_MARGIN: Micros = 30 * SECOND;
+/// The longest time by which a late write follows a timeout.
+const MAX_LATE_WRITE_MARGIN: Micros = 10 * SECOND;
 
 /// Returns the times after which a node of this cluster, or a client, gives up on another node. They are in ascending order.
 pub(super) fn timeouts(world: &World) -> Vec<Micros> {
@@ -20,6 +22,16 @@ pub(super) fn timeouts(world: &World) -> Vec<Micros> {
 /// How long a cluster must stay unchanged, with no record waiting for its ack, until no timeout is left that could change it.
 pub(super) fn settling_time(world: &World) -> Micros {
     just_over(idle_timeouts(world).into_iter().max().unwrap_or_default())
+}
+
+/// The times after a fault at which the producers write again: when the controller has noticed the fault, and when no timeout is left.
+pub(super) fn late_write_delays(world: &World) -> Vec<Micros> {
+    let longest = idle_timeouts(world).into_iter().max().unwrap_or_default();
+    let mut delays = [world.session_timeout(), longest]
+        .map(|timeout| (timeout + (timeout / 4).min(MAX_LATE_WRITE_MARGIN)) / MILLISECOND * MILLISECOND)
+        .to_vec();
+    delays.dedup();
+    delays
 }
 
 fn just_over(timeout: Micros) -> Micros {

@@ -25,6 +25,8 @@ pub(super) struct FaultAt {
     pub(super) fault: usize,
     /// Whether the instant is the end of an idle period. Its outline equals that of the period's start, but its timers differ.
     pub(super) ends_idle_period: bool,
+    /// How long after the fault the traffic is repeated.
+    pub(super) late_write: Option<Micros>,
 }
 
 /// Returns the key for sorting instants of a run chronologically.
@@ -86,6 +88,8 @@ impl InstantRecorder {
     pub(super) fn cases(&self, scope: &Scope, run: &SearchRun) -> Vec<FaultAt> {
         // Later instants belong to the part of the run that follows the end of a fault.
         let until = run.next_end().map(|(at, _)| at);
+        let end = until.map_or(run.world.now, |until| run.world.now.min(until - MILLISECOND));
+        let at_rest = (end > self.begin.at && run.can_write_late()).then_some(When { at: end, steps: None });
         let mut cases = Vec::new();
         for (fault, of) in scope.faults.iter().enumerate() {
             let mut at = vec![(self.begin, false)];
@@ -108,7 +112,9 @@ impl InstantRecorder {
             at.retain(|(when, _)| until.is_none_or(|until| when.at < until));
             at.sort_by_cached_key(|(when, _)| sort_key(*when));
             at.dedup_by_key(|(when, _)| *when);
-            cases.extend(at.into_iter().map(|(when, ends_idle_period)| FaultAt { when, fault, ends_idle_period }));
+            cases.extend(at.into_iter().map(|(when, ends_idle_period)| FaultAt { when, fault, ends_idle_period, late_write: None }));
+            let late_write = |when, delay: &Micros| FaultAt { when, fault, ends_idle_period: false, late_write: Some(*delay) };
+            cases.extend(at_rest.into_iter().flat_map(|when| scope.late_writes_after(of).iter().map(move |delay| late_write(when, delay))));
         }
         cases
     }

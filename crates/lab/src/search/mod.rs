@@ -181,6 +181,7 @@ impl FaultSearch {
             question,
             shares: vec![share],
             faults: scope.faults.iter().map(ToString::to_string).collect(),
+            late_writes: scope.faults.iter().map(|fault| scope.late_writes_after(fault)).max().unwrap_or_default().to_vec(),
             left_out: scope.left_out.clone(),
             evidence,
             levels: vec![SearchLevel { faults: 0, cases: 1, tally: CaseTally::default(), is_done: false }],
@@ -269,7 +270,7 @@ impl FaultSearch {
         let alone = || {
             let (fault, lasts) = (self.scope.faults[case.fault].clone(), FaultDuration::For(self.scope.noticeable_duration()));
             let lasts = self.scope.durations.iter().copied().find(|listed| *listed >= lasts).unwrap_or(self.scope.shortest_duration());
-            self.schedule_of(vec![Injection { when: case.when, fault, lasts }])
+            self.schedule_of(vec![Injection { when: case.when, fault, lasts, late_write: case.late_write }])
         };
         again.best.unwrap_or_else(alone).to_reported_run(&self.report.question, &self.scope.base)
     }
@@ -293,7 +294,7 @@ impl FaultSearch {
         let mut is_run_anyway = self.report.question.equal_states;
         let identity = |injection: &Injection| hash((injection.fault.kind, &injection.fault.nodes));
         let move_key = match next {
-            Move::Begin(index, FaultAt { when, fault, ends_idle_period }) => {
+            Move::Begin(index, FaultAt { when, fault, ends_idle_period, late_write }) => {
                 branch.run.run_until(when);
                 if is_first {
                     self.current_case = index;
@@ -301,7 +302,7 @@ impl FaultSearch {
                 // An outline omits jitter and timers such as `linger.ms`, which can decide a race. So never skip a first fault with which
                 // messages can race. There are few such cases.
                 is_run_anyway |= is_first && scope.faults[fault].reaction_time > 0;
-                hash(("begin", fault, ends_idle_period, outline::races(&scope, &branch.run.world, &scope.faults[fault])))
+                hash(("begin", fault, ends_idle_period, late_write, outline::races(&scope, &branch.run.world, &scope.faults[fault])))
             }
             Move::End(index) => hash(("end", identity(&branch.run.injections[index]))),
             Move::Prolong(index, _) => {
@@ -323,7 +324,7 @@ impl FaultSearch {
         }
         let mut run = branch.run.clone();
         match next {
-            Move::Begin(_, case) if run.inject(&scope.faults[case.fault], scope.shortest_duration()) => {
+            Move::Begin(_, case) if run.inject(&scope.faults[case.fault], scope.shortest_duration(), case.late_write) => {
                 self.report.evidence.struck.insert(case.fault);
             }
             // The fault cannot be injected, for example a kill of a broker that is already down, so the case adds nothing new.

@@ -90,6 +90,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
         faults.insert((active.fault.kind, &active.fault.nodes, outlasted, can_last_longer));
     }
     faults.hash(&mut state);
+    run.injections.iter().find_map(|injection| injection.late_write).hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting.
     if scope.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));

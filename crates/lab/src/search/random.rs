@@ -33,7 +33,7 @@ pub(super) fn random_schedule(scope: &Scope, meanwhile: &[Command], number: u64)
     let mut strikes = Vec::new();
     for _ in 0..rng.below(MAX_SLOW_LINKS + 1).min(links.len() as u64) {
         let fault = Rc::new(links[rng.below(links.len() as u64) as usize].clone());
-        strikes.push(Injection { when: When { at: begin, steps: None }, fault, lasts: FaultDuration::For(2 * lasts) });
+        strikes.push(Injection::new(When { at: begin, steps: None }, fault, FaultDuration::For(2 * lasts)));
     }
     for _ in 0..(1 + rng.below(MAX_FAULTS_PER_RUN)).min(faults.len() as u64) {
         let fault = faults[rng.below(faults.len() as u64) as usize].clone();
@@ -41,7 +41,7 @@ pub(super) fn random_schedule(scope: &Scope, meanwhile: &[Command], number: u64)
         // Half of the faults are short, so that several of them fit into the time in which records are sent.
         let listed = scope.durations.get(rng.below(2 * scope.durations.len() as u64) as usize).and_then(|listed| listed.finite());
         let longest = listed.unwrap_or(0).max(2 * lasts);
-        strikes.push(Injection { when, fault, lasts: FaultDuration::For(MILLISECOND * (1 + rng.up_to(longest / MILLISECOND))) });
+        strikes.push(Injection::new(when, fault, FaultDuration::For(MILLISECOND * (1 + rng.up_to(longest / MILLISECOND)))));
     }
     strikes.sort_by_cached_key(|strike| sort_key(strike.when));
     Schedule { begin, delay: 0, meanwhile, injections: strikes }

@@ -164,6 +164,9 @@ pub struct SearchReport {
     pub shares: Vec<Shard>,
     /// The name of each candidate fault, such as `kill 1`.
     pub faults: Vec<String>,
+    /// How long after a fault the traffic is repeated, in further cases.
+    #[serde(default)]
+    pub late_writes: Vec<Micros>,
     pub left_out: LeftOut,
     pub evidence: Evidence,
     pub levels: Vec<SearchLevel>,

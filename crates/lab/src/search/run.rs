@@ -1,11 +1,12 @@
 //! One run of a search: a copy of the cluster into which faults are injected. The run continues until the cluster has recovered, and the
 //! promise is then checked.
 
-use super::durations;
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
+use super::{durations, traffic};
 use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::clients::consumer::OffsetReset;
+use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
@@ -31,9 +32,17 @@ pub(super) struct Injection {
     pub(super) when: When,
     pub(super) fault: Rc<CandidateFault>,
     pub(super) lasts: FaultDuration,
+    /// How long after the injection the traffic is repeated. Some faults harm only the writes that follow a timeout: a leader that is cut
+    /// off from the controller works as usual until it is fenced.
+    #[serde(default)]
+    pub(super) late_write: Option<Micros>,
 }
 
 impl Injection {
+    pub(super) fn new(when: When, fault: Rc<CandidateFault>, lasts: FaultDuration) -> Injection {
+        Injection { when, fault, lasts, late_write: None }
+    }
+
     pub(super) fn ends_at(&self) -> Option<Micros> {
         Some(self.when.at + self.lasts.finite()?)
     }
@@ -81,6 +90,8 @@ pub(super) struct SearchRun {
     initial_settling_time: Option<Micros>,
     /// Whether the run goes on only because of that.
     is_settling: bool,
+    /// The commands that were applied when the search began.
+    traffic: Rc<[Command]>,
     /// The commands that the search has applied.
     pub(super) commands: Vec<(When, Command)>,
     /// The time of the last command, including those that are deferred.
@@ -121,6 +132,7 @@ impl SearchRun {
             settling_time: promise.time_limit().is_none().then(|| durations::settling_time(&world)),
             initial_settling_time: (!is_at_rest(&world)).then(|| durations::settling_time(&world)),
             is_settling: false,
+            traffic: Rc::new([]),
             commands: Vec::new(),
             calm_at: world.deferred_times().max().unwrap_or(world.now),
             min_duration,
@@ -146,6 +158,7 @@ impl SearchRun {
 
     /// Applies the `meanwhile` commands. If one is refused, returns its index and the reason.
     pub(super) fn apply_traffic(&mut self, meanwhile: &[Command]) -> Result<(), (usize, Refusal)> {
+        self.traffic = meanwhile.into();
         meanwhile.iter().enumerate().try_for_each(|(index, command)| self.apply(command).map_err(|refusal| (index, refusal)))
     }
 
@@ -210,7 +223,7 @@ impl SearchRun {
     }
 
     /// Starts a fault now. Returns `false` if that is not possible, such as killing a broker that is already down.
-    pub(super) fn inject(&mut self, fault: &Rc<CandidateFault>, lasts: FaultDuration) -> bool {
+    pub(super) fn inject(&mut self, fault: &Rc<CandidateFault>, lasts: FaultDuration, late_write: Option<Micros>) -> bool {
         let when = self.world.when();
         // A rack also fails if some of its nodes are down already.
         if self.active_faults().any(|active| active.fault == *fault)
@@ -219,8 +232,21 @@ impl SearchRun {
             return false;
         }
         self.active.push(self.injections.len());
-        self.injections.push(Injection { when, fault: fault.clone(), lasts });
+        self.injections.push(Injection { when, fault: fault.clone(), lasts, late_write });
+        for command in self.traffic.clone().iter().filter_map(|command| traffic::repeated(command, late_write?)) {
+            _ = self.apply(&command);
+        }
         true
+    }
+
+    /// Whether a fault that begins now may have a late write. A run has at most one, and it is needed only once the traffic is over.
+    pub(super) fn can_write_late(&self) -> bool {
+        let world = &self.world;
+        let mut transactions =
+            world.producers().filter(|(node, _)| world.is_up(**node)).filter_map(|(_, of)| of.client.transaction_manager());
+        self.injections.iter().all(|injection| injection.late_write.is_none())
+            && (traffic::has_stream(world) || unanswered(world).is_empty())
+            && transactions.all(|of| of.status == TransactionStatus::Ready)
     }
 
     /// Whether a fault can end now. A node cannot be started while it is still shutting down.
@@ -248,7 +274,9 @@ impl SearchRun {
     /// Lets a fault that is due go on until it has lasted `longer`.
     pub(super) fn prolong_fault(&mut self, index: usize, longer: FaultDuration) {
         self.injections[index].lasts = longer;
-        self.prolonged.insert(index);
+        if self.world.now >= self.calm_at {
+            self.prolonged.insert(index);
+        }
     }
 
     pub(super) fn active_faults(&self) -> impl Iterator<Item = &Injection> {

@@ -74,9 +74,9 @@ impl Schedule {
             run.run_until(When { at: base.world.now + self.delay, steps: None });
         }
         run.apply_traffic(&self.meanwhile).ok()?;
-        for Injection { when, fault, lasts } in &self.injections {
+        for Injection { when, fault, lasts, late_write } in &self.injections {
             run.run_until(When { at: when.at - self.begin + base.world.now + self.delay, steps: when.steps.filter(|_| self.delay == 0) });
-            run.inject(fault, *lasts);
+            run.inject(fault, *lasts, *late_write);
         }
         Some(run)
     }
@@ -120,7 +120,7 @@ impl Schedule {
         })
     }
 
-    /// Returns the schedules with one fault or one send removed, one fault shortened, or one injection time rounded up to a millisecond.
+    /// Returns the schedules with one fault, send or late write removed, one fault shortened, or one injection time rounded up to a millisecond.
     pub(super) fn simpler(&self, scope: &Scope) -> Vec<Schedule> {
         let mut simpler = Vec::new();
         simpler.extend((0..self.injections.len()).map(|at| self.changed(|schedule| _ = schedule.injections.remove(at))));
@@ -129,6 +129,7 @@ impl Schedule {
         for (at, injection) in self.injections.iter().enumerate() {
             let shorter = scope.durations.iter().filter(|lasts| **lasts < injection.lasts);
             simpler.extend(shorter.map(|lasts| self.changed(|schedule| schedule.injections[at].lasts = *lasts)));
+            simpler.extend(injection.late_write.map(|_| self.changed(|schedule| schedule.injections[at].late_write = None)));
             let round = When { at: (injection.when.at + MILLISECOND - 1) / MILLISECOND * MILLISECOND, steps: None };
             if round != injection.when {
                 simpler.push(self.changed(|schedule| schedule.injections[at].when = round));

@@ -1,6 +1,6 @@
 //! Turns the parameters of a search into its scope: the faults, their durations, the traffic, and the partitions whose state is followed.
 
-use super::fault::{self, CandidateFault, FaultDuration, NodeClass};
+use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass};
 use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
 use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
@@ -24,6 +24,8 @@ pub(super) struct Scope {
     pub(super) durations: Vec<FaultDuration>,
     /// The timeouts of the cluster and its clients, in ascending order.
     pub(super) timeouts: Vec<Micros>,
+    /// How long after a fault the traffic can be repeated. Empty if it is more than sends and their transactions.
+    late_writes: Vec<Micros>,
     /// The partitions and nodes whose state decides when a fault is tried, and which cases are equal.
     pub(super) partitions: BTreeSet<TopicPartition>,
     pub(super) nodes: BTreeSet<NodeId>,
@@ -87,11 +89,23 @@ impl Scope {
         }
         spec.lasts.sort_unstable();
         spec.lasts.dedup();
+        // More records would change an answer, and would be outputs without an input.
+        let can_repeat = !matches!(spec.promise, Promise::Answer { .. } | Promise::EffectOnce)
+            && !spec.meanwhile.is_empty()
+            && spec.meanwhile.iter().all(|command| traffic::repeated(command, 0).is_some());
+        let late_writes = if can_repeat { durations::late_write_delays(&trial.world) } else { Vec::new() };
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
         let (promise, durations, faults) = (spec.promise.clone(), spec.lasts.clone(), faults.into_iter().map(Rc::new).collect());
-        Ok(Scope { promise, faults, durations, timeouts, partitions, nodes, base, with_traffic, trial, left_out })
+        Ok(Scope { promise, faults, durations, timeouts, late_writes, partitions, nodes, base, with_traffic, trial, left_out })
+    }
+
+    /// How long after this fault the traffic can be repeated. A write that meets a silent node waits until the cluster has reacted, so
+    /// a later write is stored in the same way. Waits and reads can differ.
+    pub(super) fn late_writes_after(&self, fault: &CandidateFault) -> &[Micros] {
+        let silences_node = matches!(fault.kind, FaultKind::Stop | FaultKind::Pause | FaultKind::Isolate | FaultKind::Kill);
+        if silences_node && self.promise == Promise::NothingLost { &[] } else { &self.late_writes }
     }
 
     /// Whether this duration of this fault is in scope.

@@ -112,6 +112,20 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
     traffic
 }
 
+/// Returns a command that repeats a send or a transaction's begin or commit `delay` later, or `None` for any other command.
+pub(super) fn repeated(command: &Command, delay: Micros) -> Option<Command> {
+    let command = match command {
+        Command::After { delay: own, command } => return repeated(command, delay + own),
+        Command::Send { producer, send } => {
+            let value = send.value.as_ref().map(|value| format!("{value}-late").into());
+            Command::Send { producer: producer.clone(), send: SendSpec { value, ..send.clone() } }
+        }
+        Command::Begin { .. } | Command::Commit { .. } => command.clone(),
+        _ => return None,
+    };
+    Some(Command::After { delay, command: Rc::new(command) })
+}
+
 /// Whether `flush.messages` exceeds 1 for a topic, and is low enough for the default traffic to reach it.
 fn flushes_in_groups(world: &World, topic: &Rc<str>) -> bool {
     world.brokers.values().any(|broker| (2..=RECORDS_PER_PARTITION_WITH_ACKS_1).contains(&broker.read_log_config(topic).flush.messages))
