@@ -648,3 +648,11 @@ fn a_fault_is_tested_with_writes_that_follow_its_timeouts() {
         assert!(found.contains("-late") && !Player::open(&found).expect("a scenario").lab.review().has_passed(), "{found}");
     }
 }
+
+#[test]
+fn a_remedy_asks_for_no_session_that_zookeeper_would_not_grant() {
+    // Why: asked for 2500 ms, ZooKeeper 3.8.4 grants 6000 ms, so that remedy would do less than it claims.
+    let promise = Promise::OnlineWithin(5 * SECOND);
+    let report = search(SearchSpec { promise, ..spec(&SAFE.replace("brokers=3", "brokers=3 profile=3.9-zk"), &[FaultKind::Kill], 1) });
+    assert_eq!(remedy(&remedies(&report), "zookeeper.session.timeout.ms=6000").search, Some(SearchOutcome::Broken));
+}

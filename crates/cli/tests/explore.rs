@@ -74,6 +74,21 @@ fn a_run_that_fails_without_faults_tests_nothing() {
 }
 
 #[test]
+fn a_promise_that_was_not_tested_is_no_pass() {
+    // Why: `serve` fails such a run. It once counted as passed here, even with a sign that a pipeline had dropped its input.
+    let folder = folder("not-tested");
+    let explore = |promise: &str| {
+        fs::write(folder.join("promise.txt"), format!("cluster brokers=1\ntopic orders replicas=1\npromise {promise}\n")).unwrap();
+        run(&folder, "explore,promise.txt,--jobs,4,--faults,1", "sh write app; true")
+    };
+    let (code, said) = explore("read-all");
+    assert!(code == Some(2) && said.contains("The run fails even without a fault"), "{said}");
+    // With some faults, no record is acknowledged.
+    let (code, said) = explore("nothing-lost");
+    assert!(code == Some(2) && said.contains("Not tested (promise nothing-lost): ") && said.contains("Passed: "), "{said}");
+}
+
+#[test]
 fn a_finding_can_be_reproduced_and_is_tried_first_next_time() {
     // Why: a developer fixes the bug with that file, and wants to know at once whether it is gone.
     let folder = folder("finding");

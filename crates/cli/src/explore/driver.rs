@@ -46,6 +46,10 @@ pub(super) enum PlanResult {
         reason: String,
         output: String,
     },
+    NotTested {
+        promise: String,
+        output: String,
+    },
     NotStruck(String),
     LeftOut(String),
 }
@@ -110,6 +114,7 @@ impl<'a> Driver<'a> {
             Verdict::Passed => PlanResult::Passed,
             Verdict::NotStruck(reason) => PlanResult::NotStruck(reason),
             Verdict::Unclear { reason, output } => PlanResult::Unclear { reason: reason.to_owned(), output },
+            Verdict::NotTested { promise, output } => PlanResult::NotTested { promise, output },
             Verdict::Cancelled if is_interrupted() => PlanResult::LeftOut("the exploration was stopped".to_owned()),
             Verdict::Cancelled => PlanResult::LeftOut("the time limit was reached".to_owned()),
             Verdict::NoProcess(reason) => {

@@ -10,7 +10,7 @@ use kafka_playground::kafka::protocol::Api;
 use kafka_playground::sim::{EPOCH, Micros, NodeId, SECOND};
 use kafka_playground::text::describe_fact;
 use kafka_playground::text::promise::{describe_evidence, describe_finding, describe_promise};
-use kafka_playground::text::report::{describe_note, describe_unapplied};
+use kafka_playground::text::report::{describe_note, describe_unapplied, format_report};
 use kafka_playground::text::{Lang, format_clock};
 use kafka_playground::world::account::{Finding, Note, ReportedClient};
 use kafka_playground::world::promise::{Outcome, PromiseVerdict};
@@ -34,6 +34,11 @@ pub(super) enum Verdict {
     /// The test failed with this output, but that shows no harm, for this reason.
     Unclear {
         reason: &'static str,
+        output: String,
+    },
+    /// The test passed, but `serve` would fail the run, because this promise was not tested. The output ends with the report.
+    NotTested {
+        promise: String,
         output: String,
     },
     Harm(Box<Harm>),
@@ -82,7 +87,10 @@ impl Judge<'_> {
             test.review.verdicts.iter().filter(|of| of.outcome == Outcome::Broken).partition(|verdict| !self.harms_only_spared(verdict));
         if broken.is_empty() {
             if test.failure.is_none() {
-                return Verdict::Passed;
+                let mut doubts = test.review.verdicts.iter().filter(|of| of.outcome == Outcome::NotTested && test.review.fails_run(of));
+                let Some(doubt) = doubts.next() else { return Verdict::Passed };
+                let output = format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None));
+                return Verdict::NotTested { promise: doubt.promise.to_string(), output };
             }
             let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
             if ended.next_back().is_some_and(|gone| !self.has_reconnected(gone)) {

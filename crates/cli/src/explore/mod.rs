@@ -19,7 +19,6 @@ use driver::{Driver, PlanResult};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::format_report;
-use kafka_playground::world::promise::Outcome;
 use plan::{Plan, Profile};
 use report::Report;
 use runner::{IS_INTERRUPTED, Runner, with_quick_settings};
@@ -42,7 +41,7 @@ const MAX_OUTPUT_LINES: usize = 20;
 ///
 /// First runs the command without faults, to learn its clients, topics, groups and transactions. Then runs it with one fault from a
 /// catalogue, then with pairs. Each run has a fresh cluster, whose addresses are in BOOTSTRAP_SERVERS. A run does harm if the command fails
-/// or hangs, or if a promise is broken. The exit code is 1 for a finding, and 2 if nothing could be tested.
+/// or hangs, or if a promise is broken. The exit code is 1 for a finding, and 2 if nothing could be tested or a promise was left in doubt.
 ///
 /// Example: kafka-playground explore --client billing --jobs 6 -- pytest tests/test_orders.py
 #[derive(clap::Args)]
@@ -160,7 +159,7 @@ impl ExploreArgs {
                 "{how}{hint}{}",
                 if end.is_empty() { "It printed nothing.".to_owned() } else { format!("Its output ends with:\n{end}") }
             ))
-        } else if review.count(Outcome::Broken) > 0 || !review.unapplied.is_empty() {
+        } else if !review.has_passed() {
             Some(format!("The run fails even without a fault:\n{}", format_report(Lang::En, review, world, &[], None).trim_end()))
         } else {
             let is_unknown = |pattern: &&String| Profile { clients: std::slice::from_ref(pattern), ..*profile }.describe().is_empty();

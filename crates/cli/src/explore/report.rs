@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, iter};
 
-/// The subfolder that keeps the last unclear run of each fault.
+/// The subfolder that keeps the last run of each fault that was unclear or not tested.
 const UNCLEAR_FOLDER: &str = "unclear";
 const MAX_OUTPUT_LINES: usize = 3;
 const MAX_OUTPUT_LINE_CHARS: usize = 200;
@@ -36,7 +36,7 @@ impl Report<'_> {
             writeln!(out, "\nFinding {}: {text}", self.findings.len() + 1).and_then(|()| out.flush())?;
             self.save(finding, &text)?;
             self.findings.insert(finding.cause().to_owned(), (text, elapsed));
-        } else if let PlanResult::Unclear { output, .. } = &result {
+        } else if let PlanResult::Unclear { output, .. } | PlanResult::NotTested { output, .. } = &result {
             save_files(&self.folder.join(UNCLEAR_FOLDER).join(&plan.name), &[("faults", &self.fault_file(&plan)), ("output", output)])?;
         }
         self.results.push((plan, result));
@@ -94,34 +94,42 @@ impl Report<'_> {
         format!("{}{}", self.runner.setup, plan.to_text())
     }
 
-    fn passed_count(&self) -> usize {
-        self.results.iter().filter(|(_, result)| matches!(result, PlanResult::Passed)).count()
+    /// The number of results of this kind.
+    fn count(&self, kind: &str) -> usize {
+        self.results.iter().filter(|(_, result)| label(result).0 == kind).count()
     }
 
     pub(super) fn exit_code(&self) -> u8 {
-        match (self.findings.len(), self.passed_count()) {
+        match (self.findings.len(), self.count("passed")) {
             (1.., _) => EXIT_CHECK_FAILED,
             (0, 0) => EXIT_ERROR,
-            (0, _) if is_interrupted() => EXIT_ERROR,
+            (0, _) if is_interrupted() || self.count("not tested") > 0 => EXIT_ERROR,
             (0, _) => EXIT_SUCCESS,
         }
     }
 
     pub(super) fn print_summary(&self, elapsed: Duration, out: &mut impl Write) -> io::Result<()> {
-        let count = |status| self.results.iter().filter(|(_, result)| label(result).0 == status).count();
-        let headline = match (self.findings.len(), self.passed_count()) {
+        let count = |kind| self.count(kind);
+        let headline = match (self.findings.len(), count("passed")) {
             (0, 0) => "Nothing was tested".to_owned(),
             (0, _) if is_interrupted() => "Interrupted before a finding".to_owned(),
+            (0, _) if count("not tested") > 0 => "No finding, but some runs left a promise in doubt".to_owned(),
             (0, _) if count("unclear") > 0 => "No finding, but some failures are unclear".to_owned(),
             (0, _) => "No finding".to_owned(),
             (1, _) => "1 finding".to_owned(),
             (findings, _) => format!("{findings} findings"),
         };
-        let struck = count("passed") + count("finding") + count("unclear");
+        let struck = count("passed") + count("finding") + count("unclear") + count("not tested");
         let runs = if struck == 1 { "run" } else { "runs" };
         writeln!(out, "\n{headline}. Faults struck in {struck} {runs}, which took {} s.", elapsed.as_secs())?;
-        let titles =
-            [("finding", "Harm"), ("unclear", "Unclear"), ("passed", "Passed"), ("not struck", "Never struck"), ("left out", "Left out")];
+        let titles = [
+            ("finding", "Harm"),
+            ("not tested", "Not tested"),
+            ("unclear", "Unclear"),
+            ("passed", "Passed"),
+            ("not struck", "Never struck"),
+            ("left out", "Left out"),
+        ];
         for (status, title) in titles {
             // The reason why a fault never struck names its line, so these are listed together.
             let mut groups: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
@@ -136,8 +144,9 @@ impl Report<'_> {
                 writeln!(out, "  {title}{reason}: {}", Vec::from_iter(listed).join(", "))?;
             }
         }
-        if count("unclear") > 0 {
-            writeln!(out, "The faults and the output of the unclear runs are in {}.", self.folder.join(UNCLEAR_FOLDER).display())?;
+        if count("unclear") + count("not tested") > 0 {
+            let folder = self.folder.join(UNCLEAR_FOLDER);
+            writeln!(out, "The faults and the output of the runs that were unclear or not tested are in {}.", folder.display())?;
         }
         Ok(())
     }
@@ -165,6 +174,7 @@ impl Report<'_> {
             let mut status = match result {
                 PlanResult::Passed => TestCaseStatus::success(),
                 PlanResult::Found(_) | PlanResult::SameCause(_) => TestCaseStatus::non_success(NonSuccessKind::Failure),
+                PlanResult::NotTested { .. } => TestCaseStatus::non_success(NonSuccessKind::Error),
                 _ => TestCaseStatus::skipped(),
             };
             status.set_type(kind).set_message(reason).set_description(self.findings.get(reason).map_or(reason, |(text, _)| text));
@@ -190,6 +200,7 @@ fn label(result: &PlanResult) -> (&'static str, &str) {
         PlanResult::Found(finding) => ("finding", finding.cause()),
         PlanResult::SameCause(cause) => ("finding", cause),
         PlanResult::Unclear { reason, .. } => ("unclear", reason),
+        PlanResult::NotTested { promise, .. } => ("not tested", promise),
         PlanResult::NotStruck(reason) => ("not struck", reason),
         PlanResult::LeftOut(reason) => ("left out", reason),
     }

@@ -21,6 +21,8 @@ const USUAL_REPLICATION_FACTOR: usize = 3;
 const USUAL_QUORUM_SIZE: usize = 3;
 /// No remedy proposes a shorter timeout, because a brief pause of a process would already count as a failure.
 const MIN_TIMEOUT: Micros = 2 * SECOND;
+/// ZooKeeper grants no session shorter than twice its `tickTime`, which is 3 s by default (`ZooKeeperServer.setMinSessionTimeout`).
+const MIN_ZOOKEEPER_SESSION: Micros = 6 * SECOND;
 const HEARTBEATS_PER_SESSION: Micros = 4;
 /// The internal topics, each with the configuration of its replication factor.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
@@ -129,7 +131,8 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
     let mut settings = Vec::new();
     match world.zookeeper {
         _ if world.session_timeout() <= target => {}
-        Some(_) => settings.push(format!("zookeeper.session.timeout.ms={ms}")),
+        Some(_) if world.session_timeout() <= MIN_ZOOKEEPER_SESSION => {}
+        Some(_) => settings.push(format!("zookeeper.session.timeout.ms={}", ms.max(MIN_ZOOKEEPER_SESSION / MILLISECOND))),
         None => settings.push(format!("broker.session.timeout.ms={ms} broker.heartbeat.interval.ms={heartbeat_ms}")),
     }
     if !matches!(promise, Promise::OnlineWithin(_)) {
