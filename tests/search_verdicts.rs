@@ -650,6 +650,16 @@ fn a_fault_is_tested_with_writes_that_follow_its_timeouts() {
 }
 
 #[test]
+fn a_gap_in_the_order_is_found() {
+    // Why: records that are sent together also expire together. A gap takes an outage that ends between the deadlines of two records.
+    let scenario = SAFE.replace("replicas=1,2,3", "replicas=1,2");
+    let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Stop], 1) });
+    let found = report.found.expect("a run");
+    assert_eq!(found.steps[0].lasts, FaultDuration::For(150 * SECOND));
+    assert!(!Player::open(&found.scenario).expect("a scenario").lab.review().has_passed());
+}
+
+#[test]
 fn a_remedy_asks_for_no_session_that_zookeeper_would_not_grant() {
     // Why: asked for 2500 ms, ZooKeeper 3.8.4 grants 6000 ms, so that remedy would do less than it claims.
     let promise = Promise::OnlineWithin(5 * SECOND);

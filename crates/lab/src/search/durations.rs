@@ -6,7 +6,7 @@ use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
 
 /// The longest time by which a duration exceeds the timeout that it was chosen for.
-const MAX_MARGIN: Micros = 30 * SECOND;
+pub(super) const MAX_MARGIN: Micros = 30 * SECOND;
 /// The longest time by which a late write follows a timeout.
 const MAX_LATE_WRITE_MARGIN: Micros = 10 * SECOND;
 

@@ -73,6 +73,7 @@ pub(super) struct SearchRun {
     checked_before: u64,
     /// Whether consumers can affect the verdict.
     pub(super) follows_readers: bool,
+    checks_order: bool,
     pub(super) milestones: ClientMilestones,
     /// How often a consumer has moved its position to the end of a log, because of `auto.offset.reset=latest`.
     pub(super) resets_to_latest: u32,
@@ -123,6 +124,7 @@ impl SearchRun {
             account: ClientAccounting::begin(&world),
             checked_before: 0,
             follows_readers,
+            checks_order: *promise == Promise::KeyOrder,
             milestones: ClientMilestones::default(),
             resets_to_latest: 0,
             injections: Vec::new(),
@@ -233,10 +235,20 @@ impl SearchRun {
         }
         self.active.push(self.injections.len());
         self.injections.push(Injection { when, fault: fault.clone(), lasts, late_write });
-        for command in self.traffic.clone().iter().filter_map(|command| traffic::repeated(command, late_write?)) {
-            _ = self.apply(&command);
-        }
+        late_write.into_iter().for_each(|delay| self.repeat_traffic(delay));
         true
+    }
+
+    /// Repeats the traffic after `delay`. For `key-order`, only its first records come then, and all of it later: a gap takes a batch that
+    /// expires and a later one that does not. A second batch that is still unsent would take in the later records, and expire with them.
+    fn repeat_traffic(&mut self, delay: Micros) {
+        let is_split = self.checks_order && traffic::transactional_producers(&self.world).is_empty();
+        let first = self.traffic.iter().filter(|command| is_split && !matches!(command, Command::After { .. }));
+        let first = first.filter_map(|command| traffic::repeated(command, delay, "single"));
+        let delay = if is_split { delay + durations::MAX_MARGIN } else { delay };
+        let commands: Vec<Command> =
+            first.chain(self.traffic.iter().filter_map(|command| traffic::repeated(command, delay, "late"))).collect();
+        commands.iter().for_each(|command| _ = self.apply(command));
     }
 
     /// Whether a fault that begins now may have a late write. A run has at most one, and it is needed only once the traffic is over.

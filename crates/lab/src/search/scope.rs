@@ -92,7 +92,7 @@ impl Scope {
         // More records would change an answer, and would be outputs without an input.
         let can_repeat = !matches!(spec.promise, Promise::Answer { .. } | Promise::EffectOnce)
             && !spec.meanwhile.is_empty()
-            && spec.meanwhile.iter().all(|command| traffic::repeated(command, 0).is_some());
+            && spec.meanwhile.iter().all(|command| traffic::repeated(command, 0, "").is_some());
         let late_writes = if can_repeat { durations::late_write_delays(&trial.world) } else { Vec::new() };
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);

@@ -112,12 +112,13 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
     traffic
 }
 
-/// Returns a command that repeats a send or a transaction's begin or commit `delay` later, or `None` for any other command.
-pub(super) fn repeated(command: &Command, delay: Micros) -> Option<Command> {
+/// Returns a command that repeats a send or a transaction's begin or commit `delay` later, or `None` for any other command. The value
+/// of a record gets the `suffix`.
+pub(super) fn repeated(command: &Command, delay: Micros, suffix: &str) -> Option<Command> {
     let command = match command {
-        Command::After { delay: own, command } => return repeated(command, delay + own),
+        Command::After { delay: own, command } => return repeated(command, delay + own, suffix),
         Command::Send { producer, send } => {
-            let value = send.value.as_ref().map(|value| format!("{value}-late").into());
+            let value = send.value.as_ref().map(|value| format!("{value}-{suffix}").into());
             Command::Send { producer: producer.clone(), send: SendSpec { value, ..send.clone() } }
         }
         Command::Begin { .. } | Command::Commit { .. } => command.clone(),
