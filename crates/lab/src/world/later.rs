@@ -75,6 +75,8 @@ pub(super) struct DeferredCommands {
     unapplied: SortedMap<u64, UnappliedCommand>,
     /// The commands that wait for the result of an admin request, oldest first. Each has its own id and that of its request.
     admin_calls: Vec<(u64, u64, UnappliedCommand)>,
+    /// The calls of transactional producers that deferred commands have made, and whose results have not been taken.
+    transaction_calls: Vec<(NodeId, u64)>,
 }
 
 impl DeferredCommands {
@@ -157,6 +159,19 @@ impl DeferredCommands {
         }
     }
 
+    /// Starts to wait for the call that a deferred command has made, if it is one of a transactional producer.
+    pub(super) fn track_transaction_call(&mut self, pending: &PendingCommand) {
+        if let PendingCommand::Transaction { node, call, .. } = pending {
+            self.transaction_calls.push((*node, *call));
+        }
+    }
+
+    /// Takes the results of those calls. Until then, a producer refuses the next call (`TransactionManager.throwIfPendingState`).
+    pub(super) fn finish_transaction_calls(&mut self, cluster: &mut Cluster) {
+        self.transaction_calls
+            .retain(|(node, call)| cluster.producer_mut(*node).is_some_and(|of| of.client.take_call_result(*call).is_none()));
+    }
+
     /// Notes the admin requests that have failed.
     pub(super) fn check_admin_calls(&mut self, cluster: &Cluster) {
         let DeferredCommands { admin_calls, unapplied, .. } = self;
@@ -204,6 +219,9 @@ impl DeferredCommands {
 
     /// Matches a fact against the triggers.
     pub(super) fn on_fact(&mut self, cluster: &Cluster, entry: &TraceEntry) {
+        if matches!(entry.fact, Fact::Killed | Fact::Stopped) {
+            self.transaction_calls.retain(|(node, _)| *node != entry.node);
+        }
         // The admin client gets only an error code. The controller knows which setting is wrong.
         if let Fact::AdminRefused { config: Some(config), .. } = &entry.fact {
             let sets_it = |(.., command): &&mut (u64, u64, UnappliedCommand)| command.line.setting(&config.name).is_some();

@@ -239,6 +239,7 @@ impl World {
             }
         }
         self.later.check_admin_calls(&self.cluster);
+        self.later.finish_transaction_calls(&mut self.cluster);
         if self.pending_command_count() > 0 {
             self.answers.check(&mut self.cluster, &self.later);
             self.with_observers(Cluster::report_facts);
@@ -259,7 +260,10 @@ impl World {
                 result
             };
             self.later.on_applied(id, &command, result.as_ref().map(drop).map_err(Refusal::clone));
-            result.into_iter().flatten().for_each(|pending| self.later.track_answer(id, &command, &pending));
+            if let Ok(Some(pending)) = result {
+                self.later.track_answer(id, &command, &pending);
+                self.later.track_transaction_call(&pending);
+            }
             self.with_observers(Cluster::report_facts);
         }
     }
