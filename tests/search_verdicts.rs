@@ -666,3 +666,14 @@ fn a_remedy_asks_for_no_session_that_zookeeper_would_not_grant() {
     let report = search(SearchSpec { promise, ..spec(&SAFE.replace("brokers=3", "brokers=3 profile=3.9-zk"), &[FaultKind::Kill], 1) });
     assert_eq!(remedy(&remedies(&report), "zookeeper.session.timeout.ms=6000").search, Some(SearchOutcome::Broken));
 }
+
+#[test]
+fn the_traffic_of_a_transactional_producer_raises_no_false_alarm() {
+    // Why: a producer once refused the transaction that followed a delayed commit, and never made a commit that was due during its pause.
+    let scenario = SAFE.replace("producer p1", "producer p1 transactional.id=t");
+    for (kind, nodes) in [(FaultKind::Stop, "brokers"), (FaultKind::Pause, "clients")] {
+        let (nodes, lasts) = (vec![NodeSelector::from(nodes.to_owned())], vec![FaultDuration::For(SECOND)]);
+        let report = search(SearchSpec { promise: Promise::WriteWithin(30 * SECOND), nodes, lasts, ..spec(&scenario, &[kind], 1) });
+        assert_eq!(report.outcome(), SearchOutcome::Kept, "{:?}", report.found);
+    }
+}
