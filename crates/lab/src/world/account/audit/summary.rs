@@ -126,6 +126,11 @@ fn is_stored(copy: &StoredCopy, fates: &SortedMap<i32, Fates>) -> bool {
     fates.get(&copy.partition).is_some_and(|of| of.stored.has(copy.position))
 }
 
+/// Whether one log can have held both copies, in this order. After an unclean election, two logs can have one copy each.
+fn is_before_in_log(one: &StoredCopy, other: &StoredCopy) -> bool {
+    one.partition == other.partition && one.position.offset < other.position.offset && one.position.epoch <= other.position.epoch
+}
+
 /// Finds an acknowledged copy that is lost while another one is stored. If the stored one came first and got no ack, the lost one was its
 /// retry. Otherwise the two may be different records with equal contents.
 fn uncertain_loss<'a>(copies: &'a [StoredCopy], fates: &SortedMap<i32, Fates>) -> Option<&'a StoredCopy> {
@@ -171,10 +176,12 @@ impl TopicAudit {
             WorstCase::of_record(&TopicPartition::new(topic, copy.partition), copy.position.offset, Some(copy.appended), now)
         };
         // A duplicate or a reordering that a consumer has read has done its harm, even if the log loses the record later.
-        let read_and_lost: SortedMap<i32, RecordSet> = fates.iter().map(|(index, of)| (*index, of.read_and_lost())).collect();
-        let is_read_and_lost = |copy: &StoredCopy| read_and_lost.get(&copy.partition).is_some_and(|records| records.has(copy.position));
-        let was_readable = |copy: &StoredCopy| counts(copy) || is_read_and_lost(copy);
-        let lost_duplicates = self.records.extra_copies(&was_readable).filter(|(copy, _)| is_read_and_lost(copy));
+        let was_read = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|of| of.was_read(copy.position));
+        let is_read_and_lost = |copy: &StoredCopy| was_read(copy) && !counts(copy);
+        let lost_duplicates = self.records.copies_of_repeated().flat_map(|(copies, _)| {
+            let is_repeat = move |copy: &&StoredCopy| copies.iter().any(|other| was_read(other) && is_before_in_log(other, copy));
+            copies.iter().filter(move |copy| is_read_and_lost(copy)).filter(is_repeat).map(|copy| (copy, true))
+        });
         for (copy, is_certain) in self.records.extra_copies(&counts).chain(lost_duplicates) {
             let case = case(copy);
             if is_certain {
@@ -185,8 +192,8 @@ impl TopicAudit {
         let with_falling_epochs: Vec<i32> =
             fates.iter().filter(|(_, of)| of.has_falling_epochs(summary.world)).map(|(index, _)| *index).collect();
         let mut reorderings = self.records.reorderings(&counts, &with_falling_epochs);
-        if read_and_lost.values().any(|records| !records.is_empty()) {
-            reorderings.extend(self.records.reorderings(&was_readable, &[]).into_iter().filter(|found| is_read_and_lost(&found.copy)));
+        if fates.values().any(|of| !of.losses.gone.is_empty()) {
+            reorderings.extend(self.records.reorderings(&was_read, &[]).into_iter().filter(|found| is_read_and_lost(&found.copy)));
         }
         for Reordering { copy, is_certain } in reorderings {
             let case = case(&copy);
@@ -282,9 +289,9 @@ impl<'a> Fates<'a> {
         }
     }
 
-    /// The copies that a consumer has read and that are gone, outside of transactions that have not committed.
-    fn read_and_lost(&self) -> RecordSet {
-        self.losses.gone.intersection(&self.audit.read).without(&self.aborted).without(&self.open)
+    /// Whether a consumer has read this copy of a record, outside of transactions that have not committed.
+    fn was_read(&self, position: OffsetAndEpoch) -> bool {
+        self.audit.read.has(position) && !self.aborted.has(position) && !self.open.has(position)
     }
 
     fn summarize(&self, summary: &mut Summary) {
