@@ -676,4 +676,20 @@ fn the_traffic_of_a_transactional_producer_raises_no_false_alarm() {
         let report = search(SearchSpec { promise: Promise::WriteWithin(30 * SECOND), nodes, lasts, ..spec(&scenario, &[kind], 1) });
         assert_eq!(report.outcome(), SearchOutcome::Kept, "{:?}", report.found);
     }
+    let paused =
+        "pause p1\nafter 1s begin p1\nafter 2s send p1 orders\nafter 3s commit p1\nwait 4s\nresume p1\nwait 2s\npromise nothing-lost\n";
+    assert!(Player::open(&format!("{scenario}{paused}")).expect("a scenario").lab.review().has_passed());
+}
+
+#[test]
+fn a_partitioner_that_ignores_keys_gets_no_all_clear_for_their_order() {
+    // Why: the traffic of the search names its partition, and so bypasses the very setting that breaks the order.
+    for setting in ["partitioner.ignore.keys=true", "partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner"] {
+        let outcome = |replicas: &str| {
+            let scenario = SAFE.replace("producer p1", &format!("producer p1 {setting}")).replace("1,2,3", replicas);
+            search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome()
+        };
+        assert_eq!(outcome("1,2,3/2,3,1"), SearchOutcome::NotTested(NotTestedReason::KeysIgnored { producer: "p1".into() }));
+        assert_eq!(outcome("1,2,3"), SearchOutcome::Kept);
+    }
 }

@@ -321,6 +321,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 컨슈머가 auto.offset.reset=latest로 위치를 재설정함. 그때 쓰인 레코드가 있다면 건너뜀",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::KeysIgnored { producer } => say(
+            lang,
+            "the partitioner of %0 ignores keys, so the records of one key can go to several partitions and arrive in any order",
+            "%0의 파티셔너가 키를 무시하므로, 같은 키의 레코드가 여러 파티션으로 나뉘어 순서 없이 도착할 수 있음",
+            &[Arg::Text(producer)],
+        ),
         NotTestedReason::AlreadyBroken => plain(
             "the promise was already broken before the search began, though no further harm was found",
             "추가 피해는 발견되지 않았지만, 탐색을 시작하기 전에 이미 조건이 깨짐",

@@ -1,6 +1,7 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
 use super::run::SearchRun;
+use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::record::is_internal;
 use crate::lab::runner::ScenarioResult;
 use crate::world::account::ClientStats;
@@ -66,6 +67,10 @@ pub enum NotTestedReason {
     ResetToLatest {
         faults: Vec<String>,
     },
+    /// This producer spreads the records of a key over several partitions. The traffic of the search names its partitions.
+    KeysIgnored {
+        producer: String,
+    },
     /// The scenario has broken the promise before the search began, and the search found no further harm.
     AlreadyBroken,
     /// Nothing that the promise is about happened in any run.
@@ -117,6 +122,9 @@ pub struct Evidence {
     /// The faults of the first run of a `read-all` search in which they did so more often.
     #[serde(default)]
     reset_faults: Option<Vec<String>>,
+    /// A producer whose partitioner ignores keys, and that wrote to a topic with several partitions.
+    #[serde(default)]
+    key_ignoring_producer: Option<String>,
     /// The largest number of records that were sent with acks=0 and not stored, in any one run.
     missing_without_ack: u64,
 }
@@ -159,6 +167,10 @@ impl Evidence {
             |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);
         let mut early = world.producers().filter(|(_, producer)| producer.client.config().acks == 1);
         self.has_early_acks = early.any(|(node, _)| world.ledger.recent_sends(*node).any(|sent| has_followers(&sent.partition)));
+        let ignores_keys = |config: &ProducerConfig| config.ignore_keys || config.partitioner == Partitioner::RoundRobin;
+        let has_choice = |node| world.ledger.recent_sends(node).any(|sent| world.partitions(&sent.partition.topic).len() > 1);
+        let spreading = world.producers().find(|(node, of)| ignores_keys(of.client.config()) && has_choice(**node));
+        self.key_ignoring_producer = spreading.map(|(_, of)| of.name.to_string());
         for (partition, tally) in report.partitions.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
             if tally.acknowledged > 0 {
                 self.written.push(partition.to_string());
@@ -212,6 +224,8 @@ impl Evidence {
             Some(NotTestedReason::NothingAcknowledged { partitions: self.unacknowledged.clone() })
         } else if !self.failed_producers.is_empty() {
             Some(NotTestedReason::ProducersFailed { producers: self.failed_producers.clone() })
+        } else if let Some(producer) = self.key_ignoring_producer.clone().filter(|_| *promise == Promise::KeyOrder) {
+            Some(NotTestedReason::KeysIgnored { producer })
         } else {
             (promise.needs_readers() && self.read == 0).then_some(NotTestedReason::NothingRead)
         }

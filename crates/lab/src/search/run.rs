@@ -273,17 +273,6 @@ impl SearchRun {
         for command in &self.injections[index].fault.clone().end {
             _ = self.apply(&self.after_shutdown(command).unwrap_or_else(|| command.clone()));
         }
-        self.missed_commit(index).into_iter().for_each(|commit| _ = self.apply(&commit));
-    }
-
-    /// The commit of the traffic that a producer could not make during a pause. Its application makes it when it resumes.
-    fn missed_commit(&self, index: usize) -> Option<Command> {
-        let fault = Some(&self.injections[index].fault).filter(|fault| fault.kind == FaultKind::Pause)?;
-        let producer = self.world.producer(*fault.nodes.first()?)?;
-        let commit = Command::Commit { client: producer.name.clone() };
-        let is_commit = |line: &Command| matches!(line, Command::After { command, .. } if **command == commit);
-        let is_open = producer.client.transaction_manager()?.status == TransactionStatus::InTransaction;
-        (is_open && self.traffic.iter().any(is_commit) && !self.world.deferred_lines().any(is_commit)).then_some(commit)
     }
 
     /// If `command` starts a broker that is still shutting down, returns a trigger that starts it as soon as it has stopped.

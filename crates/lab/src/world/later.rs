@@ -110,6 +110,13 @@ impl DeferredCommands {
         Ok(())
     }
 
+    /// Defers a due command once more, until its paused client resumes. A frozen application makes its calls late, but it makes them.
+    pub(super) fn register_on_resume(&mut self, id: u64, client: Rc<str>, command: Rc<Command>) {
+        let occurrence = Trigger { name: "Resumed".into(), about: None, from: Some(NodeName::Client(client)), to: None, nth: 1 };
+        let line = Rc::new(Command::On { occurrence: occurrence.clone(), times: Some(1), command });
+        self.waiting.push(DeferredCommand { id, until: FireCondition::Occurrence { occurrence, times: Some(1), last: None }, line });
+    }
+
     /// Cancels the `on` commands with this trigger, or all of them and every fault of `after` if `what` is `None`.
     pub(super) fn cancel_on(&mut self, what: Option<&Trigger>) {
         self.waiting.retain(|waiting| match &waiting.until {

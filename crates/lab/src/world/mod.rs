@@ -259,6 +259,13 @@ impl World {
                 self.cluster.drop_undeliverable();
                 result
             };
+            if let Err(Refusal::Unexpected { found, expected: apply::Requirement::Unpaused }) = &result
+                && self.cluster.client(found).is_some()
+                && !command.is_fault()
+            {
+                self.later.register_on_resume(id, found.as_str().into(), command);
+                continue;
+            }
             self.later.on_applied(id, &command, result.as_ref().map(drop).map_err(Refusal::clone));
             if let Ok(Some(pending)) = result {
                 self.later.track_answer(id, &command, &pending);
