@@ -693,3 +693,14 @@ fn a_partitioner_that_ignores_keys_gets_no_all_clear_for_their_order() {
         assert_eq!(outcome("1,2,3"), SearchOutcome::Kept);
     }
 }
+
+#[test]
+fn a_producer_that_gives_up_early_writes_again() {
+    // Why: its first records fail before the ISR has shrunk, so a short delivery timeout once seemed to prevent the loss.
+    let scenario = UNCLEAN.replace("producer p1", "producer p1 request.timeout.ms=2000 delivery.timeout.ms=5000");
+    let report = search(SearchSpec {
+        lasts: vec![FaultDuration::For(50 * SECOND), FaultDuration::Forever],
+        ..spec(&scenario, &[FaultKind::Kill], 2)
+    });
+    assert_eq!(found_faults(&report).len(), 2);
+}

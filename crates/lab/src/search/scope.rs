@@ -6,6 +6,7 @@ use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
 use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{SearchError, durations, traffic};
+use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId};
 use crate::world::command::{Command, Promise};
@@ -101,11 +102,17 @@ impl Scope {
         Ok(Scope { promise, faults, durations, timeouts, late_writes, partitions, nodes, base, with_traffic, trial, left_out })
     }
 
-    /// How long after this fault the traffic can be repeated. A write that meets a silent node waits until the cluster has reacted, so
-    /// a later write is stored in the same way. Waits and reads can differ.
+    /// How long after this fault the traffic can be repeated. If a write that meets a silent node waits until the cluster has
+    /// reacted, a later write is stored in the same way. Waits and reads can differ.
     pub(super) fn late_writes_after(&self, fault: &CandidateFault) -> &[Micros] {
         let silences_node = matches!(fault.kind, FaultKind::Stop | FaultKind::Pause | FaultKind::Isolate | FaultKind::Kill);
-        if silences_node && self.promise == Promise::NothingLost { &[] } else { &self.late_writes }
+        let outwaits = |config: &ProducerConfig| {
+            config.transactional_id.is_none()
+                && config.retries == i32::MAX
+                && self.late_writes.iter().all(|delay| *delay < config.delivery_timeout)
+        };
+        let is_redundant = self.promise == Promise::NothingLost && self.trial.world.producers().all(|(_, of)| outwaits(of.client.config()));
+        if silences_node && is_redundant { &[] } else { &self.late_writes }
     }
 
     /// Whether this duration of this fault is in scope.
