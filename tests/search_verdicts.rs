@@ -704,3 +704,17 @@ fn a_producer_that_gives_up_early_writes_again() {
     });
     assert_eq!(found_faults(&report).len(), 2);
 }
+
+#[test]
+fn a_loss_that_follows_the_read_is_no_all_clear_for_readers() {
+    // Why: only 2 of 131 start times put the fault between the ack and the read. The others got "No violation found".
+    let scenario = ONE_REPLICA
+        .replace("brokers=1", "brokers=3")
+        .replace("wait 8s", "consumer c topics=orders group=g auto.offset.reset=earliest\nwait 8s");
+    let outcome = |kind| search(SearchSpec { promise: Promise::ReadAll, ..spec(&scenario, &[kind], 1) }).outcome();
+    assert_eq!(
+        outcome(FaultKind::PowerLoss),
+        SearchOutcome::NotTested(NotTestedReason::LostAfterRead { faults: vec!["power-loss 1".into()] })
+    );
+    assert_eq!(outcome(FaultKind::Kill), SearchOutcome::Kept);
+}

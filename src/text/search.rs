@@ -321,6 +321,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 컨슈머가 auto.offset.reset=latest로 위치를 재설정함. 그때 쓰인 레코드가 있다면 건너뜀",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::LostAfterRead { faults } => say(
+            lang,
+            "“%0” lost an acknowledged record. It had already been read, but a slower consumer would have missed it",
+            "‘%0’ 뒤에 ack를 받은 레코드가 유실됨. 이미 읽은 뒤였지만, 더 느린 컨슈머라면 읽지 못함",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::KeysIgnored { producer } => say(
             lang,
             "the partitioner of %0 ignores keys, so the records of one key can go to several partitions and arrive in any order",

@@ -67,6 +67,10 @@ pub enum NotTestedReason {
     ResetToLatest {
         faults: Vec<String>,
     },
+    /// These faults lost an acknowledged record. No group skipped it only because it had been read just before.
+    LostAfterRead {
+        faults: Vec<String>,
+    },
     /// This producer spreads the records of a key over several partitions. The traffic of the search names its partitions.
     KeysIgnored {
         producer: String,
@@ -122,6 +126,12 @@ pub struct Evidence {
     /// The faults of the first run of a `read-all` search in which they did so more often.
     #[serde(default)]
     reset_faults: Option<Vec<String>>,
+    /// How many acknowledged records were lost after a read in the run without faults.
+    #[serde(default)]
+    initial_losses: usize,
+    /// The faults of the first run that lost more of them, if a skipped record would break the promise.
+    #[serde(default)]
+    loss_faults: Option<Vec<String>>,
     /// A producer whose partitioner ignores keys, and that wrote to a topic with several partitions.
     #[serde(default)]
     key_ignoring_producer: Option<String>,
@@ -161,7 +171,7 @@ impl Evidence {
         self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
         self.has_traffic |= !self.failed_producers.is_empty();
         self.idle_lines = idle_lines(run);
-        self.initial_resets = run.resets_to_latest;
+        (self.initial_resets, self.initial_losses) = (run.resets_to_latest, count_lost_after_read(run));
         let world = &run.world;
         let has_followers =
             |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);
@@ -193,6 +203,9 @@ impl Evidence {
         if verdict.promise == Promise::ReadAll && run.resets_to_latest > self.initial_resets {
             self.reset_faults.get_or_insert_with(faults);
         }
+        if matches!(verdict.promise, Promise::ReadAll | Promise::ReadWithin(_)) && count_lost_after_read(run) > self.initial_losses {
+            self.loss_faults.get_or_insert_with(faults);
+        }
         match SearchOutcome::of(verdict) {
             SearchOutcome::Kept => self.kept_runs += 1,
             SearchOutcome::NotTested(_) => self.open_runs += 1,
@@ -206,6 +219,7 @@ impl Evidence {
         self.struck.extend(other.struck);
         self.undecided = self.undecided.take().or(other.undecided);
         self.reset_faults = self.reset_faults.take().or(other.reset_faults);
+        self.loss_faults = self.loss_faults.take().or(other.loss_faults);
         self.has_election_race |= other.has_election_race;
         self.kept_runs += other.kept_runs;
         self.open_runs += other.open_runs;
@@ -241,6 +255,8 @@ impl Evidence {
             Some(NotTestedReason::ElectionRace)
         } else if let Some(faults) = &self.reset_faults {
             Some(NotTestedReason::ResetToLatest { faults: faults.clone() })
+        } else if let Some(faults) = &self.loss_faults {
+            Some(NotTestedReason::LostAfterRead { faults: faults.clone() })
         } else if let Some(line) = self.idle_lines.first() {
             Some(NotTestedReason::IdleLine(line.clone()))
         } else if self.struck.is_empty() {
@@ -249,6 +265,12 @@ impl Evidence {
             (self.kept_runs == 0).then_some(NotTestedReason::NotExercised)
         }
     }
+}
+
+/// Counts the records that were acknowledged, read and then lost.
+fn count_lost_after_read(run: &SearchRun) -> usize {
+    let ledger = &run.world.ledger;
+    ledger.lost_after_read().filter(|(partition, position)| ledger.is_promised(partition, *position)).count()
 }
 
 fn idle_lines(run: &SearchRun) -> Vec<String> {
