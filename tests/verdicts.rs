@@ -722,23 +722,6 @@ fn a_leader_goes_on_until_a_broker_learns_that_it_is_revoked() {
 }
 
 #[test]
-fn an_equal_record_does_not_make_up_for_a_lost_one() {
-    // Why: two increments of a counter have equal contents, and the second one hid the loss of the first.
-    let mut server = TestServer::new();
-    server.connect(1, "app", 1);
-    ["cut 1 2", "cut 1 3"].into_iter().for_each(|line| server.apply_line(line));
-    server.request(1, 1, produce(1, &["counter=+1"]));
-    server.run(SECOND);
-    server.apply_line("kill 1");
-    server.run(20 * SECOND);
-    server.connect(2, "app", 2);
-    server.request(2, 1, produce(-1, &["counter=+1"]));
-    server.run(SECOND);
-    assert_says(&server.open_recording(), &["NOT TESTED  No acknowledged record is lost", "orders-0@0 was acknowledged and is gone"]);
-    assert!(!server.open_recording().review().has_passed());
-}
-
-#[test]
 fn a_pipeline_must_go_back_in_every_partition() {
     // Why: only the first commit after the abort was checked, and that one belonged to the partition that was read again.
     let scenario = PIPELINE.replace("in replicas=1,2,3", "in replicas=1,2,3/1,2,3").replace("in value=a", "in partition=0 value=a")
@@ -773,6 +756,27 @@ fn reads_before_a_consumers_first_commit_count_for_its_group() {
     read_for_group(&mut server, 1, "first", 0, 1);
     read_for_group(&mut server, 3, "second", 1, 3);
     assert_says(&server.open_recording(), &["2 records read again", "second read it again"]);
+}
+
+#[test]
+fn a_consumer_that_comes_and_goes_makes_no_equal_record_a_retry() {
+    // Why: its disconnect counted as a failure, so a value that came again was a duplicate. A reread can really cause one.
+    for (reads_again, verdict) in [(false, "NOT TESTED  No record is stored twice"), (true, "BROKEN      No record is stored twice")] {
+        let mut server = TestServer::new();
+        ["consumer other topics=orders group=h", "promise stored-once"].into_iter().for_each(|line| server.apply_line(line));
+        server.run(8 * SECOND);
+        server.connect(9, "app", 1);
+        server.request(9, 1, produce(-1, &["on", "off"]));
+        server.run(SECOND);
+        read_for_group(&mut server, 1, "reader", 0, 2);
+        if reads_again {
+            read_for_group(&mut server, 3, "reader", 0, 2);
+        }
+        server.run(SECOND);
+        server.request(9, 2, produce(-1, &["on"]));
+        server.run(SECOND);
+        assert_says(&server.open_recording(), &[verdict]);
+    }
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! Tests that a loss of records or of the metadata does not erase what had happened before it.
 
+use crate::stock_clients::{TestServer, produce};
 use crate::verdicts::{assert_says, assert_verdict, run};
+use kafka_playground::sim::SECOND;
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{Broken, Kept};
 
@@ -43,4 +45,21 @@ fn a_duplicate_or_a_reordering_that_was_read_outlasts_its_loss() {
         assert_verdict(&unread, "stored-once", (Kept, None));
         assert_verdict(&unread, "key-order", (Kept, None));
     }
+}
+
+#[test]
+fn an_equal_record_does_not_make_up_for_a_lost_one() {
+    // Why: two increments of a counter have equal contents, and the second one hid the loss of the first.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    ["cut 1 2", "cut 1 3"].into_iter().for_each(|line| server.apply_line(line));
+    server.request(1, 1, produce(1, &["counter=+1"]));
+    server.run(SECOND);
+    server.apply_line("kill 1");
+    server.run(20 * SECOND);
+    server.connect(2, "app", 2);
+    server.request(2, 1, produce(-1, &["counter=+1"]));
+    server.run(SECOND);
+    assert_says(&server.open_recording(), &["NOT TESTED  No acknowledged record is lost", "orders-0@0 was acknowledged and is gone"]);
+    assert!(!server.open_recording().review().has_passed());
 }

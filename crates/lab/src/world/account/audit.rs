@@ -12,10 +12,10 @@ use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::protocol::{Api, Isolation};
 use crate::kafka::record::{OffsetRange, RecordDigest, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
-use crate::world::World;
 use crate::world::overwrite::Overwrite;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
+use crate::world::{FIRST_CLIENT, World};
 use groups::{GroupProgress, UngroupedReads};
 use records::{Attempt, Identity, Origin, Records, StoredCopy};
 use std::collections::BTreeSet;
@@ -58,6 +58,13 @@ struct PartitionAudit {
 }
 
 impl PartitionAudit {
+    /// Whether a consumer, or its group, has read some of these records before.
+    fn is_reread(&self, node: NodeId, ranges: &[OffsetRange]) -> bool {
+        let of_groups = self.groups.values().filter(|progress| progress.members.contains(&node)).map(|progress| &progress.read);
+        let mut read = of_groups.chain(self.reads_without_group.get(&node).map(|reads| &reads.records));
+        read.any(|read| ranges.iter().any(|range| read.overlaps(*range)))
+    }
+
     fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
         let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
@@ -91,6 +98,8 @@ pub(super) struct Audit {
     lost_topics: BTreeSet<Topic>,
     /// The number of the latest fact that gives a client a reason to send a record again.
     last_trouble: u64,
+    /// The external clients that have sent records. That another client loses a connection is no such reason.
+    senders: BTreeSet<NodeId>,
     /// The time of the latest decision to commit a transaction.
     last_commit_at: Micros,
     /// The number of the fact that began the latest transaction of each transactional id.
@@ -214,6 +223,7 @@ impl Audit {
                     max_timestamp_ms: *max_timestamp_ms,
                     when,
                 };
+                self.senders.insert(node);
                 let (last_trouble, records) = (self.last_trouble, &mut self.topic(partition).records);
                 digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble));
                 self.producer_transactions.get_mut(&(node, transaction.clone()?))?.sent.push((partition.topic.clone(), digests.clone()));
@@ -241,7 +251,9 @@ impl Audit {
                 return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
             }
             Fact::RequestFailed { request, partition, .. } => {
-                self.last_trouble = when.fact;
+                if matches!(request, Api::Produce | Api::InitProducerId | Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn) {
+                    self.last_trouble = when.fact;
+                }
                 if let (Api::Produce, Some(partition)) = (request, partition) {
                     self.topic(partition).has_failed_writes = true;
                 }
@@ -307,7 +319,13 @@ impl Audit {
             }
             Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
             Fact::LogCompacted { partition, .. } => self.partition(partition).was_compacted = true,
-            Fact::RecordsRead { partition, .. } => self.partition(partition).on_read(node, when, fact),
+            // An application that gets its input again also writes its output again.
+            Fact::RecordsRead { partition, ranges, .. } => {
+                if self.partition(partition).is_reread(node, ranges) {
+                    self.last_trouble = when.fact;
+                }
+                self.partition(partition).on_read(node, when, fact);
+            }
             Fact::OffsetsSkipped { partition, from, to, isolation } => {
                 self.groups(partition).for_each(|progress| progress.on_passed(node, *from..*to, when));
                 if *isolation == Isolation::LastStable {
@@ -322,7 +340,12 @@ impl Audit {
                 }
             }
             Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),
-            Fact::ShareRecordsDelivered { group, partition, ranges, .. } => self.group(group, partition).on_share_delivery(ranges, when),
+            Fact::ShareRecordsDelivered { group, partition, ranges, .. } => {
+                if ranges.iter().any(|range| self.group(group, partition).read.overlaps(*range)) {
+                    self.last_trouble = when.fact;
+                }
+                self.group(group, partition).on_share_delivery(ranges, when);
+            }
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
             // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).
             Fact::PartitionsAdded { topic, from, to } => {
@@ -351,12 +374,13 @@ impl Audit {
                     .for_each(|(_, of)| of.acknowledged.retain(|(partition, _)| partition.topic != *topic));
             }
             Fact::Disconnected => {
-                self.last_trouble = when.fact;
+                self.last_trouble = if self.senders.contains(&node) { when.fact } else { self.last_trouble };
                 for (_, of) in self.topics.iter_mut().flat_map(|(_, topic)| topic.partitions.iter_mut()) {
                     of.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
                 }
             }
-            Fact::ConnectionLost { .. } | Fact::Stopped | Fact::RebalanceStarted { .. } => self.last_trouble = when.fact,
+            Fact::ConnectionLost { .. } if self.senders.contains(&node) => self.last_trouble = when.fact,
+            Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,
             fact if fact.kind() == FactKind::Fault => self.last_trouble = when.fact,
             _ => {}
         }
