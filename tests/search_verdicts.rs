@@ -718,3 +718,18 @@ fn a_loss_that_follows_the_read_is_no_all_clear_for_readers() {
     );
     assert_eq!(outcome(FaultKind::Kill), SearchOutcome::Kept);
 }
+
+#[test]
+fn a_wait_is_repeated_at_other_times_if_a_second_one_could_follow_it() {
+    // Why: the search found a wait of 21 s when asked about 15 s, but nothing when asked about 16 s.
+    let scenario = "cluster brokers=4 offsets.topic.num.partitions=3 profile=3.9-zk replica.lag.time.max.ms=10000\n\
+        topic orders replicas=1,2,3/2,3,1/3,1,2 min.insync.replicas=2\n\
+        producer p1 request.timeout.ms=12000\n\
+        consumer c1 topics=orders group=g auto.offset.reset=earliest request.timeout.ms=12000 session.timeout.ms=10000\n\
+        consumer c2 topics=orders group=g auto.offset.reset=earliest request.timeout.ms=12000 session.timeout.ms=10000\n\
+        wait 1s\n\
+        produce p1 orders value=pre\n\
+        wait 12s\n";
+    let report = search(SearchSpec { promise: Promise::ReadWithin(18 * SECOND), ..spec(scenario, &[FaultKind::Cut], 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Broken);
+}

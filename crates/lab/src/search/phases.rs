@@ -30,7 +30,8 @@ impl PhaseTrials {
         let step = period / TIMES_PER_PERIOD;
         let faults = schedule.injections.iter().map(|injection| (injection.fault.to_string(), injection.lasts));
         let known = self.repeated.entry(faults.collect()).or_default();
-        if wait + period <= scope.promise.time_limit()? || wait <= *known + 2 * step {
+        // At another time, a second outage can follow the first: a rebalance then waits for the ISR of its coordinator's partition.
+        if 2 * wait + period <= scope.promise.time_limit()? || wait <= *known + 2 * step {
             return None;
         }
         *known = wait;
