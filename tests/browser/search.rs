@@ -155,8 +155,15 @@ fn counts_how_often_a_rolling_restart_loses_a_record() -> TestResult {
     browser.wait_for(&format!("return !!{}", bar("acks=1", true)))?;
     browser.click("one('button', 'Stop', section('How likely is it?'))")?;
     browser.wait_for("return !!one('button', 'Continue', section('How likely is it?'))")?;
-    let (lost, kept) = (run_count(&browser, "acks=1", true)?, run_count(&browser, "acks=1", false)?);
-    let (lost_by_all, kept_by_all) = (run_count(&browser, "acks=all", true)?, run_count(&browser, "acks=all", false)?);
+    // The worker's last counts can arrive while the four bars are being read, so read them until they stay the same.
+    let bars = [("acks=1", true), ("acks=1", false), ("acks=all", true), ("acks=all", false)];
+    let (mut counts, mut previous) = ([0; 4], None);
+    while previous.replace(counts) != Some(counts) {
+        for (count, (setting, loses)) in counts.iter_mut().zip(bars) {
+            *count = run_count(&browser, setting, loses)?;
+        }
+    }
+    let [lost, kept, lost_by_all, kept_by_all] = counts;
     let is_fair = lost > 0 && lost_by_all == 0 && (kept_by_all - lost - kept).abs() <= 1;
     ensure(is_fair, || format!("acks=1: {lost} lose, {kept} don't; acks=all: {lost_by_all} and {kept_by_all}"))?;
 
