@@ -653,10 +653,16 @@ fn a_fault_is_tested_with_writes_that_follow_its_timeouts() {
 fn a_gap_in_the_order_is_found() {
     // Why: records that are sent together also expire together. A gap takes an outage that ends between the deadlines of two records.
     let scenario = SAFE.replace("replicas=1,2,3", "replicas=1,2");
-    let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Stop], 1) });
-    let found = report.found.expect("a run");
-    assert_eq!(found.steps[0].lasts, FaultDuration::For(150 * SECOND));
-    assert!(!Player::open(&found.scenario).expect("a scenario").lab.review().has_passed());
+    let short = scenario.replace("producer p1", "producer p1 request.timeout.ms=5000 delivery.timeout.ms=14000").replace(
+        "brokers=3",
+        "brokers=3 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=4000 request.timeout.ms=5000 \
+         replica.socket.timeout.ms=5000",
+    );
+    for (scenario, lasts) in [(scenario, 150), (short, 24)] {
+        let found = search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Stop], 1) }).found.expect("a run");
+        assert_eq!(found.steps[0].lasts, FaultDuration::For(lasts * SECOND));
+        assert!(!Player::open(&found.scenario).expect("a scenario").lab.review().has_passed());
+    }
 }
 
 #[test]

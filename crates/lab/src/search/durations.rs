@@ -6,7 +6,7 @@ use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
 
 /// The longest time by which a duration exceeds the timeout that it was chosen for.
-pub(super) const MAX_MARGIN: Micros = 30 * SECOND;
+const MAX_MARGIN: Micros = 30 * SECOND;
 /// The longest time by which a late write follows a timeout.
 const MAX_LATE_WRITE_MARGIN: Micros = 10 * SECOND;
 
@@ -32,6 +32,12 @@ pub(super) fn late_write_delays(world: &World) -> Vec<Micros> {
         .to_vec();
     delays.dedup();
     delays
+}
+
+/// How much later than another a record must be sent to survive a fault that outlasts the longest `delivery.timeout.ms`.
+pub(super) fn delivery_margin(world: &World) -> Micros {
+    let timeout = world.producers().map(|(_, producer)| producer.client.config().delivery_timeout).max().unwrap_or_default();
+    outlasting(timeout) - timeout
 }
 
 fn just_over(timeout: Micros) -> Micros {

@@ -245,7 +245,7 @@ impl SearchRun {
         let is_split = self.checks_order && traffic::transactional_producers(&self.world).is_empty();
         let first = self.traffic.iter().filter(|command| is_split && !matches!(command, Command::After { .. }));
         let first = first.filter_map(|command| traffic::repeated(command, delay, "single"));
-        let delay = if is_split { delay + durations::MAX_MARGIN } else { delay };
+        let delay = if is_split { delay + durations::delivery_margin(&self.world) } else { delay };
         let commands: Vec<Command> =
             first.chain(self.traffic.iter().filter_map(|command| traffic::repeated(command, delay, "late"))).collect();
         commands.iter().for_each(|command| _ = self.apply(command));
