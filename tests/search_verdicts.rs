@@ -205,6 +205,11 @@ fn idempotence_and_more_replicas_are_among_the_remedies() {
     let retries = SAFE.replace("producer p1", "producer p1 enable.idempotence=false");
     let all = remedies(&search(SearchSpec { promise: Promise::StoredOnce, ..spec(&retries, &[FaultKind::Kill], 1) }));
     assert_eq!(remedy(&all, "enable.idempotence=true").helps(), Some(true));
+    // acks=all alone would seem to help, because Java then turns on idempotence.
+    let all =
+        remedies(&search(SearchSpec { promise: Promise::StoredOnce, ..spec(&SAFE.replace("p1", "p1 acks=1"), &[FaultKind::Isolate], 1) }));
+    assert_eq!(remedy(&all, "enable.idempotence=true acks=all").helps(), Some(true));
+    assert!(all.iter().all(|result| result.setting != "acks=all"), "{all:?}");
 
     let all = remedies(&search(spec(ONE_REPLICA, &[FaultKind::LoseDisk], 1)));
     assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(true));

@@ -257,6 +257,10 @@ fn the_time_without_an_ack_goes_on_when_records_are_given_up() {
     let ended = format!("{outage} · start 1 · start 2 · wait 30s");
     assert!((90..100).contains(&(wait(&ended).duration() / SECOND)) && !wait(&ended).is_ongoing, "{:?}", wait(&ended));
     assert!(wait(&outage).duration() >= 88 * SECOND && wait(&outage).is_ongoing, "{:?}", wait(&outage));
+    // All records of a batch expire together, so the next one is sent only after their failure.
+    let hasty = A.replace("producer p1", "producer p1 request.timeout.ms=3000 delivery.timeout.ms=5000");
+    let batched = wait(&format!("{hasty} · rate p1 orders 5/s · wait 2100ms · kill 1 · wait 30s"));
+    assert!(batched.duration() > 8 * SECOND, "{batched:?}");
     assert_verdict(&ended, "write-within 60s", (Broken, Some(Finding::WriteDelay)));
     assert_verdict(&ended, "write-within 5m", (Broken, Some(Finding::WriteFailed)));
     assert_verdict(&format!("{A} · rate p1 orders 1/s · wait 5s · kill 1 · wait 30s"), "write-within 15s", (Kept, None));

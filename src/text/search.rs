@@ -65,7 +65,7 @@ pub fn more_untried_topics_label(lang: Lang, count: usize) -> String {
 /// Says how long after a fault the search repeats its traffic. Returns `None` if it never does.
 pub fn describe_late_writes(lang: Lang, delays: &[Micros]) -> Option<Rich> {
     let delays = Vec::from_iter(delays.iter().map(|delay| format_duration_us(lang, *delay))).join(lang.pick(" or ", " 또는 "));
-    let (en, ko) = ("In further cases, they are sent again %0 after a fault.", "일부 경우에는 장애 %0 뒤에 한 번 더 보냅니다.");
+    let (en, ko) = ("In further cases, they are sent again %0 after some faults.", "일부 장애에서는 %0 뒤에 한 번 더 보냅니다.");
     (!delays.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&delays)]))
 }
 

@@ -22,7 +22,7 @@ pub fn format_clock_short(us: i64) -> String {
     text
 }
 
-/// Formats a duration given in microseconds: `250 µs`, `11 ms`, `8.9 s`, `3 min`.
+/// Formats a duration given in microseconds: `250 µs`, `11 ms`, `8.9 s`, `3 min 5 s`.
 pub fn format_duration_us(lang: Lang, us: i64) -> String {
     let us = us.max(0);
     if us < 1_000 {
@@ -32,11 +32,11 @@ pub fn format_duration_us(lang: Lang, us: i64) -> String {
     } else if us < 120_000_000 {
         tenths(us / 100_000) + lang.pick(" s", "초")
     } else {
-        (us / 60_000_000).to_string() + lang.pick(" min", "분")
+        format_duration_ms(us / 1_000, lang)
     }
 }
 
-/// Like `format_duration_us`, but does not round 150 s down to 2 min.
+/// Like `format_duration_us`, but stays with seconds, in which timeouts are known: `150 s`.
 pub(super) fn format_exact_duration(lang: Lang, us: i64) -> String {
     if us < 100_000_000 { format_duration_us(lang, us) } else { format!("{}{}", us / 1_000_000, lang.pick(" s", "초")) }
 }

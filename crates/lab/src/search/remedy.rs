@@ -103,7 +103,8 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<Stri
     let has_transactions = producers().any(|config| config.transactional_id.is_some());
     let open = |settings: Vec<(bool, String)>| Vec::from_iter(settings.into_iter().filter_map(|(is_open, one)| is_open.then_some(one)));
     let mut settings = open(vec![
-        (has_few_acks, ACKS_ALL.to_owned()),
+        // In Java, acks=all also turns on idempotence. Other clients need the remedy that says so.
+        (has_few_acks && (!is_about_writes || is_set("enable.idempotence", "false")), ACKS_ALL.to_owned()),
         (min_isr.is_some(), format!("min.insync.replicas={}", min_isr.unwrap_or_default())),
         (is_set("unclean.leader.election.enable", "true"), "unclean.leader.election.enable=false".into()),
         (is_set("elr", "off"), "elr=on".into()),

@@ -182,8 +182,8 @@ impl ClientAccounting {
         let mut from = sent_at;
         if !self.failing.is_empty() {
             let ended = [Some(partition.clone()), None].map(|of| self.failing.remove(&(node, of)));
-            from =
-                ended.into_iter().flatten().filter(|failures| sent_at <= failures.to).fold(from, |from, failures| from.min(failures.from));
+            let continued = ended.into_iter().flatten().filter(|failures| continues_series(failures, sent_at..when.at));
+            from = continued.fold(from, |from, failures| from.min(failures.from));
         }
         self.tallies.acks.record_event(when.at);
         self.tallies.count(partition, Some(ReportedClient::Producer(node)), |tally| tally.acknowledged += count);
@@ -204,7 +204,7 @@ impl ClientAccounting {
         let open = self.writes.iter().filter(|(_, writes)| writes.open > 0);
         let external = open.map(|((node, partition), writes)| (*node, partition, writes.waits_since.unwrap_or(now)));
         let wait = |(node, partition, since): (NodeId, &TopicPartition, Micros)| {
-            let failures = self.failing.get(&(node, Some(partition.clone()))).filter(|failures| since <= failures.to);
+            let failures = self.failing.get(&(node, Some(partition.clone()))).filter(|failures| continues_series(failures, since..now));
             (node, ClientWait::new(Some(partition), failures.map_or(since, |failures| failures.from.min(since)), now))
         };
         simulated.chain(external).map(wait).collect()
@@ -260,6 +260,13 @@ impl Tallies {
         }
         self.acks.record_stall(wait);
     }
+}
+
+/// Whether the wait of a record belongs to the same outage as the failed writes before it. A producer that pauses after a failure is not
+/// waiting for an ack, so a pause counts only if the next record has to wait too.
+fn continues_series(failures: &ClientWait, wait: Range<Micros>) -> bool {
+    let (pause, waited) = (wait.start - failures.to, wait.end - wait.start);
+    pause <= waited || (waited > SECOND && pause <= failures.duration())
 }
 
 /// Stands for the partition of a wait that has none. A producer without metadata has not chosen one yet.
