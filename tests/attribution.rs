@@ -439,3 +439,9 @@ fn a_second_omission_does_not_hide_the_first() {
     assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     assert!(!run(recording).review().has_passed());
 }
+
+#[test]
+fn a_restarted_application_may_send_its_records_in_another_order() {
+    // Why: the batch of a killed process was never stored. Its successor read the input partitions in another order, and was blamed for it.
+    assert_verdict(include_str!("runs/restart-in-another-order.txt"), "key-order", (Kept, None));
+}

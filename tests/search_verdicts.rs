@@ -744,3 +744,15 @@ fn a_wait_is_repeated_at_other_times_if_a_second_one_could_follow_it() {
     let report = search(SearchSpec { promise: Promise::ReadWithin(18 * SECOND), ..spec(scenario, &[FaultKind::Cut], 1) });
     assert_eq!(report.outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn a_broker_can_crash_between_an_append_and_its_response() {
+    // Why: the best-known duplicate got an all-clear. On Kafka 4.4.0, twelve crashes of a single broker stored 19 records twice.
+    let search_crashes = |scenario: &str| search(SearchSpec { promise: Promise::StoredOnce, ..spec(scenario, &[FaultKind::Kill], 1) });
+    for scenario in [ONE_REPLICA.replace("p1", "p1 enable.idempotence=false"), SAFE.replace("p1", "p1 acks=1")] {
+        let found = search_crashes(&scenario).found.expect("a duplicate");
+        let replay = Player::open(&found.scenario).expect("the replay opens").lab.review();
+        assert!(replay.first_timed_violation().is_some(), "{}", found.scenario);
+    }
+    assert_eq!(search_crashes(ONE_REPLICA).outcome(), SearchOutcome::Kept);
+}

@@ -101,7 +101,10 @@ fn recount(lab: &Lab, began: usize, report: &ClientImpactReport, seed: u64) {
                 series
                     .into_iter()
                     .flatten()
-                    .filter(|(_, failed_at)| sent_at <= failed_at)
+                    .filter(|(since, failed_at)| {
+                        let (pause, waited) = (sent_at - failed_at, entry.at - sent_at);
+                        pause <= waited || (waited > SECOND && pause <= failed_at - report.since.max(*since))
+                    })
                     .map(|(since, _)| since)
                     .fold(*sent_at, Micros::min)
             }
@@ -363,4 +366,15 @@ fn a_row_waits_for_a_group_without_a_coordinator() {
     let for_good = BrokerFailure { mode: FailureMode::Crash, duration: None };
     let doubts = [3, 2].map(|broker| describe_loss_doubt(Lang::En, &outcome(&lab, for_good, &[broker])));
     assert_eq!(doubts.map(|doubt| doubt.is_some_and(|doubt| doubt.text().starts_with("Not tested"))), [true, false]);
+}
+
+#[test]
+fn a_share_group_waits_from_the_start_of_a_failure() {
+    // Why: its wait began only with its first read, so an outage of two minutes showed as 4 ms.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=3\nproducer p1 acks=1\nshare s1 topics=orders group=s\n\
+         rate p1 orders 5/s\nwait 20100ms\n",
+    );
+    let impact = outcome(&lab, BrokerFailure::default(), &[2]);
+    assert!(seconds(&tally_of(&impact.report, "s").unread) >= 119, "{:?}", impact.report.clients);
 }

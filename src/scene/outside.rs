@@ -3,7 +3,6 @@
 
 use super::names::ClientName;
 use super::read::position;
-use super::share::find_share_partition;
 use super::view::{
     AckView, Activity, ApplicationView, ClientView, ConsumerView, OutcomeView, OutsideView, PositionView, RequestFailure, WriteView,
 };
@@ -268,9 +267,7 @@ pub fn reader(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> Co
         let read = client.reads.get(partition);
         // In a share group, the read position belongs to the group, not to its members.
         let next = match group {
-            Some(group) => {
-                find_share_partition(world, group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset)
-            }
+            Some(group) => world.share_partition(group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset),
             None => read.and_then(|read| read.next),
         };
         let failed = read.and_then(|read| read.failure).map(|trouble| failure(client, trouble));

@@ -35,7 +35,7 @@ fn group(world: &World, name: Rc<str>, mut members: Vec<ConsumerView>) -> GroupV
 
 pub(super) fn member(world: &World, node: NodeId, share: &ShareNode) -> ConsumerView {
     let position = |partition: &TopicPartition| {
-        let next = find_share_partition(world, &share.group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset);
+        let next = world.share_partition(&share.group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset);
         read::position(world, partition, next)
     };
     ConsumerView {
@@ -52,11 +52,4 @@ pub(super) fn member(world: &World, node: NodeId, share: &ShareNode) -> Consumer
         received: share.client.received().total_count(),
         unanswered: share.client.unacknowledged_count(),
     }
-}
-
-/// The state that the partition's leader keeps for a share group.
-pub(super) fn find_share_partition<'a>(world: &'a World, group: &str, partition: &TopicPartition) -> Option<&'a SharePartition> {
-    let leader = world.metadata()?.partition(partition)?.leader;
-    let partitions = &world.brokers.get(&leader)?.share.partitions;
-    partitions.iter().find(|(key, _)| *key.group == *group && key.partition == *partition).map(|(_, shared)| shared)
 }

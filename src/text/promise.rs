@@ -213,6 +213,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 read %1, and so did a consumer whose group is unknown. It may belong to the same group.",
             "그룹 %3|이 읽은 %1|을, 그룹을 알 수 없는 컨슈머도 읽었습니다. 같은 그룹의 컨슈머일 수 있습니다.",
         ),
+        Finding::BeginningDiscarded => (
+            "The beginning of this run was discarded. Use --keep 1000h to record all of it.",
+            "이 실행의 앞부분은 삭제되었습니다. 전체를 기록하려면 --keep 1000h를 사용하세요.",
+        ),
         Finding::ReadOfFormerTopic => (
             "%3 got %1 after its topic was deleted and created again. That read was not checked.",
             "%3|이 토픽이 삭제되고 다시 만들어진 뒤에 이전 토픽의 %1|을 받았습니다. 이 읽기는 검사하지 않았습니다.",

@@ -178,3 +178,19 @@ fn a_fault_file_with_a_mistake_is_refused() {
         assert_eq!(run(&folder, "explore,cluster.txt,--catalogue,own,--time-limit,2s", "sh write app; true").0, Some(2), "{text}");
     }
 }
+
+#[test]
+fn a_member_that_its_group_refuses_is_no_fault() {
+    // Why: `member-joins` passed for KafkaJS, whose groups refuse every other client, although no rebalance had happened.
+    let folder = folder("refused-member");
+    let member = |name: &str, assignor: &str| {
+        format!("consumer {name} topics=orders group=g partition.assignment.strategy=org.apache.kafka.clients.consumer.{assignor}Assignor")
+    };
+    let cluster = format!("cluster brokers=1\ntopic orders replicas=1\n{}\nwait 5s\n", member("c", "Range"));
+    fs::write(folder.join("cluster.txt"), cluster).unwrap();
+    fs::create_dir(folder.join("own")).unwrap();
+    let fault = format!("# A member joins.\non Produce $topic from=$client nth=$nth {}\n", member("joiner", "Sticky"));
+    fs::write(folder.join("own/joins.txt"), fault).unwrap();
+    let (_, said) = run(&folder, "explore,cluster.txt,--catalogue,own,--faults,1", "sh write app; sleep 1");
+    assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("joins")), "{said}");
+}

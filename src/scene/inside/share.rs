@@ -4,7 +4,6 @@ use crate::kafka::fact::{Fact, ShareChange};
 use crate::kafka::record::share::RecordState;
 use crate::kafka::record::{RecordBatch, TopicPartition};
 use crate::lab::Lab;
-use crate::scene::share::find_share_partition;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
@@ -174,7 +173,7 @@ fn read_partition(
 ) -> Option<SharePartitionView> {
     let leader = world.metadata()?.partition(partition)?.leader;
     let log = &world.brokers.get(&leader).filter(|_| world.is_up(NodeId(leader)))?.replicas.get(partition)?.log;
-    let shared = find_share_partition(world, group, partition);
+    let shared = world.share_partition(group, partition);
     let known: BTreeMap<i64, (RecordState, i32)> = shared
         .into_iter()
         .flat_map(|shared| shared.records())
@@ -271,8 +270,7 @@ fn delivery_history(
             (change, Some(last)) => last.ended = Some((*at, change)),
         }
     }
-    let held =
-        find_share_partition(world, group, partition).and_then(|shared| shared.records().find(|record| record.offset == offset)?.held);
+    let held = world.share_partition(group, partition).and_then(|shared| shared.records().find(|record| record.offset == offset)?.held);
     let holder = held.and_then(|(member, until)| {
         let share = world.share_consumer(world.share_member(member)?)?;
         Some(LockHolder {

@@ -2,6 +2,7 @@
 
 use super::catalogue::Recipe;
 use crate::serve::activity::{Activity, Subject};
+use kafka_playground::kafka::clients::consumer::assignor::Assignor;
 use kafka_playground::kafka::fault::matches_pattern;
 use kafka_playground::world::World;
 use kafka_playground::world::command::Command;
@@ -106,6 +107,12 @@ const SAMPLE_VARIABLES: [(&str, &str); 7] = [
     ("$protocol", "group.protocol=classic"),
 ];
 
+/// The settings of a classic consumer that offers all of Kafka's assignors. A group refuses a member that shares none with the others.
+fn classic_protocol() -> String {
+    let classes = Assignor::ALL.iter().map(|assignor| format!("org.apache.kafka.clients.consumer.{}", assignor.class_name()));
+    format!("group.protocol=classic partition.assignment.strategy={}", Vec::from_iter(classes).join(","))
+}
+
 impl Profile<'_> {
     /// The requests and facts of the selected clients, most frequent first.
     fn occurrences(&self) -> Vec<(&Rc<str>, &'static str, &Subject, u64)> {
@@ -191,8 +198,8 @@ impl Profile<'_> {
                 variables.entry(name.to_owned()).or_insert(value);
             }
             variables.extend(topic.map(|topic| ("$more_partitions".into(), (3 * self.world.partitions(topic).len()).to_string())));
-            let protocol = if has_sent("ConsumerGroupHeartbeat") { "group.protocol=consumer" } else { "group.protocol=classic" };
-            variables.extend([("$client".into(), client), ("$protocol".into(), protocol.into())]);
+            let protocol = if has_sent("ConsumerGroupHeartbeat") { "group.protocol=consumer".into() } else { classic_protocol() };
+            variables.extend([("$client".into(), client), ("$protocol".into(), protocol)]);
             targets.push((variables, *count));
         }
         targets

@@ -20,6 +20,8 @@ pub(super) struct Recording {
     /// The scenario's `world` command, which holds the snapshot at the start of the recording. It is empty if no history has been discarded
     /// yet.
     world: String,
+    /// The `promise` lines of the discarded history. They follow `world`.
+    promises: String,
     text: String,
     /// How many bytes have been discarded from the front of `text`.
     discarded_bytes: usize,
@@ -65,6 +67,7 @@ impl Recording {
         let mut recording = Recording {
             begun,
             world: String::new(),
+            promises: String::new(),
             text,
             discarded_bytes: 0,
             begins_at: EPOCH,
@@ -82,7 +85,7 @@ impl Recording {
         let mut unfinished = path.as_os_str().to_owned();
         unfinished.push(".new");
         let mut file = BufWriter::new(File::create(&unfinished)?);
-        write!(file, "{}{}", self.world, self.text)?;
+        write!(file, "{}{}{}", self.world, self.promises, self.text)?;
         file.flush()?;
         fs::rename(unfinished, path)?;
         Ok((path.to_owned(), file))
@@ -122,7 +125,12 @@ impl Recording {
         self.snapshots.push_back((start, format!("world {world}\n")));
         let old = self.snapshots.iter().take_while(|(other, _)| other.at <= start.at - self.keep).count();
         let Some((start, world)) = self.snapshots.drain(..old).next_back() else { return };
-        self.text.drain(..start.read - self.discarded_bytes);
+        for line in self.text.drain(..start.read - self.discarded_bytes).as_str().lines() {
+            let command = line.strip_prefix('@').and_then(|timed| timed.split_once(' ')).map_or(line, |(_, command)| command);
+            if command.starts_with("promise ") {
+                self.promises.extend([command, "\n"]);
+            }
+        }
         (self.discarded_bytes, self.begins_at, self.world) = (start.read, start.at, world);
         if let Some((path, _)) = self.file.take() {
             match self.write(&path) {
@@ -140,7 +148,7 @@ impl Recording {
         let end = Bookmark { begun: self.begun, read: self.discarded_bytes + self.text.len() };
         RecordingChunk {
             is_whole: rest.is_none(),
-            text: rest.map_or_else(|| format!("{}{}", self.world, self.text), str::to_owned),
+            text: rest.map_or_else(|| format!("{}{}{}", self.world, self.promises, self.text), str::to_owned),
             bookmark: end,
         }
     }

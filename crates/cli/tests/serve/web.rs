@@ -3,6 +3,7 @@
 use crate::cluster::ServerProcess;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
+use kafka_playground::world::account::Finding;
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -177,7 +178,8 @@ fn events_are_not_buffered_for_a_stalled_subscriber() {
 fn history_older_than_the_retention_period_is_discarded() {
     // Why: a cluster that runs for days must use bounded memory, and its page and its saved file must open quickly.
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept.txt");
-    let cluster = ServerProcess::start_with("web-keep", SCENARIO, &["--page", "0", "--keep", "500ms", "--save", &file.to_string_lossy()]);
+    let scenario = format!("{SCENARIO}promise stored-once\n");
+    let cluster = ServerProcess::start_with("web-keep", &scenario, &["--page", "0", "--keep", "500ms", "--save", &file.to_string_lossy()]);
     assert_eq!(command(&cluster, "produce p1 orders value=1\n").0, 200);
     let begin = (0..200).find_map(|_| {
         sleep(Duration::from_millis(50));
@@ -185,7 +187,12 @@ fn history_older_than_the_retention_period_is_discarded() {
     });
     let saved = fs::read_to_string(file).expect("the file");
     for run in [begin.expect("a run that begins with a snapshot").data.join("\n"), saved] {
-        let player = Player::open(&run).expect("the run opens");
-        assert_eq!(player.lab.world().ledger.acknowledged_count(&TopicPartition::new(&"orders".into(), 0)), 1);
+        let player = Player::open(&format!("{run}\nproduce p1 orders value=2\n")).expect("the run opens");
+        assert_eq!(player.lab.world().ledger.acknowledged_count(&TopicPartition::new(&"orders".into(), 0)), 2);
+        // The promise is still there, but the rest of a run can't show that it was kept.
+        let review = player.lab.review();
+        let verdicts = Vec::from_iter(review.verdicts.iter().map(|verdict| (verdict.promise.to_string(), verdict.finding)));
+        assert_eq!(verdicts, [("promise stored-once".to_owned(), Some(Finding::BeginningDiscarded))]);
+        assert!(!review.has_passed());
     }
 }

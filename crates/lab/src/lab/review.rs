@@ -57,11 +57,13 @@ impl RunReview {
     }
 
     /// Whether a verdict fails the run. The run's own promises must be tested. Without any, it is enough that one default promise was
-    /// tested, or that an external client connected, as long as no doubt suggests harm.
+    /// tested, or that an external client connected, as long as the recording is complete and no doubt suggests harm.
     pub fn fails_run(&self, verdict: &PromiseVerdict) -> bool {
         match verdict.outcome {
             Outcome::Broken => true,
-            Outcome::NotTested if verdict.finding.is_some_and(Finding::suggests_harm) => true,
+            Outcome::NotTested if verdict.finding.is_some_and(|doubt| doubt.suggests_harm() || doubt == Finding::BeginningDiscarded) => {
+                true
+            }
             Outcome::NotTested => self.has_own_promises || (self.count(Outcome::Kept) == 0 && !self.report.coverage.has_external_clients),
             Outcome::Kept => false,
         }

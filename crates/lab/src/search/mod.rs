@@ -33,7 +33,8 @@ pub mod what_if;
 
 use crate::lab::runner;
 use crate::sim::EPOCH;
-use crate::world::account::{ClientAccounting, WorstCase};
+use crate::world::World;
+use crate::world::account::{ClientAccounting, Finding, WorstCase};
 use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
@@ -161,7 +162,7 @@ impl FaultSearch {
     /// Fails if the spec's scenario, node names, `meanwhile` commands or promise are invalid.
     pub fn new(mut question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
         let scenario = runner::run(&question.scenario);
-        let (mut evidence, mut earlier) = (Evidence::of_scenario(&scenario), ClientAccounting::default());
+        let (mut evidence, mut earlier) = (Evidence::of_scenario(&scenario), ClientAccounting::begin(&World::new()));
         earlier.on_facts(&scenario.world, &scenario.facts);
         let (mut base, promise) = (SearchRun::new(scenario.into_world()?, &question.promise), &question.promise);
         // An answer is only about the state at the end of a run.
@@ -169,7 +170,8 @@ impl FaultSearch {
             let so_far = earlier.report(&base.world);
             evidence.is_already_broken = promise.evaluate(&so_far, &base.world).outcome == Outcome::Broken;
             // The ledger knows all records that can be lost, and a search that copies less for each fork is faster.
-            if !evidence.is_already_broken && *promise != Promise::NothingLost {
+            let is_complete = so_far.findings.count(Finding::BeginningDiscarded) == 0;
+            if is_complete && !evidence.is_already_broken && *promise != Promise::NothingLost {
                 let is_about_partitions = matches!(promise, Promise::OnlineWithin(_));
                 base.continue_account(earlier, if is_about_partitions { 0 } else { promise.checked_count(&so_far) });
             }

@@ -8,13 +8,15 @@ use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::fact::Fact;
+use crate::kafka::fault::{CallPart, RequestFault};
+use crate::kafka::protocol::Request;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::ConsumerNode;
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use crate::world::apply::Refusal;
-use crate::world::command::{Command, Promise, When};
+use crate::world::command::{Command, Promise, RequestSelector, When};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use crate::world::trace::TraceEntry;
 use serde::{Deserialize, Serialize};
@@ -74,6 +76,7 @@ pub(super) struct SearchRun {
     /// Whether consumers can affect the verdict.
     pub(super) follows_readers: bool,
     checks_order: bool,
+    checks_duplicates: bool,
     pub(super) milestones: ClientMilestones,
     /// How often a consumer has moved its position to the end of a log, because of `auto.offset.reset=latest`.
     pub(super) resets_to_latest: u32,
@@ -125,6 +128,7 @@ impl SearchRun {
             checked_before: 0,
             follows_readers,
             checks_order: *promise == Promise::KeyOrder,
+            checks_duplicates: *promise == Promise::StoredOnce,
             milestones: ClientMilestones::default(),
             resets_to_latest: 0,
             injections: Vec::new(),
@@ -227,16 +231,32 @@ impl SearchRun {
     /// Starts a fault now. Returns `false` if that is not possible, such as killing a broker that is already down.
     pub(super) fn inject(&mut self, fault: &Rc<CandidateFault>, lasts: FaultDuration, late_write: Option<Micros>) -> bool {
         let when = self.world.when();
+        if self.active_faults().any(|active| active.fault == *fault) {
+            return false;
+        }
+        if self.checks_duplicates && fault.kind >= FaultKind::Kill {
+            self.lose_unsent_acks(&fault.nodes);
+        }
         // A rack also fails if some of its nodes are down already.
-        if self.active_faults().any(|active| active.fault == *fault)
-            || fault.begin.iter().filter(|one| self.apply(one).is_ok()).count() == 0
-        {
+        if fault.begin.iter().filter(|one| self.apply(one).is_ok()).count() == 0 {
             return false;
         }
         self.active.push(self.injections.len());
         self.injections.push(Injection { when, fault: fault.clone(), lasts, late_write });
         late_write.into_iter().for_each(|delay| self.repeat_traffic(delay));
         true
+    }
+
+    /// Loses the produce responses that `brokers` have created in this very instant. A real broker can crash between an append and its
+    /// response (`RequestChannel.sendResponse` only queues it), but a simulated one does both in one step.
+    fn lose_unsent_acks(&mut self, brokers: &[NodeId]) {
+        let world = &self.world;
+        let acks = world.messages().filter(|(_, request, response)| matches!(request, Request::Produce { .. }) && response.is_some());
+        let unsent = acks.map(|(flight, ..)| flight).filter(|flight| flight.sent_at == world.now && brokers.contains(&flight.from));
+        for (client, server) in BTreeSet::from_iter(unsent.map(|flight| (flight.to, flight.from))) {
+            let call = RequestSelector { client: self.world.node_name(client), server: self.world.node_name(server), nth: 1 };
+            _ = self.apply(&Command::Fault { fault: RequestFault::Lose(CallPart::Response), call: Some(call) });
+        }
     }
 
     /// Repeats the traffic after `delay`. For `key-order`, only its first records come then, and all of it later: a gap takes a batch that

@@ -94,6 +94,8 @@ type LatestReads = BTreeMap<(i32, Topic, Rc<str>), (u32, i32)>;
 #[derive(Clone, Debug, Default)]
 pub struct ClientAccounting {
     since: Micros,
+    /// The number of the fact that should come first, until one has come.
+    awaited_first_fact: Option<u64>,
     tallies: Tallies,
     audit: Audit,
     leaders: Leaders,
@@ -150,6 +152,7 @@ impl ClientAccounting {
     pub fn begin(world: &World) -> ClientAccounting {
         let mut account = ClientAccounting {
             since: world.now,
+            awaited_first_fact: Some(world.fact_count),
             audit: Audit::begin(world),
             leaders: Leaders::begin(world),
             outside: world.outside_clients().map(|(node, _)| *node).collect(),
@@ -196,6 +199,12 @@ impl ClientAccounting {
         for (node, share) in world.share_consumers().filter(|(node, _)| world.is_up(**node)) {
             account.join(*node, Some(&share.group));
             account.shared.push(share.group.clone());
+            for partition in share.topics.iter().flat_map(|topic| world.partitions(topic)) {
+                let shared = world.share_partition(&share.group, &partition).filter(|shared| shared.is_loaded);
+                let mut reader = ReaderProgress::new(world.now);
+                reader.next = shared.map(|shared| shared.records().last().map_or(shared.start_offset(), |record| record.offset + 1));
+                account.partition(world, &partition).readers.insert(ReportedClient::Group(share.group.clone()), reader);
+            }
         }
         let groups: Vec<Rc<str>> = account.groups.values().flatten().cloned().collect();
         for group in groups {
@@ -274,6 +283,9 @@ impl ClientAccounting {
     pub fn on_fact(&mut self, number: u64, entry: &TraceEntry) {
         let (at, node) = (entry.at, entry.node);
         let when = FactAt { at, fact: number };
+        if self.awaited_first_fact.take().is_some_and(|first| first < number) {
+            self.tallies.findings.add(Finding::BeginningDiscarded, 1, None);
+        }
         self.topic_ids.on_fact(&entry.fact);
         if let Fact::RecordsRead { partition, first_offset, records, .. } = &entry.fact
             && self.topic_ids.is_read_of_former_topic(&entry.fact)

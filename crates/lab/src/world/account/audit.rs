@@ -100,6 +100,8 @@ pub(super) struct Audit {
     last_trouble: u64,
     /// The external clients that have sent records. That another client loses a connection is no such reason.
     senders: BTreeSet<NodeId>,
+    /// The number of the fact with which each external client last lost its process or all of its connections.
+    last_exits: SortedMap<NodeId, u64>,
     /// The time of the latest decision to commit a transaction.
     last_commit_at: Micros,
     /// The number of the fact that began the latest transaction of each transactional id.
@@ -224,8 +226,9 @@ impl Audit {
                     when,
                 };
                 self.senders.insert(node);
-                let (last_trouble, records) = (self.last_trouble, &mut self.topic(partition).records);
-                digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble));
+                let (last_trouble, last_exit) = (self.last_trouble, self.last_exits.get(&node).copied().unwrap_or(0));
+                let records = &mut self.topic(partition).records;
+                digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble, last_exit));
                 self.producer_transactions.get_mut(&(node, transaction.clone()?))?.sent.push((partition.topic.clone(), digests.clone()));
             }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, digests, .. } => {
@@ -373,7 +376,9 @@ impl Audit {
                     .iter_mut()
                     .for_each(|(_, of)| of.acknowledged.retain(|(partition, _)| partition.topic != *topic));
             }
+            Fact::ProcessKilled => _ = self.last_exits.insert(node, when.fact),
             Fact::Disconnected => {
+                self.last_exits.insert(node, when.fact);
                 self.last_trouble = if self.senders.contains(&node) { when.fact } else { self.last_trouble };
                 for (_, of) in self.topics.iter_mut().flat_map(|(_, topic)| topic.partitions.iter_mut()) {
                     of.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));

@@ -115,6 +115,8 @@ pub enum Finding {
     HiddenWait,
     /// The longest time that a write or a commit of an external client may have taken, if it waited inside the client.
     HeldBack,
+    /// The recording begins with a stored world, so the earlier reads, writes and waits are not known.
+    BeginningDiscarded,
 }
 
 impl Finding {

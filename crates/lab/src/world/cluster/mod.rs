@@ -32,6 +32,7 @@ use crate::kafka::metadata::MetadataImage;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::TopicPartition;
+use crate::kafka::share::partition::SharePartition;
 use crate::kafka::timer::Timer;
 use crate::kafka::zookeeper::ZooKeeper;
 use crate::sim::network::{Flight, FlightBody, Network, NetworkDelivery, NetworkEvent};
@@ -291,6 +292,13 @@ impl Cluster {
             FlightBody::Response { request, response, .. } => Some((flight, &**request, Some(response))),
             FlightBody::Open | FlightBody::Accept | FlightBody::Refuse | FlightBody::Close => None,
         })
+    }
+
+    /// The state that the partition's leader keeps for a share group.
+    pub fn share_partition(&self, group: &str, partition: &TopicPartition) -> Option<&SharePartition> {
+        let leader = self.metadata()?.partition(partition)?.leader;
+        let partitions = &self.brokers.get(&leader)?.share.partitions;
+        partitions.iter().find(|(key, _)| *key.group == *group && key.partition == *partition).map(|(_, shared)| shared)
     }
 
     /// Whether a node's process is running. A paused process counts as running.

@@ -59,6 +59,8 @@ struct TrackedRecord {
     acknowledged_at: Option<Micros>,
     /// Whether the content stands for several records.
     is_ambiguous: bool,
+    /// Whether another producer or process has sent the record after its first attempt. That one may have had another order.
+    has_changed_producer: bool,
     copies: Vec<StoredCopy>,
 }
 
@@ -101,8 +103,9 @@ impl Records {
         self.insert(Identity::Simulated(record), RecordDigest::new(key.map(str::as_bytes), None).key, send);
     }
 
-    /// Handles a record of an external client. `last_trouble` is the number of the latest fact that gives a client a reason to send again.
-    pub(super) fn on_external_send(&mut self, digest: RecordDigest, send: Attempt, last_trouble: u64) {
+    /// Handles a record of an external client. `last_trouble` is the number of the latest fact that gives a client a reason to send again,
+    /// and `last_exit` that of the sender's latest exit or disconnect.
+    pub(super) fn on_external_send(&mut self, digest: RecordDigest, send: Attempt, last_trouble: u64, last_exit: u64) {
         let identity = Identity::Content(digest.content);
         self.unacknowledged.insert(identity);
         if send.is_transactional {
@@ -121,13 +124,25 @@ impl Records {
             self.sends += 1;
             (known.sequence, known.first) = (self.sends, send);
         }
+        // A client that retries after it has lost all connections keeps the timestamps.
+        let is_new_process = last_exit > known.first.when.fact && known.first.max_timestamp_ms != send.max_timestamp_ms;
+        known.has_changed_producer = is_new_process || !known.first.origin.may_be(send.origin);
         known.latest = send;
     }
 
     fn insert(&mut self, identity: Identity, key: u64, send: Attempt) {
         self.sends += 1;
         let (sequence, copies) = (self.sends, Vec::with_capacity(1));
-        let record = TrackedRecord { key, sequence, first: send, latest: send, acknowledged_at: None, is_ambiguous: false, copies };
+        let record = TrackedRecord {
+            key,
+            sequence,
+            first: send,
+            latest: send,
+            acknowledged_at: None,
+            is_ambiguous: false,
+            has_changed_producer: false,
+            copies,
+        };
         self.records.insert(identity, record);
     }
 
@@ -309,6 +324,6 @@ impl TrackedRecord {
     /// A record can be seen first although it is newer, if the first attempt of the other one was lost with its connection.
     fn is_known_to_precede(&self, other: &TrackedRecord) -> bool {
         let shares_origin = [self.first, self.latest].iter().any(|own| [other.first.origin, other.latest.origin].contains(&own.origin));
-        shares_origin && self.first.max_timestamp_ms <= other.first.max_timestamp_ms
+        shares_origin && !self.has_changed_producer && self.first.max_timestamp_ms <= other.first.max_timestamp_ms
     }
 }
