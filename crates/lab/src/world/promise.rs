@@ -71,9 +71,7 @@ impl Promise {
             _ => findings.count(*finding) > 0,
         };
         let first = |among: &[Finding]| among.iter().copied().find(is_found);
-        // A stored world still knows which records were lost.
-        let needs_history = !matches!(self, Promise::NothingLost | Promise::NothingReadLost | Promise::Answer { .. });
-        let unknown_past = first(&[Finding::BeginningDiscarded]).filter(|_| needs_history);
+        let unknown_past = first(&[Finding::BeginningDiscarded]).filter(|_| !matches!(self, Promise::Answer { .. }));
         let (outcome, finding) = match (first(harms), unknown_past.or(first(doubts))) {
             (Some(harm), _) => (Outcome::Broken, Some(harm)),
             (None, None) if checked > 0 => (Outcome::Kept, None),
