@@ -75,7 +75,8 @@ pub(super) const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "offset-reset",
         title: "an offset reset skips records",
-        fix: "Use auto.offset.reset=earliest, or none and handle the error. With latest, a group also skips the start of a new partition.",
+        fix: "Use auto.offset.reset=earliest, or none and handle the error. With latest, a group also skips the start of a new partition. \
+              No setting can read records that were deleted: keep them for longer than the consumer can lag.",
         fit: |signs| fit(signs.skipped, false),
     },
     Mistake {

@@ -16,6 +16,8 @@ use std::{fs, io};
 /// Settings that make failovers quick and the cluster cheap to simulate. Real brokers accept them too.
 const QUICK_SETTINGS: [(&str, &str); 2] = [("offsets.topic.num.partitions", "3"), ("transaction.state.log.num.partitions", "3")];
 const QUICK_SESSION: [(&str, &str); 2] = [("broker.session.timeout.ms", "1000"), ("broker.heartbeat.interval.ms", "200")];
+/// A killed broker can't start again before its session has expired.
+const QUICK_ZOOKEEPER_SESSION: [(&str, &str); 1] = [("zookeeper.session.timeout.ms", "2000")];
 
 /// Set by Ctrl-C and by a panic. All runs then stop their processes.
 pub(super) static IS_INTERRUPTED: AtomicBool = AtomicBool::new(false);
@@ -29,7 +31,8 @@ pub(super) fn with_quick_settings(scenario: &str) -> String {
     let quick = |line: &str| {
         let Ok(Some(Command::Cluster(mut cluster))) = Command::parse_line(line) else { return format!("{line}\n") };
         let is_unset = |(name, _): &(&str, &str)| cluster.configs.iter().all(|(given, _)| **given != **name);
-        let session = QUICK_SESSION.into_iter().filter(|_| QUICK_SESSION.iter().all(is_unset) && !cluster.profile.is_zookeeper());
+        let session: &[_] = if cluster.profile.is_zookeeper() { &QUICK_ZOOKEEPER_SESSION } else { &QUICK_SESSION };
+        let session = session.iter().copied().filter(|_| session.iter().all(is_unset));
         let added: Vec<_> = QUICK_SETTINGS.into_iter().filter(is_unset).chain(session).collect();
         cluster.configs.extend(added.into_iter().map(|(name, value)| (name.into(), value.into())));
         format!("{}\n", Command::Cluster(cluster))

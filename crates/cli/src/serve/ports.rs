@@ -1,9 +1,9 @@
-//! Manages one TCP port per broker. The port is open while the broker's process exists, so a killed broker refuses connections and a paused
-//! broker accepts them.
+//! Manages one TCP port per broker. A killed broker refuses connections until it has started again, and a paused broker accepts them.
 
 use super::connection;
 use super::live::ServerInput;
 use super::security::Security;
+use kafka_playground::kafka::broker::BrokerState;
 use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
 use std::collections::{BTreeMap, BTreeSet};
@@ -120,8 +120,10 @@ impl BrokerPorts {
 
     /// Opens and closes ports to match which brokers are running in `world`.
     pub(super) fn sync_with(&mut self, world: &World) -> io::Result<()> {
-        for id in world.brokers.keys() {
-            let is_open = !world.network.refuses(NodeId(*id));
+        for (id, broker) in world.brokers.iter() {
+            // Kafka opens its port at the end of startup (`SocketServer.enableRequestProcessing`). Clients must not get empty metadata.
+            let is_starting = world.is_up(NodeId(*id)) && broker.state == BrokerState::Starting && broker.image.brokers.is_empty();
+            let is_open = !world.network.refuses(NodeId(*id)) && !is_starting;
             let acceptor = || Acceptor { broker: *id, security: self.options.security.clone(), inputs: self.inputs.clone() };
             match self.ports.get_mut(id) {
                 Some(port) if port.listener.is_some() == is_open => {}

@@ -104,6 +104,18 @@ fn a_client_writes_and_reads_while_a_broker_dies() {
 }
 
 #[test]
+fn a_broker_that_is_still_starting_refuses_connections() {
+    // Why: it answered that there are no brokers, and librdkafka never connected again. On Kafka 3.9.1, the port is closed meanwhile.
+    let mut cluster = ServerProcess::start("starting", "cluster brokers=3 profile=3.9-zk\ntopic orders replicas=1,2,3\n");
+    assert!(TcpStream::connect(&cluster.bootstrap).is_ok());
+    for command in ["kill 1", "after 1ms start 1"] {
+        cluster.command(command);
+    }
+    sleep(Duration::from_secs(1));
+    assert!(TcpStream::connect(&cluster.bootstrap).is_err());
+}
+
+#[test]
 fn a_new_leader_of_several_partitions_is_listed_once() {
     // Why: Java clients collect NodeEndpoints into a map. A duplicate makes `poll()` throw, which would crash Kafka Streams in every
     // rolling restart.
