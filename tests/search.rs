@@ -444,6 +444,20 @@ fn a_rack_is_back_before_its_failure_is_judged() {
 }
 
 #[test]
+fn the_brokers_of_a_rack_fail_together() {
+    // Why: they failed one by one in the order of their ids. With the leader first, acks=1 never lost a record.
+    let scenario = "cluster brokers=3 racks=a,a,b\ntopic t replicas=1,2\nproducer p acks=1\nwait 2s\n";
+    let plan = OddsPlan { event: Disruption::RackOutage("a".into()), rate: Some(1) };
+    let mut odds = OddsSampler::new(scenario, &plan, Shard::ALL).expect("a plan");
+    while odds.outcomes().is_empty() {
+        odds.advance(100_000);
+    }
+    let kills = odds.outcomes()[0].scenario.lines().filter(|line| line.contains(" kill "));
+    let times = Vec::from_iter(kills.filter_map(|line| line.split([' ', '+']).next()));
+    assert!(times.len() == 2 && times[0] == times[1], "{times:?}");
+}
+
+#[test]
 fn the_page_counts_runs_and_opens_one_of_each_kind() {
     // Why: a count alone is not convincing. Users compare the settings, watch a run, and ask when the loss became inevitable.
     let scenario = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nwait 2s\n");

@@ -378,3 +378,12 @@ fn a_share_group_waits_from_the_start_of_a_failure() {
     let impact = outcome(&lab, BrokerFailure::default(), &[2]);
     assert!(seconds(&tally_of(&impact.report, "s").unread) >= 119, "{:?}", impact.report.clients);
 }
+
+#[test]
+fn a_row_is_marked_if_an_idle_partition_loses_its_leader() {
+    // Why: the row of its only broker looked like that of a harmless one.
+    let lab = run_scenario("cluster brokers=3\ntopic busy replicas=1,2\ntopic idle replicas=3\nproducer p\nrate p busy 5/s\nwait 5s\n");
+    let doubt = |broker| describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure { duration: None, ..Default::default() }, &[broker]));
+    assert_eq!(doubt(3).map(|doubt| doubt.text()).as_deref(), Some("Not tested: writes to idle-0, which has no traffic here."));
+    assert!(doubt(2).is_none());
+}

@@ -52,8 +52,9 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
     }
 }
 
-/// Says why a table row's number of lost records may be too low. Returns `None` if there is no such reason.
+/// Says why a table row may show too little harm. Returns `None` if there is no such reason.
 pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> {
+    let is_unwritten = |tally: &ClientStats| tally.longest_ack_wait.is_none();
     if let Some(example) = outcome.untested.first() {
         Some(say(
             lang,
@@ -68,6 +69,10 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.",
             &[],
         ))
+    } else if let Some(idle) = outcome.report.offline.iter().find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten))
+    {
+        let (en, ko) = ("Not tested: writes to %0, which has no traffic here.", "확인하지 못함: 여기서는 트래픽이 없는 %0에 쓰기.");
+        Some(say(lang, en, ko, &[Arg::Code(idle)]))
     } else {
         let (en, ko) =
             ("Not tested: the harm that may follow after the measurement.", "확인하지 못함: 측정이 끝난 뒤에 생길 수 있는 피해.");

@@ -597,7 +597,7 @@ words! {
     ComparedUpToHere "You have gone back in time, so later events are not included." "시간을 되감은 상태라 이후에 일어난 일은 포함하지 않았습니다.",
     CompareWholeRun "Compare the whole run" "실행 끝까지 비교하기",
     ChangeOneThing "Change one thing" "하나만 바꾸면",
-    ChangeOneThingLead "Each row repeats this run with one change. Click a row to see both runs side by side." "각 행은 한 가지만 바꿔 같은 실행을 반복한 결과입니다. 누르면 두 실행을 나란히 보여 줍니다.",
+    ChangeOneThingLead "Each row repeats this run with one change. Commands keep their times, so a change may help only by luck. Click a row to see both runs side by side." "각 행은 한 가지만 바꿔 같은 실행을 반복한 결과입니다. 명령의 시각은 그대로이므로 운이 좋아 피해가 없을 수도 있습니다. 누르면 두 실행을 나란히 보여 줍니다.",
     ChangeAnything "To try another change, type it in the console, for example: twin acks=0" "다른 변경은 콘솔에 입력하세요. 예: twin acks=0",
     ASetting "Settings" "설정",
     WhatYouDid "Commands" "실행한 명령",

@@ -25,7 +25,7 @@ pub const FORKS_PER_INSTANT: u64 = 20;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Disruption {
     RollingRestart,
-    /// All brokers of this rack are killed, and start again after a while.
+    /// All brokers of this rack are killed at once, and start again after a while.
     RackOutage(String),
 }
 
@@ -215,9 +215,15 @@ impl Trial {
         fork.rng = Rng::stream(number, "fork");
         fork.world.reseed(number);
         if !fork.is_done && fork.waits_for.is_none() {
-            fork.next_at = fork.world.now + fork.rng.up_to(MAX_OPERATOR_DELAY);
+            fork.schedule_next_command();
         }
         fork
+    }
+
+    /// Chooses when the operator acts next. The nodes of a rack fail in the same instant.
+    fn schedule_next_command(&mut self) {
+        let is_rack_failing = matches!(self.applied.last(), Some((_, Command::Kill { .. })));
+        self.next_at = self.world.now + if is_rack_failing { 0 } else { self.rng.up_to(MAX_OPERATOR_DELAY) };
     }
 
     /// Runs one simulation step or applies the next command. Returns `false` once the run is over.
@@ -227,7 +233,7 @@ impl Trial {
                 return self.world.step() && self.update_lost_at(lost_before);
             }
             self.waits_for = None;
-            self.next_at = self.world.now + self.rng.up_to(MAX_OPERATOR_DELAY);
+            self.schedule_next_command();
         }
         if self.world.next_at().is_some_and(|next| next <= self.next_at) {
             return self.world.step() && self.update_lost_at(lost_before);
