@@ -121,8 +121,8 @@ impl BrokerPorts {
     /// Opens and closes ports to match which brokers are running in `world`.
     pub(super) fn sync_with(&mut self, world: &World) -> io::Result<()> {
         for (id, broker) in world.brokers.iter() {
-            // Kafka opens its port at the end of startup (`SocketServer.enableRequestProcessing`). Clients must not get empty metadata.
-            let is_starting = world.is_up(NodeId(*id)) && broker.state == BrokerState::Starting && broker.image.brokers.is_empty();
+            // Kafka opens its port at the end of startup (`SocketServer.enableRequestProcessing`). Until then, its metadata is incomplete.
+            let is_starting = world.is_up(NodeId(*id)) && broker.state == BrokerState::Starting;
             let is_open = !world.network.refuses(NodeId(*id)) && !is_starting;
             let acceptor = || Acceptor { broker: *id, security: self.options.security.clone(), inputs: self.inputs.clone() };
             match self.ports.get_mut(id) {
