@@ -86,6 +86,11 @@ fn a_promise_that_was_not_tested_is_no_pass() {
     // With some faults, no record is acknowledged.
     let (code, said) = explore("nothing-lost");
     assert!(code == Some(2) && said.contains("Not tested (promise nothing-lost): ") && said.contains("Passed: "), "{said}");
+    // A test that also fails, but too rarely for a finding, must not hide that.
+    _ = fs::remove_dir_all(folder.join("kafka-findings"));
+    let fails_once = "sh write app && exit 0; mkdir failed 2>/dev/null && exit 1; exit 0";
+    let (code, said) = run(&folder, "explore,promise.txt,--jobs,1,--faults,1", fails_once);
+    assert!(code == Some(2) && !said.contains("Unclear"), "{said}");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Tries the plans on several threads. A run that does harm is repeated and shrunk before the exploration goes on.
 
-use super::judge::{Harm, Verdict};
+use super::judge::{Doubt, Harm, Verdict};
 use super::plan::Plan;
 use super::runner::{IS_INTERRUPTED, Runner, is_interrupted};
 use std::collections::{BTreeMap, VecDeque};
@@ -46,10 +46,7 @@ pub(super) enum PlanResult {
         reason: String,
         output: String,
     },
-    NotTested {
-        promise: String,
-        output: String,
-    },
+    NotTested(Doubt),
     NotStruck(String),
     LeftOut(String),
 }
@@ -114,7 +111,7 @@ impl<'a> Driver<'a> {
             Verdict::Passed => PlanResult::Passed,
             Verdict::NotStruck(reason) => PlanResult::NotStruck(reason),
             Verdict::Unclear { reason, output } => PlanResult::Unclear { reason: reason.to_owned(), output },
-            Verdict::NotTested { promise, output } => PlanResult::NotTested { promise, output },
+            Verdict::NotTested(doubt) => PlanResult::NotTested(doubt),
             Verdict::Cancelled if is_interrupted() => PlanResult::LeftOut("the exploration was stopped".to_owned()),
             Verdict::Cancelled => PlanResult::LeftOut("the time limit was reached".to_owned()),
             Verdict::NoProcess(reason) => {
@@ -132,13 +129,13 @@ impl<'a> Driver<'a> {
             return PlanResult::SameCause(known.to_owned());
         }
         eprintln!("The run with the fault {} did harm. Repeating it to confirm that", plan.name);
-        let mut finding = self.repeat(plan.clone(), harm);
+        let (mut finding, doubt) = self.repeat(plan.clone(), harm);
         if finding.harmful_runs < MIN_HARMFUL_RUNS && (is_interrupted() || finding.harm.broken.is_empty()) {
             let reason = match is_interrupted() {
                 true => "the run failed, but the exploration was stopped before that was repeated".to_owned(),
                 false => format!("the test failed in only {} of {RUNS_PER_FINDING} runs", finding.harmful_runs),
             };
-            return PlanResult::Unclear { reason, output: finding.harm.output };
+            return doubt.map_or(PlanResult::Unclear { reason, output: finding.harm.output }, PlanResult::NotTested);
         }
         while let Some(simpler) = self.shrink(&finding) {
             finding = simpler;
@@ -148,30 +145,34 @@ impl<'a> Driver<'a> {
         PlanResult::Found(Box::new(finding))
     }
 
-    /// Runs the plans at once, and returns the harm of each. The time limit does not apply, so that a finding is not lost to it.
-    fn harms(&self, plans: &[Plan]) -> Vec<Option<Harm>> {
-        let harm = |plan| {
+    /// Runs the plans at once, and returns the verdict on each. The time limit does not apply, so that a finding is not lost to it.
+    fn verdicts(&self, plans: &[Plan]) -> Vec<Verdict> {
+        let verdict = |plan| {
             let _guard = InterruptOnPanic;
-            if let Verdict::Harm(harm) = self.runner.try_plan(plan, None) { Some(*harm) } else { None }
+            self.runner.try_plan(plan, None)
         };
         thread::scope(|scope| {
-            let threads: Vec<_> = plans.iter().map(|plan| scope.spawn(move || harm(plan))).collect();
-            threads.into_iter().map(|thread| thread.join().ok().flatten()).collect()
+            let threads: Vec<_> = plans.iter().map(|plan| scope.spawn(move || verdict(plan))).collect();
+            threads.into_iter().map(|thread| thread.join().unwrap_or(Verdict::Cancelled)).collect()
         })
     }
 
-    fn repeat(&self, plan: Plan, harm: Harm) -> Finding {
-        let again = self.harms(&vec![plan.clone(); RUNS_PER_FINDING - 1]);
-        let all: Vec<&Harm> = again.iter().flatten().chain([&harm]).collect();
+    /// Repeats a plan that did harm. Also returns the first promise that any of its runs left in doubt.
+    fn repeat(&self, plan: Plan, harm: Harm) -> (Finding, Option<Doubt>) {
+        let again = self.verdicts(&vec![plan.clone(); RUNS_PER_FINDING - 1]);
+        let all: Vec<&Harm> = [&harm].into_iter().chain(again.iter().filter_map(Verdict::harm)).collect();
         let is_idle = |line: &String| all.iter().all(|harm| harm.idle_lines.contains(line));
-        Finding { plan: plan.without(is_idle), harmful_runs: all.len(), harm: harm.clone() }
+        // A broken promise counts even if it comes only once.
+        let shown = all.iter().copied().find(|harm| all.len() < MIN_HARMFUL_RUNS && !harm.broken.is_empty()).unwrap_or(&harm);
+        let doubt = harm.doubt.as_ref().or_else(|| again.iter().find_map(Verdict::doubt));
+        (Finding { plan: plan.without(is_idle), harmful_runs: all.len(), harm: shown.clone() }, doubt.cloned())
     }
 
     /// Returns the finding with one line less, if that does the same harm as reliably.
     fn shrink(&self, finding: &Finding) -> Option<Finding> {
         let simpler = finding.plan.simpler();
-        let harmful = self.harms(&simpler).into_iter().zip(simpler).filter_map(|(harm, plan)| Some((plan, harm?)));
-        let mut same = harmful.filter(|(plan, harm)| cause(plan, harm) == finding.cause()).map(|(plan, harm)| self.repeat(plan, harm));
+        let harmful = self.verdicts(&simpler).into_iter().zip(simpler).filter_map(|(verdict, plan)| Some((plan, verdict.harm()?.clone())));
+        let mut same = harmful.filter(|(plan, harm)| cause(plan, harm) == finding.cause()).map(|(plan, harm)| self.repeat(plan, harm).0);
         same.find(|simpler| simpler.harmful_runs >= finding.harmful_runs)
     }
 }

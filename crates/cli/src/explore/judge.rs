@@ -36,14 +36,28 @@ pub(super) enum Verdict {
         reason: &'static str,
         output: String,
     },
-    /// The test passed, but `serve` would fail the run, because this promise was not tested. The output ends with the report.
-    NotTested {
-        promise: String,
-        output: String,
-    },
+    NotTested(Doubt),
     Harm(Box<Harm>),
     /// The run was stopped because the exploration ended.
     Cancelled,
+}
+
+impl Verdict {
+    pub(super) fn harm(&self) -> Option<&Harm> {
+        if let Verdict::Harm(harm) = self { Some(harm) } else { None }
+    }
+
+    pub(super) fn doubt(&self) -> Option<&Doubt> {
+        if let Verdict::NotTested(doubt) = self { Some(doubt) } else { self.harm()?.doubt.as_ref() }
+    }
+}
+
+/// A promise that was not tested, so that `serve` would fail the run whatever the test says.
+#[derive(Clone)]
+pub(super) struct Doubt {
+    pub(super) promise: String,
+    /// The test's output, followed by the report.
+    pub(super) output: String,
 }
 
 /// What went wrong in a run.
@@ -52,6 +66,7 @@ pub(super) struct Harm {
     pub(super) failure: Option<String>,
     /// The broken promises, each with its evidence.
     pub(super) broken: Vec<String>,
+    pub(super) doubt: Option<Doubt>,
     pub(super) timeline: Vec<String>,
     pub(super) hints: Vec<String>,
     pub(super) mistakes: Vec<&'static Mistake>,
@@ -90,20 +105,21 @@ impl Judge<'_> {
         }
         let (broken, of_spared): (Vec<_>, Vec<_>) =
             test.review.verdicts.iter().filter(|of| of.outcome == Outcome::Broken).partition(|verdict| !self.harms_only_spared(verdict));
+        let doubt = test.review.verdicts.iter().find(|of| of.outcome == Outcome::NotTested && test.review.fails_run(of)).map(|of| Doubt {
+            promise: of.promise.to_string(),
+            output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None)),
+        });
         if broken.is_empty() {
             if test.failure.is_none() {
-                let mut doubts = test.review.verdicts.iter().filter(|of| of.outcome == Outcome::NotTested && test.review.fails_run(of));
-                let Some(doubt) = doubts.next() else { return Verdict::Passed };
-                let output = format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None));
-                return Verdict::NotTested { promise: doubt.promise.to_string(), output };
+                return doubt.map_or(Verdict::Passed, Verdict::NotTested);
             }
             let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
             if ended.next_back().is_some_and(|gone| !self.has_reconnected(gone)) {
                 let reason = "the application did not connect again after it was ended; if nothing restarts it, see --app";
-                return Verdict::Unclear { reason, output };
+                return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
             if let Some(reason) = self.excuse().or((!of_spared.is_empty()).then_some("the fault harmed the test's own clients")) {
-                return Verdict::Unclear { reason, output };
+                return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
         }
         let (signs, name) = (self.signs(), |node| test.world.name(node));
@@ -114,6 +130,7 @@ impl Judge<'_> {
         Verdict::Harm(Box::new(Harm {
             failure: test.failure.clone(),
             broken: broken.iter().map(describe).collect(),
+            doubt,
             timeline: self.timeline(),
             hints: self.hints(&signs, &broken),
             mistakes: diagnose(&signs, &self.plan.exposes),

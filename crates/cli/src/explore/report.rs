@@ -1,6 +1,7 @@
 //! Reports an exploration: each finding as text and as a folder of files, and all results as a summary, as JSON and as JUnit XML.
 
 use super::driver::{Finding, PlanResult, RUNS_PER_FINDING};
+use super::judge::Doubt;
 use super::plan::Plan;
 use super::runner::{Runner, is_interrupted};
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, report};
@@ -36,7 +37,7 @@ impl Report<'_> {
             writeln!(out, "\nFinding {}: {text}", self.findings.len() + 1).and_then(|()| out.flush())?;
             self.save(finding, &text)?;
             self.findings.insert(finding.cause().to_owned(), (text, elapsed));
-        } else if let PlanResult::Unclear { output, .. } | PlanResult::NotTested { output, .. } = &result {
+        } else if let PlanResult::Unclear { output, .. } | PlanResult::NotTested(Doubt { output, .. }) = &result {
             save_files(&self.folder.join(UNCLEAR_FOLDER).join(&plan.name), &[("faults", &self.fault_file(&plan)), ("output", output)])?;
         }
         self.results.push((plan, result));
@@ -174,7 +175,7 @@ impl Report<'_> {
             let mut status = match result {
                 PlanResult::Passed => TestCaseStatus::success(),
                 PlanResult::Found(_) | PlanResult::SameCause(_) => TestCaseStatus::non_success(NonSuccessKind::Failure),
-                PlanResult::NotTested { .. } => TestCaseStatus::non_success(NonSuccessKind::Error),
+                PlanResult::NotTested(_) => TestCaseStatus::non_success(NonSuccessKind::Error),
                 _ => TestCaseStatus::skipped(),
             };
             status.set_type(kind).set_message(reason).set_description(self.findings.get(reason).map_or(reason, |(text, _)| text));
@@ -200,7 +201,7 @@ fn label(result: &PlanResult) -> (&'static str, &str) {
         PlanResult::Found(finding) => ("finding", finding.cause()),
         PlanResult::SameCause(cause) => ("finding", cause),
         PlanResult::Unclear { reason, .. } => ("unclear", reason),
-        PlanResult::NotTested { promise, .. } => ("not tested", promise),
+        PlanResult::NotTested(Doubt { promise, .. }) => ("not tested", promise),
         PlanResult::NotStruck(reason) => ("not struck", reason),
         PlanResult::LeftOut(reason) => ("left out", reason),
     }
