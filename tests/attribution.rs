@@ -445,3 +445,9 @@ fn a_restarted_application_may_send_its_records_in_another_order() {
     // Why: the batch of a killed process was never stored. Its successor read the input partitions in another order, and was blamed for it.
     assert_verdict(include_str!("runs/restart-in-another-order.txt"), "key-order", (Kept, None));
 }
+
+#[test]
+fn a_lost_record_may_not_have_left_the_buffer_of_its_consumer() {
+    // Why: KafkaJS fetched two records and rejoined before it delivered them. They were lost then, but `read-all` was kept.
+    assert_verdict(include_str!("runs/fetched-and-lost.txt"), "read-all", (NotTested, Some(Finding::FetchedAndLost)));
+}

@@ -444,6 +444,16 @@ fn a_rack_is_back_before_its_failure_is_judged() {
 }
 
 #[test]
+fn the_odds_are_measured_on_a_topic_that_the_disruption_can_harm() {
+    // Why: the producer wrote to a leftover topic with one replica, or to one in other racks, so no run lost a record.
+    let scenario = "cluster brokers=3 racks=a,b,c\ntopic leftover replicas=2\ntopic orders replicas=1,3\n\
+        topic payments replicas=2,3,1\nproducer p\n";
+    let player = Player::open(scenario).expect("a scenario");
+    let topic = |event| OddsPlan { event, rate: Some(1) }.streams(player.lab.world())[0].1.to_string();
+    assert_eq!([Disruption::RollingRestart, Disruption::RackOutage("b".into())].map(topic), ["orders", "payments"]);
+}
+
+#[test]
 fn the_brokers_of_a_rack_fail_together() {
     // Why: they failed one by one in the order of their ids. With the leader first, acks=1 never lost a record.
     let scenario = "cluster brokers=3 racks=a,a,b\ntopic t replicas=1,2\nproducer p acks=1\nwait 2s\n";

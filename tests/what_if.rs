@@ -387,3 +387,12 @@ fn a_row_is_marked_if_an_idle_partition_loses_its_leader() {
     assert_eq!(doubt(3).map(|doubt| doubt.text()).as_deref(), Some("Not tested: writes to idle-0, which has no traffic here."));
     assert!(doubt(2).is_none());
 }
+
+#[test]
+fn the_assumed_traffic_avoids_a_topic_that_is_already_offline() {
+    // Why: every broker was blamed for an outage that none of them had caused.
+    let lab = run_scenario("cluster brokers=3\ntopic orders replicas=2,3\ntopic test replicas=1\nproducer p\nkill 1\nwait 15s\n");
+    let table = WhatIfTable::with_traffic(lab.world(), BrokerFailure::default());
+    assert!(table.assumed[0].to_string().starts_with("rate p orders "), "{}", table.assumed[0]);
+    assert_eq!(table.stopped_brokers(), [1]);
+}

@@ -63,7 +63,7 @@ pub use time::{
 };
 pub use waiting::describe_wait_reason;
 pub use what_if::{
-    describe_assumed_traffic, describe_controllers_elsewhere, describe_loss_doubt, describe_measured_duration,
+    describe_assumed_traffic, describe_controllers_elsewhere, describe_loss_doubt, describe_measured_duration, describe_stopped_brokers,
     describe_untested_transactions, failing_brokers_label, failure_duration_label, inject_failure_label, partition_impact,
     rows_measured_label, table_time_label, what_if_caption,
 };

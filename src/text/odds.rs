@@ -30,8 +30,8 @@ pub fn describe_conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &s
         _ if senders.is_empty() => Rich::plain(Word::NobodySends.of(lang)),
         Some(rate) => {
             let (en, ko) = (
-                "Traffic: %1 records a second from %0, with 26 different keys.",
-                "%0|이 키 26개를 번갈아 쓰며 레코드를 초당 %1개 보냅니다.",
+                "Traffic: %1 records a second from %0, with 26 different keys. No other topic is tested.",
+                "트래픽: %0에서 키 26개를 번갈아 쓰며 레코드를 초당 %1개 보냅니다. 다른 토픽은 시험하지 않습니다.",
             );
             say(lang, en, ko, &[Arg::Name(&senders), Arg::Text(&rate)])
         }

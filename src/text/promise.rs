@@ -229,6 +229,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 rejoined without a committed offset, and went on after %1. The cluster can't see whether it had processed what it had fetched until then.",
             "그룹 %3|이 커밋한 오프셋 없이 다시 참여해 %1 다음부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
         ),
+        Finding::FetchedAndLost => (
+            "Group %3 fetched %1 before it was lost, and has also gone back. The cluster can't see whether the application got that record.",
+            "그룹 %3|은 %1|을 유실되기 전에 가져갔고, 이전 위치로 되돌아간 적도 있습니다. 애플리케이션이 그 레코드를 받았는지 클러스터는 알 수 없습니다.",
+        ),
         Finding::PlainCommit => (
             "Group %3 committed past %1 outside of a transaction, as `enable.auto.commit` does. That input may have had no effect.",
             "그룹 %3|이 `enable.auto.commit`처럼 트랜잭션 밖에서 %1 다음으로 커밋했습니다. 그 입력은 반영되지 않았을 수 있습니다.",

@@ -90,9 +90,18 @@ pub fn describe_assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich 
     say(
         lang,
         "No producer is sending now, so the table assumes %1 records a second from %0, and the failure two seconds later. ▶ also starts that traffic.",
-        "지금은 계속 보내는 프로듀서가 없어, %0|이 레코드를 초당 %1개 보내기 시작하고 2초 뒤에 장애가 난다고 가정했습니다. ▶를 누르면 이 트래픽도 시작됩니다.",
+        "지금은 계속 보내는 프로듀서가 없어, %0에서 레코드를 초당 %1개 보내기 시작하고 2초 뒤에 장애가 난다고 가정했습니다. ▶를 누르면 이 트래픽도 시작됩니다.",
         &[Arg::Name(&producers), Arg::Text(&rate)],
     )
+}
+
+/// Says how the table treats brokers that are down before its failures begin. Returns `None` if there are none.
+pub fn describe_stopped_brokers(lang: Lang, brokers: &[i32]) -> Option<Rich> {
+    let (en, ko) = (
+        "Already down: %0. Every row includes the effects of that. When a failure ends, these brokers start again too, which can do harm of its own.",
+        "이미 중단된 브로커: %0. 모든 행에 그 영향이 포함됩니다. 장애가 끝나면 이 브로커도 다시 시작되며, 그 때문에 피해가 생길 수도 있습니다.",
+    );
+    (!brokers.is_empty()).then(|| say(lang, en, ko, &[Arg::Name(&broker_names(lang, brokers))]))
 }
 
 /// Says that the table does not run the transactions of these producers.

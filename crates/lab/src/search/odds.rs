@@ -3,16 +3,17 @@
 
 use super::SearchError;
 use super::report::Shard;
-use super::traffic::{stream_commands, user_topics};
+use super::traffic::{stream_commands, streaming_producers, user_topics};
 use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::sim::rng::Rng;
-use crate::sim::{EPOCH, Micros, SECOND};
+use crate::sim::{EPOCH, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::apply::CommandId;
 use crate::world::command::{Command, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write;
+use std::rc::Rc;
 
 /// The maximum random delay before the operator issues the next command.
 const MAX_OPERATOR_DELAY: Micros = SECOND;
@@ -41,13 +42,23 @@ impl OddsPlan {
     /// A rolling restart with the clients' current load.
     pub const RESTART: OddsPlan = OddsPlan { event: Disruption::RollingRestart, rate: None };
 
+    /// The producers that send at the plan's `rate`, each with its topic. A disruption keeps all disks, so it can lose a record only by
+    /// changing the leader of a partition.
+    pub fn streams(&self, world: &World) -> Vec<(Rc<str>, Rc<str>)> {
+        let fails = |id: &i32| match &self.event {
+            Disruption::RollingRestart => true,
+            Disruption::RackOutage(rack) => world.rack_of(NodeId(*id)).as_deref() == Some(rack),
+        };
+        streaming_producers(world, |replicas| replicas.len() > 1 && replicas.iter().any(fails))
+    }
+
     fn routine(&self, world: &World) -> Routine {
         let event = match &self.event {
             Disruption::RollingRestart => Routine::rolling_restart(world, &Vec::new()),
             Disruption::RackOutage(rack) => Routine::rack_outage(world, rack, DEFAULT_OUTAGE_DURATION)
                 .then([Command::Wait { duration: DEFAULT_OUTAGE_DURATION }].into()),
         };
-        self.rate.into_iter().flat_map(|count| stream_commands(world, count)).collect::<Routine>().then(event)
+        self.rate.into_iter().flat_map(|count| stream_commands(self.streams(world), count)).collect::<Routine>().then(event)
     }
 }
 

@@ -24,26 +24,30 @@ const MAX_PARTITIONS_PER_PRODUCER: usize = 6;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
 const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
 
-/// Returns one `rate` command for each of the [`streaming_producers`]. Each producer sends `count` records per second, spread over the
+/// Returns one `rate` command for each pair of a producer and a topic. Each producer sends `count` records per second, spread over the
 /// partitions of its topic.
-pub fn stream_commands(world: &World, count: u32) -> Vec<Command> {
+pub fn stream_commands(streams: Vec<(Rc<str>, Rc<str>)>, count: u32) -> Vec<Command> {
     let stream = |(producer, topic)| {
         let send = SendSpec { topic, partition: None, key: Some(STREAM_KEYS.into()), value: None, count: None };
         Command::Rate { producer, rate: Rate { count, per: SECOND }, send }
     };
-    streaming_producers(world).into_iter().map(stream).collect()
+    streams.into_iter().map(stream).collect()
 }
 
 /// Returns one running producer for each `acks` value, with the topic of its latest record. A producer that has sent nothing gets the topic
-/// with the smallest ISR. Transactional producers are left out, because a stream does not begin or commit transactions.
-pub fn streaming_producers(world: &World) -> Vec<(Rc<str>, Rc<str>)> {
-    let smallest_isr = |topic: &&Rc<str>| Some(world.metadata()?.topics.get(*topic)?.partitions.iter().map(|state| state.isr.len()).min());
+/// with the smallest ISR, if possible among those with a partition whose replicas satisfy `is_at_risk`. Transactional producers are left
+/// out, because a stream does not begin or commit transactions.
+pub fn streaming_producers(world: &World, is_at_risk: impl Fn(&[i32]) -> bool) -> Vec<(Rc<str>, Rc<str>)> {
+    let rank = |topic: &&Rc<str>| {
+        let partitions = &world.metadata()?.topics.get(*topic)?.partitions;
+        Some((!partitions.iter().any(|state| is_at_risk(&state.replicas)), partitions.iter().map(|state| state.isr.len()).min()))
+    };
     let mut known = BTreeSet::new();
     let can_stream = |node: &NodeId, producer: &ProducerNode| world.is_up(*node) && producer.client.config().transactional_id.is_none();
     let running = world.producers().filter(|(node, producer)| can_stream(node, producer) && known.insert(producer.client.config().acks));
     let with_topic = |(node, producer): (&NodeId, &ProducerNode)| {
         let latest = world.ledger.recent_sends(*node).next_back().map(|sent| &sent.partition.topic);
-        Some((producer.name.clone(), latest.or_else(|| user_topics(world).min_by_key(smallest_isr))?.clone()))
+        Some((producer.name.clone(), latest.or_else(|| user_topics(world).min_by_key(rank))?.clone()))
     };
     running.filter_map(with_topic).collect()
 }
@@ -188,7 +192,7 @@ pub fn writes(commands: &[Command]) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
 /// Whether a fault could lose data: acknowledged records exist, or a producer will write during the search.
 pub fn has_something_to_lose(world: &World) -> bool {
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
-    !streaming_producers(world).is_empty()
+    !streaming_producers(world, |_| true).is_empty()
         || !transactional_producers(world).is_empty()
         || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.ledger.acknowledged_count(&partition) > 0)
 }

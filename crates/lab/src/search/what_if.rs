@@ -2,7 +2,7 @@
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
 use super::durations;
-use super::traffic::{has_stream, stream_commands, user_topics};
+use super::traffic::{has_stream, stream_commands, streaming_producers, user_topics};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
@@ -291,13 +291,20 @@ impl WhatIfTable {
 
     /// Like [`WhatIfTable::new`], but if no producer sends continuously, they start to, and the failures begin two seconds later.
     pub fn with_traffic(world: &World, failure: BrokerFailure) -> WhatIfTable {
-        let mut assumed = if has_stream(world) { Vec::new() } else { stream_commands(world, ASSUMED_RECORDS_PER_SECOND) };
+        let is_online = |replicas: &[i32]| replicas.iter().any(|id| world.is_up(NodeId(*id)));
+        let mut assumed =
+            if has_stream(world) { Vec::new() } else { stream_commands(streaming_producers(world, is_online), ASSUMED_RECORDS_PER_SECOND) };
         let mut base = world.clone();
         assumed.retain(|stream| base.apply(stream).is_ok());
         while !assumed.is_empty() && base.step_until(world.now + ASSUMED_LEAD) {
             base.drain_facts();
         }
         WhatIfTable { assumed, start_time: world.now, ..WhatIfTable::new(Rc::new(base), failure) }
+    }
+
+    /// The brokers that are down before the failures begin.
+    pub fn stopped_brokers(&self) -> Vec<i32> {
+        self.base.member_brokers().filter(|id| !self.base.is_up(NodeId(*id))).collect()
     }
 
     /// The instant of the run for which the table was made.

@@ -105,7 +105,10 @@ impl Promise {
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated, F::DivergedReplicas]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
-            Promise::ReadAll => (&[F::Skipped], &[F::PossibleSkip, F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart]),
+            Promise::ReadAll => (
+                &[F::Skipped],
+                &[F::PossibleSkip, F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart, F::FetchedAndLost],
+            ),
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
             Promise::EffectOnce => (
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],

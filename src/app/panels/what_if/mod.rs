@@ -132,8 +132,10 @@ impl WhatIfState {
             Some(_) => text::format_list(row.nodes()),
             None => row.brokers.iter().map(rack_of).collect(),
         };
-        let senders =
-            table.assumed.iter().filter_map(|stream| if let Command::Rate { producer, .. } = stream { Some(producer) } else { None });
+        let senders = table.assumed.iter().filter_map(|stream| match stream {
+            Command::Rate { producer, send, .. } => Some(format!("{producer} ({})", send.topic)),
+            _ => None,
+        });
         let transactional = transactional_producers(player.lab.world());
         let view = WhatIfView {
             at: format_run_time(table.start_time()).into(),
@@ -144,6 +146,7 @@ impl WhatIfState {
             has_pairs: self.has_pairs,
             assumed: (!table.assumed.is_empty())
                 .then(|| text::describe_assumed_traffic(lang, &text::format_list(senders), ASSUMED_RECORDS_PER_SECOND)),
+            stopped: text::describe_stopped_brokers(lang, &table.stopped_brokers()),
             untested: (!transactional.is_empty()).then(|| text::describe_untested_transactions(lang, &text::format_list(transactional))),
             is_empty: !has_something_to_lose(player.lab.world()),
             has_outside: player.lab.world().clients.values().any(|client| matches!(client, ClientNode::Outside(_))),

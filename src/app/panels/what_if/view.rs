@@ -35,6 +35,8 @@ pub(crate) struct WhatIfView {
     pub(crate) assumed: Option<Rich>,
     /// A sentence about the transactional producers, if there are any.
     pub(crate) untested: Option<Rich>,
+    /// The note on the brokers that are already down.
+    pub(crate) stopped: Option<Rich>,
     /// Whether external applications have connected. The "What if" simulations can't include them.
     pub(crate) has_outside: bool,
     /// Whether there is nothing to lose: no client writes, and no records exist.
@@ -70,8 +72,8 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             if let Some(assumed) = &view.assumed {
                 <p class="dim">{ rich(assumed) }</p>
             }
-            if let Some(untested) = &view.untested {
-                <p class="note">{ rich(untested) }</p>
+            for note in view.stopped.iter().chain(&view.untested) {
+                <p class="note">{ rich(note) }</p>
             }
             if view.has_outside {
                 <p class="note">{ ui.translate(Word::WhatIfOutside) }</p>

@@ -81,6 +81,8 @@ pub enum Finding {
     Unread,
     /// An external group that had never committed began anew, and did not go back to the records that it had fetched.
     FetchedBeforeRestart,
+    /// An external group that has gone back had fetched acknowledged records that are lost.
+    FetchedAndLost,
     /// A consumer has never had a position in partitions that it subscribes to and that have records.
     NeverStarted,
     /// Acknowledged records belong to a transaction that is still open.

@@ -19,7 +19,7 @@ use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::job::{JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, TrialOutcome};
 use kafka_playground::search::schedule::ReportedRun;
-use kafka_playground::search::traffic::{has_stream, streaming_producers};
+use kafka_playground::search::traffic::has_stream;
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Lang;
 use kafka_playground::text::odds::{chart_title, describe_result, point_of_no_return_caption, point_of_no_return_label, run_name};
@@ -132,7 +132,7 @@ impl OddsState {
         self.job = Some(OddsJob {
             at: format_run_time(lab.now()),
             commands: lab.applied_count(),
-            senders: sender_names(lab.world()),
+            senders: sender_names(&self.plan, lab.world()),
             counts: Rc::default(),
             is_running: self.worker.is_some(),
             has_worker_failed: self.worker.is_none(),
@@ -186,7 +186,7 @@ impl OddsState {
                 has_stream,
                 plan: self.plan.clone(),
                 events: [Disruption::RollingRestart].into_iter().chain(racks).collect(),
-                senders: sender_names(world),
+                senders: sender_names(&self.plan, world),
                 refused: self.error.as_ref().map(|why| lang.select(why).to_owned().into()),
                 answer: self.job.as_ref().map(OddsJob::result_view),
             }
@@ -287,9 +287,10 @@ impl FoundRun {
     }
 }
 
-/// The names of the producers that send in the runs, separated by commas.
-fn sender_names(world: &World) -> Rc<str> {
-    streaming_producers(world).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
+/// The producers that send in the runs, each with its topic if the plan chooses it: `p1 (orders), p2 (payments)`.
+fn sender_names(plan: &OddsPlan, world: &World) -> Rc<str> {
+    let name = |(producer, topic): (Rc<str>, _)| if plan.rate.is_some() { format!("{producer} ({topic})") } else { producer.to_string() };
+    plan.streams(world).into_iter().map(name).collect::<Vec<_>>().join(", ").into()
 }
 
 /// Charts the cumulative number of runs that lost a record, up to the end of the displayed run.

@@ -387,6 +387,11 @@ impl<'a> Fates<'a> {
         if !behind.is_empty() && !is_in_flight && !has_unsubscribed(world, group, &partition.topic) {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
         }
+        // A client drops the records in its buffer when it goes back, and can't fetch them again once they are lost.
+        if !progress.rewinds.is_empty() && progress.members.iter().any(|member| summary.is_external(*member)) {
+            let lost = from_start(&self.losses.acknowledged).intersection(&progress.read);
+            summary.tallies.findings.add(Finding::FetchedAndLost, lost.len(), case(&lost, &|_| None));
+        }
         if let Some(offset) = progress.fetched_before_restart {
             let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
             summary.tallies.findings.add(Finding::FetchedBeforeRestart, 1, Some(case));
