@@ -36,7 +36,7 @@ pub fn format_duration_us(lang: Lang, us: i64) -> String {
     }
 }
 
-/// Like `format_duration_us`, but stays with seconds, in which timeouts are known: `150 s`.
+/// Like `format_duration_us`, but shows whole seconds instead of minutes: `150 s`.
 pub(super) fn format_exact_duration(lang: Lang, us: i64) -> String {
     if us < 100_000_000 { format_duration_us(lang, us) } else { format!("{}{}", us / 1_000_000, lang.pick(" s", "초")) }
 }

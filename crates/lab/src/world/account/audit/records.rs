@@ -59,7 +59,7 @@ struct TrackedRecord {
     acknowledged_at: Option<Micros>,
     /// Whether the content stands for several records.
     is_ambiguous: bool,
-    /// Whether another producer or process has sent the record after its first attempt. That one may have had another order.
+    /// Whether another producer or process has sent the record after its first attempt. It may send in a different order.
     has_changed_producer: bool,
     copies: Vec<StoredCopy>,
 }
