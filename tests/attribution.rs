@@ -443,11 +443,33 @@ fn a_second_omission_does_not_hide_the_first() {
 #[test]
 fn a_restarted_application_may_send_its_records_in_another_order() {
     // Why: the batch of a killed process was never stored. Its successor read the input partitions in another order, and was blamed for it.
-    assert_verdict(include_str!("runs/restart-in-another-order.txt"), "key-order", (Kept, None));
+    assert_verdict(include_str!("runs/restart-in-another-order.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
 }
 
 #[test]
 fn a_lost_record_may_not_have_left_the_buffer_of_its_consumer() {
     // Why: KafkaJS fetched two records and rejoined before it delivered them. They were lost then, but `read-all` was kept.
     assert_verdict(include_str!("runs/fetched-and-lost.txt"), "read-all", (NotTested, Some(Finding::FetchedAndLost)));
+}
+
+#[test]
+fn a_group_that_begins_a_partition_long_after_its_start_gets_no_all_clear() {
+    // Why: with `auto.offset.reset=latest`, these groups never got records that were written while they ran, and "none skipped" was the verdict.
+    let late = (NotTested, Some(Finding::LateStart));
+    let cut_off = "cluster brokers=3 · topic a replicas=1,2,3/2,3,1 · producer p · consumer c topics=a group=g · cut c 1 · wait 20s \
+        · produce p a partition=0 value=0 · wait 60s · heal · wait 60s · produce p a partition=0 value=1 · wait 3s";
+    assert_verdict(cut_off, "read-all", late);
+    let new_topic = "cluster brokers=1 · topic a1 · producer p · consumer c topics=a1 group=g · wait 5s \
+        · produce p a1 value=0 · topic a2 · produce p a2 value=1 · wait 60s · subscribe c topics=a1,a2 · wait 20s";
+    assert_verdict(new_topic, "read-all", late);
+    let prompt = "cluster brokers=1 · topic a · producer p · consumer c topics=a group=g · produce p a value=0 · wait 20s \
+        · produce p a value=1 · wait 3s";
+    assert_verdict(prompt, "read-all", (Kept, None));
+}
+
+#[test]
+fn a_report_names_the_settings_that_are_not_simulated() {
+    // Why: a short `producer.id.expiration.ms` lets a real broker store a retry twice, and the all-clear did not mention it.
+    let scenario = "cluster brokers=1 producer.id.expiration.ms=1000 · topic a · producer p · produce p a value=0";
+    assert_says(&run(scenario), &["Not simulated, and so without effect here: producer.id.expiration.ms."]);
 }

@@ -1,6 +1,7 @@
 //! Tests that random schedules never beat the search: where the search finds nothing, random faults within its scope find nothing either.
 //!
-//! The schedules are made here from scenario commands alone. They share neither the search's instants nor its choice of brokers.
+//! The schedules are made here from scenario commands alone. They share neither the search's instants nor its choice of brokers, and half
+//! of them not its traffic either.
 //!
 //! `SEARCH_COVERAGE=200x500` tests 200 scopes with 500 schedules each, and `SEARCH_COVERAGE_SEED=1000` starts at another scope.
 
@@ -23,6 +24,7 @@ const DEFAULT_SIZE: (usize, usize) = (5, 60);
 const BROKER_TIMEOUTS: &str = "broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=4000 request.timeout.ms=5000 \
     replica.socket.timeout.ms=5000 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 group.initial.rebalance.delay.ms=0 \
     transaction.abort.timed.out.transaction.cleanup.interval.ms=1000";
+const RACK_AWARE_FETCHING: &str = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector";
 const PRODUCER_TIMEOUTS: &str = "request.timeout.ms=5000 delivery.timeout.ms=14000";
 const CONSUMER_TIMEOUTS: &str =
     "session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=2000 request.timeout.ms=7000 metadata.max.age.ms=10000";
@@ -48,8 +50,8 @@ fn random_scope(rng: &mut Rng) -> SearchSpec {
         let mut ids: Vec<usize> = (1..=brokers).collect();
         Vec::from_iter((0..count).map(|_| ids.remove(rng.below(ids.len() as u64) as usize).to_string())).join(",")
     };
-    let (first, second) = (replicas(), replicas());
-    let placement = if rng.ratio(1, 4) { format!("{first}/{second}") } else { first };
+    let partitions = [replicas(), replicas(), replicas()];
+    let placement = partitions[..pick(rng, &[1, 1, 1, 2, 3])].join("/");
     let (min_isr, unclean) = (1 + rng.below(count.min(2) as u64), rng.ratio(1, 3));
     let transactional = "transactional.id=t transaction.timeout.ms=10000";
     let producer = pick(rng, &["", "", "linger.ms=0", "acks=1", "acks=1 linger.ms=0", "enable.idempotence=false", transactional]);
@@ -57,17 +59,24 @@ fn random_scope(rng: &mut Rng) -> SearchSpec {
         pick(rng, &["nothing-lost", "nothing-lost", "nothing-lost", "nothing-lost", "stored-once", "key-order", "nothing-read-lost"]);
     let others = ["read-once", "read-all", "read-all", "read-within 25s", "online-within 12s", "write-within 12s"];
     let promise = if rng.ratio(1, 4) { pick(rng, &others) } else { promise };
-    let reader = pick(rng, &["", "auto.offset.reset=earliest", "process=300ms"]);
+    let reader = pick(rng, &["", "auto.offset.reset=earliest", "process=300ms", "client.rack=a"]);
     let consumer =
         if promise.contains("read") { format!("consumer c topics=t group=g {reader} {CONSUMER_TIMEOUTS}\n") } else { String::new() };
     let change = if promise.contains("read") { pick(rng, &["", "", "", "partitions t 3\n"]) } else { "" };
     let earlier = if producer != transactional && rng.ratio(1, 2) { "produce p t value=earlier\n" } else { "" };
     let has_stream = producer != transactional && rng.ratio(1, 8);
     let stream = if has_stream { "rate p t 2/s key=a,b,c\n" } else { "" };
+    let ids = [1, 2].map(|_| 1 + rng.below(brokers as u64));
+    let left_behind = match (rng.below(16), ids) {
+        (0, [a, _]) => format!("after 2s stop {a}\nafter 12s start {a}\n"),
+        (1, [a, b]) if a != b => format!("after 1s cut {a} {b}\n"),
+        (2, [a, _]) => format!("kill {a}\nafter 8s start {a}\n"),
+        _ => String::new(),
+    };
     let scenario = format!(
-        "cluster brokers={brokers} seed={} {racks} {version} {BROKER_TIMEOUTS}\n\
+        "cluster brokers={brokers} seed={} {racks} {version} {BROKER_TIMEOUTS} {RACK_AWARE_FETCHING}\n\
          topic t replicas={placement} min.insync.replicas={min_isr} unclean.leader.election.enable={unclean}\n\
-         producer p {producer} {PRODUCER_TIMEOUTS}\n{consumer}wait 2s\n{earlier}{stream}{change}wait {}ms\n",
+         producer p {producer} {PRODUCER_TIMEOUTS}\n{consumer}wait 2s\n{earlier}{stream}{change}wait {}ms\n{left_behind}",
         rng.below(1_000),
         1 + rng.below(3_000)
     );
@@ -77,7 +86,11 @@ fn random_scope(rng: &mut Rng) -> SearchSpec {
     let lasts = if rng.ratio(1, 3) { vec![FaultDuration::For(pick(rng, &[2, 5, 12, 20]) * SECOND)] } else { Vec::new() };
     SearchSpec {
         promise: kafka_playground::search::parse_promise(&format!("promise {promise}")).expect("a promise"),
-        faults: if has_stream || (nodes.contains("controllers") && kinds.len() > 1) { 1 } else { pick(rng, &[1, 2, 2]) },
+        faults: if has_stream || !left_behind.is_empty() || (nodes.contains("controllers") && kinds.len() > 1) {
+            1
+        } else {
+            pick(rng, &[1, 2, 2])
+        },
         nodes: nodes.split(',').map(|name| NodeSelector::from(name.to_owned())).collect(),
         kinds,
         spared,
@@ -143,9 +156,23 @@ fn random_delay(rng: &mut Rng) -> Micros {
     if span == 0 { 0 } else { rng.up_to(span) }
 }
 
+/// Two records for any one partition, which the search may not have written to.
+fn random_traffic(rng: &mut Rng, spec: &SearchSpec, world: &World) -> Vec<String> {
+    let partition = pick(rng, &world.partitions(&"t".into())).partition;
+    let sends = ["", "after 10ms "].map(|delay| format!("{delay}send p t partition={partition} value=own"));
+    match spec.scenario.contains("transactional.id") {
+        true => ["begin p".to_owned()].into_iter().chain(sends).chain(["after 20ms commit p".to_owned()]).collect(),
+        false => sends.into(),
+    }
+}
+
 /// Returns the timed commands of a random schedule, in order.
-fn random_schedule(rng: &mut Rng, spec: &SearchSpec, faults: &[Fault], start: Micros) -> Vec<(Micros, String)> {
-    let mut lines: Vec<(Micros, String)> = spec.meanwhile.iter().map(|command| (start, command.to_string())).collect();
+fn random_schedule(rng: &mut Rng, spec: &SearchSpec, faults: &[Fault], world: &World) -> Vec<(Micros, String)> {
+    let is_own = rng.ratio(1, 2);
+    let traffic = if is_own { random_traffic(rng, spec, world) } else { spec.meanwhile.iter().map(Command::to_string).collect() };
+    // While the scenario still changes the cluster, the time of a write matters.
+    let start = world.now + if is_own && spec.scenario.contains("after") { rng.up_to(15 * SECOND) } else { 0 };
+    let mut lines: Vec<(Micros, String)> = traffic.iter().map(|line| (start, line.clone())).collect();
     let mut anchors = vec![start];
     let mut last: Option<(Fault, Micros)> = None;
     for _ in 0..spec.faults {
@@ -163,7 +190,7 @@ fn random_schedule(rng: &mut Rng, spec: &SearchSpec, faults: &[Fault], start: Mi
     // The traffic comes again some time after the fault has been noticed. A transaction can't, because the first may still be open.
     if !spec.scenario.contains("transactional.id") && rng.ratio(1, 3) {
         let at = anchors[0] + LATE_WRITE_DELAY + rng.up_to(LATE_WRITE_DELAY);
-        lines.extend(spec.meanwhile.iter().map(|command| (at, command.to_string())));
+        lines.extend(traffic.iter().map(|line| (at, line.clone())));
     }
     lines.sort_by_cached_key(|(at, _)| *at);
     lines
@@ -210,8 +237,9 @@ fn random_schedules_never_beat_the_search() {
         let ScenarioResult { world, facts, .. } = runner::run(&spec.scenario);
         let mut account = ClientAccounting::begin(&World::new());
         account.on_facts(&world, &facts);
-        let (faults, start, base) = (faults_in_scope(spec, &world), world.now, (world, account));
-        let breaking = (0..schedules).map(|_| random_schedule(&mut rng, spec, &faults, start)).find(|one| breaks_promise(spec, &base, one));
+        let (faults, base) = (faults_in_scope(spec, &world), (world, account));
+        let breaking =
+            (0..schedules).map(|_| random_schedule(&mut rng, spec, &faults, &base.0)).find(|one| breaks_promise(spec, &base, one));
         println!("scope {seed}: {outcome:?} with {} faults; broken at random: {}", search.level().faults, breaking.is_some());
         if outcome == SearchOutcome::Broken {
             confirmed += usize::from(breaking.is_some());

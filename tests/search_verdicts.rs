@@ -756,3 +756,38 @@ fn a_broker_can_crash_between_an_append_and_its_response() {
     }
     assert_eq!(search_crashes(ONE_REPLICA).outcome(), SearchOutcome::Kept);
 }
+
+#[test]
+fn partitions_differ_if_their_clients_depend_on_other_replicas() {
+    // Why: only the partition that was led by the coordinator, or read from its leader, was examined, and it hid the harm to the others.
+    let topic = "topic a replicas=1,2,3/2,3,1/3,1,2 min.insync.replicas=2";
+    let transactional = format!("cluster brokers=3\n{topic}\nproducer p transactional.id=x\nwait 5s\n");
+    let report = search(SearchSpec { promise: Promise::WriteWithin(100 * SECOND), ..spec(&transactional, &[FaultKind::Isolate], 1) });
+    assert_eq!(found_faults(&report), ["isolate 1"]);
+    let near = format!(
+        "cluster brokers=3 racks=a,b,c replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector\n{topic}\n\
+         producer p\nconsumer c topics=a group=g auto.offset.reset=earliest client.rack=a\nwait 10s\n"
+    );
+    let report = search(SearchSpec { promise: Promise::ReadWithin(60 * SECOND), ..spec(&near, &[FaultKind::Cut], 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_transaction_that_waits_for_the_previous_one_is_no_failed_write() {
+    // Why: the search writes one transaction to each partition, and a short pause delays the first beyond the beginning of the second.
+    let scenario = "cluster brokers=3\ntopic a replicas=1,2,3/2,3,1 min.insync.replicas=2\nproducer p transactional.id=x\nwait 5s\n";
+    let short = SearchSpec { lasts: vec![FaultDuration::For(2 * SECOND)], ..spec(scenario, &[FaultKind::Pause], 1) };
+    let report = search(SearchSpec { promise: Promise::WriteWithin(10 * SECOND), ..short });
+    assert_eq!((report.outcome(), &report.evidence.written[..]), (SearchOutcome::Kept, &["a-0", "a-1"].map(String::from)[..]));
+}
+
+#[test]
+fn the_traffic_follows_the_faults_that_the_scenario_has_left_behind() {
+    // Why: the records were replicated before these faults had shrunk the ISR, so no further fault could lose one.
+    for rest in ["fail 2 orders-0", "after 3s stop 2\nafter 60s start 2", "after 3s cut 1 2"] {
+        let report = search(spec(&format!("{UNCLEAN}{rest}\n"), &[FaultKind::Kill], 1));
+        assert_eq!(found_faults(&report), ["kill 1"], "{rest}");
+    }
+    let closed = search(spec(&format!("{SAFE}after 3s close p1\n"), &[FaultKind::Kill], 1));
+    assert_eq!(closed.outcome(), SearchOutcome::Kept);
+}

@@ -137,8 +137,8 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
         Command::Elect { .. } => ("Elects a partition's leader.", "파티션의 리더를 선출합니다."),
         Command::Reassign { .. } => ("Moves a partition to other brokers.", "파티션을 다른 브로커에 재할당합니다."),
         Command::After { .. } => (
-            "Schedules a command for later, without waiting for it.",
-            "명령을 나중에 실행하도록 예약합니다. 실행될 때까지 기다리지는 않습니다.",
+            "Schedules a command for later, without waiting for it. A scheduled transaction begins once the previous commit has returned.",
+            "명령을 나중에 실행하도록 예약합니다. 실행될 때까지 기다리지는 않습니다. 예약한 트랜잭션은 이전 커밋이 끝난 뒤에 시작합니다.",
         ),
         Command::On { .. } | Command::Off(_) => (
             "Waits for a request or an event, and then runs a command. It can also fail, delay or lose that request. nth= waits for the nth occurrence, times= repeats it, and off cancels it.",

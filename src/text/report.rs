@@ -141,6 +141,12 @@ pub fn describe_note(lang: Lang, note: &Note) -> Rich {
         Note::Reassigning(partitions) => {
             say(lang, "The reassignment of %0 had not finished.", "%0의 재할당이 끝나지 않았습니다.", &[Arg::Code(&first_few(partitions))])
         }
+        Note::NotSimulated(names) => say(
+            lang,
+            "Not simulated, and so without effect here: %0.",
+            "시뮬레이션하지 않아 여기서는 효과가 없는 설정: %0.",
+            &[Arg::Code(&format_list(names))],
+        ),
     }
 }
 

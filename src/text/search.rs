@@ -1,6 +1,7 @@
 //! The texts of the fault search "Can this lose my data?": its options, its progress and its results.
 
 use super::promise::{describe_evidence, describe_promise};
+use super::report::describe_note;
 use super::say::say;
 use super::time::format_exact_duration;
 use super::{Arg, Lang, Rich, Word, describe_line_error, format_clock, format_duration_us, format_list};
@@ -15,6 +16,7 @@ use crate::search::schedule::{FaultStep, ReportedRun};
 use crate::search::trials::RemedyResult;
 use crate::sim::Micros;
 use crate::world::World;
+use crate::world::account::Note;
 use crate::world::command::Promise;
 use crate::world::error::ScenarioError;
 
@@ -251,7 +253,8 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
     format!("{found}{left_out}{}", if report.depends_on_timing() { format!(". {}", early_acks_warning(lang)) } else { String::new() })
 }
 
-fn early_acks_warning(lang: Lang) -> &'static str {
+/// Warns that finding no loss with acks=1 says little.
+pub fn early_acks_warning(lang: Lang) -> &'static str {
     lang.pick(
         "With acks=1, records are acknowledged before they are replicated, so other timing can lose them",
         "acks=1은 복제 전에 ack를 보내므로 타이밍이 다르면 유실될 수 있음",
@@ -377,7 +380,8 @@ pub fn describe_search_evidence(lang: Lang, report: &SearchReport) -> String {
         "탐색을 시작하기 전에 이미 조건이 깨졌으므로, 설명이 그때의 피해에 관한 것일 수 있습니다.",
     );
     let earlier = (evidence.is_already_broken && report.found.is_some()).then(|| say(lang, en, ko, &[]));
-    Rich::join_sentences(refused.into_iter().chain(earlier).chain([records, struck]).chain(open)).text()
+    let ignored = (!evidence.unsimulated.is_empty()).then(|| describe_note(lang, &Note::NotSimulated(evidence.unsimulated.clone())));
+    Rich::join_sentences(refused.into_iter().chain(earlier).chain([records, struck]).chain(open).chain(ignored)).text()
 }
 
 /// The entry in the "Not tried" list for brokers that did not fail because they add nothing new.

@@ -18,8 +18,8 @@ use kafka_playground::text::odds::{confidence_interval_label, describe_records_p
 use kafka_playground::text::report::format_cause_step;
 use kafka_playground::text::search::{
     describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost,
-    describe_remedy_result, describe_search_evidence, describe_violation_evidence, fault_duration_label, stopped_producer_label,
-    time_left_label, untried_brokers_label,
+    describe_remedy_result, describe_search_evidence, describe_violation_evidence, early_acks_warning, fault_duration_label,
+    stopped_producer_label, time_left_label, untried_brokers_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
@@ -297,7 +297,12 @@ fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Writ
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
     writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, [lost.len(), count.runs]), describe_records_per_run(Lang::En, &count))?;
-    let Some((_, first)) = lost.first() else { return Ok(EXIT_SUCCESS) };
+    let Some((_, first)) = lost.first() else {
+        if odds.base().producers().any(|(_, producer)| producer.rate.is_some() && producer.client.config().acks == 1) {
+            writeln!(out, "{}.", early_acks_warning(Lang::En))?;
+        }
+        return Ok(EXIT_SUCCESS);
+    };
     // Print at most ten of the loss times, always including the last one.
     let tenth = lost.len().div_ceil(10);
     for (count, (at, _)) in (1..).zip(&lost).filter(|(count, _)| count % tenth == 0 || *count == lost.len()) {

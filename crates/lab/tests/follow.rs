@@ -138,7 +138,8 @@ fn a_state_hash_mismatch_is_detected() {
 fn a_long_run_forgets_its_beginning() {
     // Why: a page that mirrors a busy cluster for days must discard old client requests and still stay in sync.
     let (run, _) = RUN.trim_end().rsplit_once('\n').expect("the last line says where it ends");
-    let stream = ServerStream::of(&format!("{run}\n@120\n"), 40);
+    let (cluster, run) = run.split_at(run.find("\ntopic").expect("a topic"));
+    let stream = ServerStream::of(&format!("{cluster}\npromise stored-once{run}\n@120\n"), 40);
     let mut player = follow(&stream);
     let (first, rest) = stream.updates.split_at(stream.updates.len() * 3 / 4);
     let hear = |player: &mut Player, more: &[String]| {
@@ -157,6 +158,7 @@ fn a_long_run_forgets_its_beginning() {
     player.lab.seek(player.lab.end_at());
     assert_eq!(player.lab.world().state_hash(), end);
     assert_eq!(Player::open(&player.lab.scenario()).expect("a scenario").lab.world().state_hash(), end);
+    assert!(player.lab.scenario().contains("promise stored-once"), "the promises stay");
 }
 
 #[test]

@@ -98,11 +98,6 @@ impl Judge<'_> {
         if let Some((line, error)) = test.review.unapplied.iter().find(|(line, _)| is_required(line)) {
             return Verdict::NotStruck(describe_unapplied(Lang::En, line, error.as_ref()).text());
         }
-        // KafkaJS has an assignor of its own, so its groups refuse the member that a fault starts.
-        let refusal = Fact::ConsumerFailed { error: ErrorCode::InconsistentGroupProtocol.into() };
-        if let Some(refused) = facts.iter().find(|entry| entry.fact == refusal) {
-            return Verdict::NotStruck(format!("The group refused {}, because they share no assignor.", test.world.name(refused.node)));
-        }
         let (broken, of_spared): (Vec<_>, Vec<_>) =
             test.review.verdicts.iter().filter(|of| of.outcome == Outcome::Broken).partition(|verdict| !self.harms_only_spared(verdict));
         let doubt = test.review.verdicts.iter().find(|of| of.outcome == Outcome::NotTested && test.review.fails_run(of)).map(|of| Doubt {
@@ -110,6 +105,11 @@ impl Judge<'_> {
             output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None)),
         });
         if broken.is_empty() {
+            // KafkaJS has an assignor of its own, so its groups refuse the member that a fault starts.
+            let refusal = Fact::ConsumerFailed { error: ErrorCode::InconsistentGroupProtocol.into() };
+            if let Some(refused) = facts.iter().find(|entry| entry.fact == refusal).filter(|_| test.failure.is_none() && doubt.is_none()) {
+                return Verdict::NotStruck(format!("The group refused {}, because they share no assignor.", test.world.name(refused.node)));
+            }
             if test.failure.is_none() {
                 return doubt.map_or(Verdict::Passed, Verdict::NotTested);
             }

@@ -109,7 +109,7 @@ const SAMPLE_VARIABLES: [(&str, &str); 7] = [
 
 /// The settings of a classic consumer that offers all of Kafka's assignors. A group refuses a member that shares none with the others.
 fn classic_protocol() -> String {
-    let classes = Assignor::ALL.iter().map(|assignor| format!("org.apache.kafka.clients.consumer.{}", assignor.class_name()));
+    let classes = Assignor::ALL.iter().map(|assignor| assignor.qualified_class_name());
     format!("group.protocol=classic partition.assignment.strategy={}", Vec::from_iter(classes).join(","))
 }
 

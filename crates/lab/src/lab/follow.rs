@@ -121,12 +121,16 @@ impl Lab {
         let (at, run) = (at.min(self.playhead.world.now), &mut self.run);
         let Some(first) = run.snapshots.iter().rposition(|snapshot| snapshot.world.now <= at) else { return };
         let start = run.snapshots[first].clone();
-        // Replace all dropped commands with a single command that loads the stored world.
-        let Some(gone) = start.applied.checked_sub(1).filter(|gone| *gone > 0) else { return };
+        // Replace all dropped commands with a command that loads the stored world, and the promises.
+        let promises = run.commands[..start.applied].iter().filter(|of| matches!(*of.command, Command::Promise(_)));
+        let mut kept =
+            Vec::from_iter(promises.map(|of| RecordedCommand { step: start.world.step, when: start.world.when(), ..of.clone() }));
+        let Some(gone) = start.applied.checked_sub(1 + kept.len()).filter(|gone| *gone > 0) else { return };
         let world = Command::World(pack(&start.world.store()).into());
-        run.commands.splice(..=gone, [RecordedCommand { id: CommandId(0), step: 0, when: World::new().when(), command: Rc::new(world) }]);
-        (run.setup_len, run.sequential_len) = (1, 1);
-        run.user_actions.retain(|index| *index > gone);
+        kept.insert(0, RecordedCommand { id: CommandId(0), step: 0, when: World::new().when(), command: Rc::new(world) });
+        (run.setup_len, run.sequential_len) = (kept.len(), kept.len());
+        run.commands.splice(..start.applied, kept);
+        run.user_actions.retain(|index| *index >= start.applied);
         run.user_actions.iter_mut().for_each(|index| *index -= gone);
         run.undo_groups.clear();
         run.snapshots.drain(..first);

@@ -46,10 +46,9 @@ impl GroupProtocol {
     /// The consumer configurations that select this protocol and assignor.
     pub(crate) fn configs(self) -> [(&'static str, String); 2] {
         match self {
-            GroupProtocol::Classic(assignor) => [
-                ("group.protocol", "classic".to_owned()),
-                ("partition.assignment.strategy", format!("org.apache.kafka.clients.consumer.{}", assignor.class_name())),
-            ],
+            GroupProtocol::Classic(assignor) => {
+                [("group.protocol", "classic".to_owned()), ("partition.assignment.strategy", assignor.qualified_class_name())]
+            }
             GroupProtocol::Consumer(assignor) => {
                 [("group.protocol", "consumer".to_owned()), ("group.remote.assignor", assignor.name().to_owned())]
             }

@@ -95,6 +95,9 @@ pub struct Evidence {
     /// Whether the scenario itself breaks the promise. The runs of the search then count only the harm that follows it.
     #[serde(default)]
     pub is_already_broken: bool,
+    /// The configurations that the scenario sets, and that the simulation ignores.
+    #[serde(default)]
+    pub unsimulated: Vec<String>,
     has_traffic: bool,
     pub acknowledged: u64,
     pub read: u64,

@@ -164,6 +164,7 @@ impl FaultSearch {
         let scenario = runner::run(&question.scenario);
         let (mut evidence, mut earlier) = (Evidence::of_scenario(&scenario), ClientAccounting::begin(&World::new()));
         earlier.on_facts(&scenario.world, &scenario.facts);
+        evidence.unsimulated = earlier.unsimulated_configs();
         let (mut base, promise) = (SearchRun::new(scenario.into_world()?, &question.promise), &question.promise);
         // An answer is only about the state at the end of a run.
         if !matches!(promise, Promise::Answer { .. }) {

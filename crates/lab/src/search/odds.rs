@@ -116,7 +116,7 @@ impl OddsSampler {
     }
 
     /// The world in which all runs begin.
-    pub(super) fn base(&self) -> &World {
+    pub fn base(&self) -> &World {
         &self.base
     }
 

@@ -38,6 +38,9 @@ struct Reader {
     committed: Option<bool>,
     /// Whether it only subscribes to the topic, and no member of its group has been assigned the partition yet.
     is_unassigned: bool,
+    /// The replica on the broker of its group's coordinator, and those in its rack, from which it may fetch (KIP-392).
+    coordinator: Option<usize>,
+    near_replicas: Vec<usize>,
 }
 
 /// Everything about a partition that decides what the faults do to it. Partitions that are more easily hurt sort first.
@@ -56,6 +59,8 @@ pub(super) struct PartitionClass {
     configs: [Option<Rc<str>>; DURABILITY_CONFIGS.len()],
     faults: BTreeSet<Exposure>,
     readers: BTreeSet<Reader>,
+    /// The replica on the broker of the transaction coordinator, if the class is that for one transactional producer.
+    transaction_coordinator: Option<usize>,
 }
 
 impl PartitionClass {
@@ -89,7 +94,13 @@ impl<'a> Classifier<'a> {
         let mut add = |partition: TopicPartition, node: &NodeId, committed, is_unassigned| {
             if with_readers && world.is_up(*node) {
                 let can_fail = faults_by_node.contains_key(node);
-                readers.entry(partition).or_default().insert(Reader { node: *node, can_fail, committed, is_unassigned });
+                let (replicas, group) = (replicas_of(world, &partition), world.clients.get(node).and_then(|client| client.group()));
+                let coordinator = group.and_then(|group| coordinator_replica(world, "__consumer_offsets", group, replicas));
+                let rack = world.consumer(*node).and_then(|consumer| consumer.client.config().rack.as_ref());
+                let is_near = |id: &i32| rack.is_some() && world.brokers.get(id).is_some_and(|broker| broker.rack.as_ref() == rack);
+                let near_replicas = (0..replicas.len()).filter(|at| is_near(&replicas[*at])).collect();
+                let reader = Reader { node: *node, can_fail, committed, is_unassigned, coordinator, near_replicas };
+                readers.entry(partition).or_default().insert(reader);
             }
         };
         let mut assigned = BTreeSet::new();
@@ -162,7 +173,16 @@ impl<'a> Classifier<'a> {
             configs: DURABILITY_CONFIGS.map(|name| image.topic_config(&partition.topic, name).cloned()),
             faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
+            transaction_coordinator: None,
         })
+    }
+
+    /// The class of a partition for the writes of one producer.
+    pub(super) fn class_for(&self, producer: NodeId, partition: &TopicPartition) -> Option<PartitionClass> {
+        let id = self.world.producer(producer)?.client.config().transactional_id.as_ref();
+        let replicas = replicas_of(self.world, partition);
+        let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, "__transaction_state", id, replicas));
+        Some(PartitionClass { transaction_coordinator, ..self.class_of(partition)? })
     }
 
     fn condition(&self, partition: &TopicPartition, id: i32, replicas: &[i32]) -> u64 {
@@ -219,8 +239,23 @@ pub(super) fn controller_role(world: &World, node: NodeId) -> Option<bool> {
 
 /// The brokers that have a replica of one of these partitions.
 pub(super) fn brokers_of<'a>(world: &World, partitions: impl IntoIterator<Item = &'a TopicPartition>) -> BTreeSet<NodeId> {
-    let states = partitions.into_iter().filter_map(|partition| world.metadata()?.partition(partition));
-    states.flat_map(|state| &state.replicas).copied().map(NodeId).collect()
+    partitions.into_iter().flat_map(|partition| replicas_of(world, partition)).copied().map(NodeId).collect()
+}
+
+fn replicas_of<'a>(world: &'a World, partition: &TopicPartition) -> &'a [i32] {
+    world.metadata().and_then(|image| image.partition(partition)).map_or(&[], |state| &state.replicas)
+}
+
+/// The partition of an internal topic that holds the state of a group or a transactional id.
+fn coordinator_partition(world: &World, topic: &str, key: &str) -> Option<TopicPartition> {
+    let count = world.metadata()?.topics.get(topic)?.partitions.len();
+    Some(TopicPartition::new(&topic.into(), partition_for(key, count as u32) as i32))
+}
+
+/// The position in `replicas` of the broker that coordinates a group or a transactional id.
+fn coordinator_replica(world: &World, topic: &str, key: &str, replicas: &[i32]) -> Option<usize> {
+    let leader = world.metadata()?.partition(&coordinator_partition(world, topic, key)?)?.leader;
+    replicas.iter().position(|id| *id == leader)
 }
 
 /// Iterates over the non-internal topics.
@@ -233,9 +268,5 @@ pub(super) fn coordinator_partitions(world: &World, with_groups: bool) -> Vec<To
     let transactions = world.producers().filter_map(|(_, producer)| producer.client.config().transactional_id.as_ref());
     let groups = world.clients.values().filter_map(|client| client.group()).filter(|_| with_groups);
     let keys = transactions.map(|id| ("__transaction_state", id)).chain(groups.map(|group| ("__consumer_offsets", group)));
-    let partition = |(topic, key): (&str, &Rc<str>)| {
-        let mut all = world.partitions(&topic.into());
-        (!all.is_empty()).then(|| all.swap_remove(partition_for(key, all.len() as u32) as usize))
-    };
-    keys.filter_map(partition).collect()
+    keys.filter_map(|(topic, key)| coordinator_partition(world, topic, key)).collect()
 }

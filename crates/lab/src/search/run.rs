@@ -7,7 +7,7 @@ use super::{durations, traffic};
 use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::producer::TransactionStatus;
-use crate::kafka::fact::Fact;
+use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::protocol::Request;
 use crate::kafka::record::{RecordId, TopicPartition};
@@ -204,6 +204,7 @@ impl SearchRun {
                     self.on_change();
                 }
                 Fact::RecordAcknowledged { sent_at, .. } if entry.at - sent_at > PROMPT_DURATION => self.on_change(),
+                Fact::RecordFailed { .. } => self.on_change(),
                 fact if is_partition_change(fact) => self.on_change(),
                 _ => {}
             }
@@ -351,6 +352,22 @@ impl SearchRun {
         halt == Some(Halt::Over)
     }
 
+    /// Runs a run without faults to its end. Returns the times at which the scenario still changed the cluster, with a waiting line or with
+    /// the effect of an earlier one.
+    pub(super) fn finish_with_changes(&mut self) -> Vec<Micros> {
+        let count_lines = |world: &World| world.deferred_lines().filter(|line| traffic::repeated(line, 0, "").is_none()).count();
+        let mut lines = count_lines(&self.world);
+        let can_change = lines > 0 || self.initial_settling_time.is_some();
+        let mut changes = Vec::from_iter(has_stuck_follower(&self.world).then_some(self.world.now));
+        let is_change = |entry: &TraceEntry| is_partition_change(&entry.fact) || entry.fact.kind() == FactKind::Fault;
+        let mut watch = |run: &SearchRun, facts: &[TraceEntry]| {
+            let has_fired = std::mem::replace(&mut lines, count_lines(&run.world)) != lines;
+            changes.extend((has_fired || (can_change && facts.iter().any(is_change))).then_some(run.world.now));
+        };
+        while self.advance(usize::MAX, &mut watch).is_none() {}
+        changes
+    }
+
     /// Whether the active faults have done all that they can do, and ending them would show nothing new.
     fn has_settled(&self) -> bool {
         let world = &self.world;
@@ -456,6 +473,12 @@ fn is_at_rest(world: &World) -> bool {
         && world.network.changed_links().next().is_none()
         && world.reassigning_partitions().next().is_none()
         && servers.all(|node| !world.is_paused(node))
+        && !has_stuck_follower(world)
+}
+
+/// Whether a follower has stopped fetching. It may still get the response to its last fetch, and stay in the ISR until the next write.
+fn has_stuck_follower(world: &World) -> bool {
+    world.brokers.values().any(|broker| broker.replicas.values().any(|replica| replica.fetch_failed))
 }
 
 fn is_partition_change(fact: &Fact) -> bool {
@@ -464,7 +487,7 @@ fn is_partition_change(fact: &Fact) -> bool {
     };
     matches!(fact, LeaderElected { .. } | IsrChanged { .. } | BecameLeader { .. } | BecameFollower { .. } | Fact::Truncated { .. })
         || matches!(fact, BrokerFenced { .. } | BrokerUnfenced { .. } | ControllerActivated { .. } | ControllerElected { .. })
-        || matches!(fact, Fact::SessionEnded { .. } | Fact::RecordFailed { .. } | Fact::Stopped)
+        || matches!(fact, Fact::SessionEnded { .. } | Fact::Stopped)
 }
 
 fn is_transaction_milestone(fact: &Fact) -> bool {

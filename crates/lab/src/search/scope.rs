@@ -8,7 +8,7 @@ use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{SearchError, durations, traffic};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::{Micros, NodeId};
+use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::command::{Command, Promise};
 use crate::world::error::LineError;
 use std::collections::BTreeSet;
@@ -16,6 +16,9 @@ use std::rc::Rc;
 
 /// If the traffic goes to at most this many partitions, all of them are followed. Otherwise one of each class is.
 const MAX_FOLLOWED_WRITES: usize = 8;
+/// How often the default traffic is repeated at most, and how long after a change of the cluster.
+const MAX_REPETITIONS: usize = 12;
+const REPETITION_DELAY: Micros = 300 * MILLISECOND;
 
 #[derive(Debug)]
 pub(super) struct Scope {
@@ -51,18 +54,16 @@ impl Scope {
 
         let classifier = Classifier::new(world, &faults, follows_readers);
         let mut unwritten = BTreeSet::new();
-        if spec.meanwhile.is_empty() {
+        // More records would change an answer, and would be outputs without an input.
+        let allows_repetition = !matches!(spec.promise, Promise::Answer { .. } | Promise::EffectOnce);
+        let is_default = spec.meanwhile.is_empty();
+        if is_default {
             let traffic = traffic::default_traffic(world, &classifier, spec.topic.as_deref(), &spec.promise);
             (spec.meanwhile, unwritten) = (traffic.commands, traffic.left_out);
         }
-        let (mut with_traffic, mut trial) = (base.clone(), base.with_new_account());
-        with_traffic.apply_traffic(&spec.meanwhile).and_then(|()| trial.apply_traffic(&spec.meanwhile)).map_err(|(index, refusal)| {
-            let line = spec.meanwhile.get(index).map(Command::to_string).unwrap_or_default();
-            SearchError::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
-        })?;
-
         // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.
-        while !trial.advance_as_scheduled(usize::MAX) {}
+        let trial = run_trial(&base, &mut spec.meanwhile, if is_default && allows_repetition { MAX_REPETITIONS } else { 0 })?;
+        let with_traffic = start(base.clone(), &spec.meanwhile)?;
         let partitions = followed_partitions(&classifier, &trial, &spec.meanwhile);
         let mut brokers = brokers_of(&trial.world, &partitions);
         brokers.extend(brokers_of(world, &partitions));
@@ -90,8 +91,7 @@ impl Scope {
         }
         spec.lasts.sort_unstable();
         spec.lasts.dedup();
-        // More records would change an answer, and would be outputs without an input.
-        let can_repeat = !matches!(spec.promise, Promise::Answer { .. } | Promise::EffectOnce)
+        let can_repeat = allows_repetition
             && !spec.meanwhile.is_empty()
             && spec.meanwhile.iter().all(|command| traffic::repeated(command, 0, "").is_some());
         let late_writes = if can_repeat { durations::late_write_delays(&trial.world) } else { Vec::new() };
@@ -133,6 +133,36 @@ impl Scope {
     /// A duration after which the controller has noticed the fault and the cluster has reacted.
     pub(super) fn noticeable_duration(&self) -> Micros {
         durations::outlasting(self.base.world.session_timeout())
+    }
+}
+
+fn start(mut run: SearchRun, traffic: &[Command]) -> Result<SearchRun, SearchError> {
+    run.apply_traffic(traffic).map_err(|(index, refusal)| {
+        let line = traffic.get(index).map(Command::to_string).unwrap_or_default();
+        SearchError::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
+    })?;
+    Ok(run)
+}
+
+/// Returns a finished run without faults. If the scenario still changes the cluster in it, `traffic` is extended by up to `repetitions`
+/// copies of itself, one after each change: a record that was replicated before a follower left the ISR says nothing about the time after.
+fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repetitions: usize) -> Result<SearchRun, SearchError> {
+    let (first, mut written_at, mut count) = (traffic.clone(), base.world.now, 0);
+    loop {
+        let mut trial = start(base.with_new_account(), traffic)?;
+        let changes = trial.finish_with_changes();
+        // The scenario may have closed a producer by the time of a repetition.
+        let is_refused = |command: &Command| count > 0 && trial.world.unapplied_commands().any(|of| *of.line == *command);
+        if traffic.iter().any(is_refused) {
+            traffic.retain(|command| !is_refused(command));
+            continue;
+        }
+        // A write can cause a change of its own, such as an ISR that shrinks, so each repetition needs a new run.
+        let mut bursts = changes.chunk_by(|earlier, later| later - earlier < REPETITION_DELAY).filter_map(|burst| burst.last());
+        let Some(at) = bursts.find(|at| **at >= written_at).filter(|_| count < repetitions) else { return Ok(trial) };
+        let delay = (at - base.world.now + REPETITION_DELAY) / MILLISECOND * MILLISECOND;
+        (written_at, count) = (base.world.now + delay, count + 1);
+        traffic.extend(first.iter().filter_map(|command| traffic::repeated(command, delay, &count.to_string())));
     }
 }
 

@@ -16,6 +16,8 @@ const RECORD_INTERVAL: Micros = 10 * MILLISECOND;
 const LINGER_MARGIN: Micros = 5 * MILLISECOND;
 /// How long a new producer needs to connect. It puts the records that it gets meanwhile into one batch, where they cannot be reordered.
 const CONNECT_DURATION: Micros = 100 * MILLISECOND;
+/// The time from the beginning of a producer's transaction to that of its next one. Without a fault, the first is complete by then.
+const TRANSACTION_INTERVAL: Micros = 250 * MILLISECOND;
 const RECORDS_PER_PARTITION: Micros = 2;
 /// With acks=1, each record is a race between its ack and its replication, so two records often show only one order.
 const RECORDS_PER_PARTITION_WITH_ACKS_1: Micros = 6;
@@ -71,8 +73,8 @@ pub(super) struct DefaultTraffic {
     pub(super) left_out: BTreeSet<TopicPartition>,
 }
 
-/// Returns the default traffic: each running producer sends a few records to one partition of each class, in a transaction if it is
-/// transactional. Of several producers with the same configuration, only one writes to a class.
+/// Returns the default traffic: each running producer sends a few records to one partition of each class, in a transaction for each if it
+/// is transactional. Of several producers with the same configuration, only one writes to a class.
 pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> DefaultTraffic {
     let mut traffic = DefaultTraffic::default();
     let mut written = BTreeSet::new();
@@ -87,15 +89,13 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
             classes.filter(|(class, _)| written.insert((kind.clone(), class.clone()))).map(|(_, one)| one).collect();
         traffic.left_out.extend(partitions.drain(partitions.len().min(MAX_PARTITIONS_PER_PRODUCER)..));
         let name = || producer.name.clone();
-        let after = |delay, command| Command::After { delay, command: Rc::new(command) };
+        let after = |delay, command| if delay == 0 { command } else { Command::After { delay, command: Rc::new(command) } };
         let send = |partition: &TopicPartition, value: &str| {
             // A compacted topic refuses records without a key.
             let key = world.is_compacted(&partition.topic).then(|| Rc::<str>::from("a"));
             let (topic, partition) = (partition.topic.clone(), Some(partition.partition));
             Command::Send { producer: name(), send: SendSpec { topic, partition, key, value: Some(value.into()), count: None } }
         };
-        let in_transaction = is_transactional && !partitions.is_empty();
-        traffic.commands.extend(in_transaction.then(|| Command::Begin { producer: name() }));
         let count = if producer.client.config().acks == 1 { RECORDS_PER_PARTITION_WITH_ACKS_1 } else { RECORDS_PER_PARTITION };
         // Records in a single batch can't be reordered, and `flush.messages` may flush them all before their ack.
         let needs_batches = *promise == Promise::KeyOrder || partitions.iter().any(|partition| flushes_in_groups(world, &partition.topic));
@@ -106,12 +106,16 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         // Only separate batches can be reordered. A transaction must not wait that long, and is never reordered.
         let linger = if *promise == Promise::KeyOrder && !is_transactional { producer.client.config().linger } else { 0 };
         let interval = RECORD_INTERVAL.max(linger + LINGER_MARGIN);
-        for partition in &partitions {
-            traffic.commands.push(send(partition, "record-1"));
+        for (index, partition) in (0..).zip(&partitions) {
+            // In one transaction, a partition that delays the commit would hide what happens to an earlier commit.
+            let begin = if is_transactional { index * TRANSACTION_INTERVAL } else { 0 };
+            let at = |step| begin + start + step * interval;
+            traffic.commands.extend(is_transactional.then(|| after(begin, Command::Begin { producer: name() })));
+            traffic.commands.push(after(begin, send(partition, "record-1")));
             let later = (first..count).zip(2..);
-            traffic.commands.extend(later.map(|(at, number)| after(start + at * interval, send(partition, &format!("record-{number}")))));
+            traffic.commands.extend(later.map(|(step, number)| after(at(step), send(partition, &format!("record-{number}")))));
+            traffic.commands.extend(is_transactional.then(|| after(at(count), Command::Commit { client: name() })));
         }
-        traffic.commands.extend(in_transaction.then(|| after(start + count * interval, Command::Commit { client: name() })));
     }
     traffic
 }
@@ -151,7 +155,7 @@ fn target_classes(
         for partition in
             latest.into_iter().chain(user_topics(world).filter(|topic| is_wanted(topic)).flat_map(|topic| world.partitions(topic)))
         {
-            if let Some(class) = classifier.class_of(&partition) {
+            if let Some(class) = classifier.class_for(producer, &partition) {
                 classes.entry(class).or_insert(partition);
             }
         }

@@ -132,6 +132,7 @@ pub struct ClientAccounting {
     outside: BTreeSet<NodeId>,
     /// The nodes that were killed, except external clients whose process has ended. The other external clients were only disconnected.
     killed: BTreeSet<NodeId>,
+    unsimulated: BTreeSet<Rc<str>>,
     /// The time at which an external client last disconnected.
     last_disconnect_at: Micros,
     /// How often each client got each error.
@@ -391,6 +392,7 @@ impl ClientAccounting {
                 }
             }
             Fact::ProcessKilled => _ = self.killed.remove(&node),
+            Fact::ConfigNotSimulated { name, .. } => _ = self.unsimulated.insert(name.clone()),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
             Fact::TopicDeleted { topic } => {

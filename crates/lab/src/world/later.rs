@@ -241,11 +241,31 @@ impl DeferredCommands {
 
     /// Takes the next due command. Call this before the cluster delivers its next message, because that message may trigger a command.
     pub(super) fn next_due(&mut self, cluster: &Cluster) -> Option<DueCommand> {
-        if self.due.is_empty() && !self.waiting.is_empty() {
+        if !self.waiting.is_empty() && self.first_unblocked(cluster).is_none() {
             self.match_next_request(cluster);
         }
-        let (id, line, request) = self.due.pop_front()?;
+        let (id, line, request) = self.due.remove(self.first_unblocked(cluster)?)?;
         inner_command(&line).map(|command| DueCommand { id, command: command.clone(), request })
+    }
+
+    /// The index of the first due command that can be applied. An application that is blocked in `commitTransaction` begins its next
+    /// transaction only afterwards, so that `begin` waits, and the producer's later calls wait with it.
+    fn first_unblocked(&self, cluster: &Cluster) -> Option<usize> {
+        let mut blocked = Vec::new();
+        self.due.iter().position(|(_, line, _)| match inner_command(line).map(|command| &**command) {
+            Some(Command::Begin { producer }) if self.transaction_calls.iter().any(|(node, _)| cluster.client(producer) == Some(*node)) => {
+                blocked.push(producer);
+                false
+            }
+            Some(
+                Command::Send { producer, .. }
+                | Command::Produce { producer, .. }
+                | Command::Offsets { producer, .. }
+                | Command::Abort { producer }
+                | Command::Commit { client: producer },
+            ) => !blocked.contains(&producer),
+            _ => true,
+        })
     }
 
     /// Matches the request that will be delivered next against the triggers.

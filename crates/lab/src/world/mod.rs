@@ -233,13 +233,13 @@ impl World {
     fn settle(&mut self) {
         self.with_observers(Cluster::report_facts);
         loop {
+            self.later.finish_transaction_calls(&mut self.cluster);
             self.run_due_commands();
             if !self.with_observers(Cluster::deliver_next) {
                 break;
             }
         }
         self.later.check_admin_calls(&self.cluster);
-        self.later.finish_transaction_calls(&mut self.cluster);
         if self.pending_command_count() > 0 {
             self.answers.check(&mut self.cluster, &self.later);
             self.with_observers(Cluster::report_facts);

@@ -107,7 +107,7 @@ impl Promise {
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
             Promise::ReadAll => (
                 &[F::Skipped],
-                &[F::PossibleSkip, F::SharedClientId, F::Unread, F::NeverStarted, F::FetchedBeforeRestart, F::FetchedAndLost],
+                &[F::PossibleSkip, F::SharedClientId, F::Unread, F::NeverStarted, F::LateStart, F::FetchedBeforeRestart, F::FetchedAndLost],
             ),
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
             Promise::EffectOnce => (

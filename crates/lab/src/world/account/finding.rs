@@ -83,6 +83,8 @@ pub enum Finding {
     FetchedBeforeRestart,
     /// An external group that has gone back had fetched acknowledged records that are lost.
     FetchedAndLost,
+    /// A group's first position in a partition came long after records had been written for the running group, and passed over them.
+    LateStart,
     /// A consumer has never had a position in partitions that it subscribes to and that have records.
     NeverStarted,
     /// Acknowledged records belong to a transaction that is still open.

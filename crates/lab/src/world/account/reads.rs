@@ -5,7 +5,7 @@ use super::history::FactAt;
 use super::report::{ClientWait, ReportedClient, Reread};
 use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
-use crate::sim::{Micros, NodeId, SortedMap};
+use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
 use std::ops::Range;
@@ -15,6 +15,8 @@ use std::rc::Rc;
 const MAX_KEYS_PER_READER: usize = 1_000;
 /// Keys are kept for this many unread records per partition.
 const MAX_UNREAD_KEYED_RECORDS: usize = 10_000;
+/// A group that nothing delays has its first positions within this time (`group.initial.rebalance.delay.ms` is 3 s).
+const MAX_START_DURATION: Micros = 10 * SECOND;
 
 /// A record with a key that at least one reader has not read yet.
 #[derive(Clone, Debug)]
@@ -447,6 +449,8 @@ impl ClientAccounting {
         let starts_anew = reset && self.is_unassigned_external(&ReportedClient::Consumer(node));
         let is_alone = !self.outside.contains(&node) && !self.groups.contains_key(&node);
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
+        let late_start = readers.iter().find_map(|client| self.late_start(at, client, partition, to)).filter(|_| reset);
+        self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
         let of = self.partitions.entry(partition.clone()).or_default();
         for client in readers {
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
@@ -469,6 +473,16 @@ impl ClientAccounting {
         }
         self.claim(node, partition);
         self.update_reader_waits(at, partition);
+    }
+
+    /// The first record that a group passes over with a first position at `to`, if it was written long ago for the running group.
+    fn late_start(&self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
+        let of = self.partitions.get(partition).filter(|_| to > 0 && matches!(client, ReportedClient::Group(_)))?;
+        of.readers.get(client).filter(|reader| reader.next.is_none())?;
+        let running_since = self.partitions.values().filter_map(|of| of.readers.get(client)).map(|reader| reader.since).min()?;
+        let (offset, stored) = of.history.first_stored_after(running_since)?;
+        let case = WorstCase { partition: partition.clone(), offset, client: Some(client.clone()), from: stored.at, to: at, fact: None };
+        (offset < to && case.duration() > MAX_START_DURATION).then_some(case)
     }
 
     pub(super) fn on_assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {

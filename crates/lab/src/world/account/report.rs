@@ -181,6 +181,8 @@ pub enum Note {
     RepeatedRequest { client: Rc<str>, api: Api, count: u64 },
     /// The reassignment of these partitions had not finished.
     Reassigning(Vec<TopicPartition>),
+    /// These configurations were set, and the simulation ignores them.
+    NotSimulated(Vec<String>),
 }
 
 /// The statistics of one producer, group or consumer.

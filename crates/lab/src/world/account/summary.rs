@@ -188,6 +188,11 @@ impl ClientAccounting {
         errors
     }
 
+    /// The names of the configurations that were set, and that the simulation ignores.
+    pub(crate) fn unsimulated_configs(&self) -> Vec<String> {
+        self.unsimulated.iter().map(ToString::to_string).collect()
+    }
+
     fn notes(&self, world: &World) -> Vec<Note> {
         let mut notes: Vec<Note> = self.killed.intersection(&self.outside).map(|node| Note::OnlyDisconnected(world.name(*node))).collect();
         for (_, client) in world.outside_clients() {
@@ -196,6 +201,7 @@ impl ClientAccounting {
         }
         let moving: Vec<_> = world.reassigning_partitions().collect();
         notes.extend((!moving.is_empty()).then_some(Note::Reassigning(moving)));
+        notes.extend((!self.unsimulated.is_empty()).then(|| Note::NotSimulated(self.unsimulated_configs())));
         notes
     }
 }

@@ -65,6 +65,11 @@ impl Assignor {
         }
     }
 
+    /// The name of the class with its package, as `partition.assignment.strategy` lists it.
+    pub fn qualified_class_name(self) -> String {
+        format!("org.apache.kafka.clients.consumer.{}", self.class_name())
+    }
+
     pub fn from_name(name: &str) -> Option<Assignor> {
         Assignor::ALL.iter().copied().find(|assignor| assignor.name() == name)
     }

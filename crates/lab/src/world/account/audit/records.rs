@@ -96,6 +96,7 @@ pub(super) struct Reordering {
     pub(super) copy: StoredCopy,
     /// Whether both records are known to come from one producer, in the order in which they were first seen.
     pub(super) is_certain: bool,
+    pub(super) has_changed_producer: bool,
 }
 
 impl Records {
@@ -256,7 +257,8 @@ impl Records {
                 match latest {
                     _ if record.is_ambiguous => {}
                     Some((highest, later)) if sequence < highest => {
-                        found.push(Reordering { copy, is_certain: record.is_known_to_precede(later) })
+                        let (is_certain, has_changed_producer) = (record.is_known_to_precede(later), record.has_changed_producer);
+                        found.push(Reordering { copy, is_certain, has_changed_producer });
                     }
                     _ => latest = Some((sequence, record)),
                 }

@@ -195,12 +195,12 @@ impl TopicAudit {
         if fates.values().any(|of| !of.losses.gone.is_empty()) {
             reorderings.extend(self.records.reorderings(&was_read, &[]).into_iter().filter(|found| is_read_and_lost(&found.copy)));
         }
-        for Reordering { copy, is_certain } in reorderings {
+        for Reordering { copy, is_certain, has_changed_producer } in reorderings {
             let case = case(&copy);
             if is_certain {
                 summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.out_of_order += 1);
                 summary.tallies.findings.add(Finding::OutOfOrder, 1, Some(case));
-            } else if self.has_failed_writes {
+            } else if self.has_failed_writes || has_changed_producer {
                 summary.tallies.findings.add(Finding::UncertainOrder, 1, Some(case));
             }
         }
