@@ -473,3 +473,35 @@ fn a_report_names_the_settings_that_are_not_simulated() {
     let scenario = "cluster brokers=1 producer.id.expiration.ms=1000 · topic a · producer p · produce p a value=0";
     assert_says(&run(scenario), &["Not simulated, and so without effect here: producer.id.expiration.ms."]);
 }
+
+#[test]
+fn a_transaction_is_committed_although_its_coordinator_died_in_the_commit() {
+    // Why: only the first coordinator's decision counted, so the records of a commit that its successor finished could be lost unnoticed.
+    let scenario = |outcome| {
+        format!(
+            "cluster brokers=4 transaction.state.log.num.partitions=1 \
+            · topic __transaction_state replicas=1,2,3 min.insync.replicas=2 cleanup.policy=compact · topic a replicas=4 \
+            · producer p transactional.id=t · begin p · produce p a value=paid · cut 1 3 · after 1s kill 1 · {outcome} p · wait 30s \
+            · lose-disk 4 · wait 15s"
+        )
+    };
+    assert_verdict(&scenario("commit"), "nothing-lost", (Broken, Some(Finding::Lost)));
+    assert_verdict(&scenario("abort"), "nothing-lost", (NotTested, None));
+}
+
+#[test]
+fn a_record_that_compaction_has_removed_cannot_be_lost_later() {
+    // Why: a lost disk made a group that had read everything "miss" a replaced record, and the count of lost records included it.
+    let scenario = |then| {
+        format!(
+            "cluster brokers=3 log.cleaner.backoff.ms=1000 · topic t cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01 \
+            replicas=1 · producer p · consumer c topics=t group=g auto.offset.reset=earliest · wait 10s · produce p t key=z value=0 · wait 6s \
+            · close c · produce p t key=a value=1 · produce p t key=a value=2 · wait 3s · produce p t key=b value=3 · wait 40s · {then} · wait 20s"
+        )
+    };
+    let lost_disk = scenario("start c · wait 20s · lose-disk 1");
+    assert_verdict(&lost_disk, "read-all", (Kept, None));
+    assert_eq!(assert_verdict(&lost_disk, "nothing-lost", (Broken, Some(Finding::Lost))), 3);
+    // Without a leader, every skip in a compacted partition was excused.
+    assert_verdict(&scenario("reset g t-0@3 · start c · wait 20s · kill 1"), "read-all", (Broken, Some(Finding::Skipped)));
+}

@@ -84,13 +84,11 @@ fn random_scope(rng: &mut Rng) -> SearchSpec {
     let nodes = pick(rng, &["brokers", "brokers", "brokers", "brokers,clients", "brokers,controllers"]);
     let spared = (0..rng.below(3)).map(|_| format!("{} {}", pick(rng, &kinds).name(), 1 + rng.below(brokers as u64))).collect();
     let lasts = if rng.ratio(1, 3) { vec![FaultDuration::For(pick(rng, &[2, 5, 12, 20]) * SECOND)] } else { Vec::new() };
+    let has_coordinator = producer == transactional || promise.contains("read");
+    let is_slow = has_stream || !left_behind.is_empty() || (has_coordinator && placement.contains('/'));
     SearchSpec {
         promise: kafka_playground::search::parse_promise(&format!("promise {promise}")).expect("a promise"),
-        faults: if has_stream || !left_behind.is_empty() || (nodes.contains("controllers") && kinds.len() > 1) {
-            1
-        } else {
-            pick(rng, &[1, 2, 2])
-        },
+        faults: if is_slow || (nodes.contains("controllers") && kinds.len() > 1) { 1 } else { pick(rng, &[1, 2, 2]) },
         nodes: nodes.split(',').map(|name| NodeSelector::from(name.to_owned())).collect(),
         kinds,
         spared,

@@ -131,6 +131,12 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::TransactionExtended { id, partitions, .. } => {
             leader("adds %1 to transaction %0", "트랜잭션 %0의 파티션에 %1 추가", &[Code(id), Code(&format_list(partitions))])
         }
+        Fact::TransactionDecided { id, commit: true, by: TransactionEndReason::Loaded, .. } => {
+            leader("takes over the commit of transaction %0", "트랜잭션 %0 커밋을 이어받음", &[Code(id)])
+        }
+        Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. } => {
+            leader("takes over the abort of transaction %0", "트랜잭션 %0 중단을 이어받음", &[Code(id)])
+        }
         Fact::TransactionDecided { id, commit: true, .. } => {
             leader("decides to commit transaction %0", "트랜잭션 %0 커밋 결정", &[Code(id)])
         }
@@ -445,10 +451,10 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
                 RemovalReason::DeleteRecords => leader("deletes %0 on request", "요청에 따라 %0 삭제", &[Code(&gone)]),
             }
         }
-        Fact::LogCompacted { partition, records } => leader(
+        Fact::LogCompacted { partition, removed } => leader(
             "compacts %0: drops %1 record|s whose keys have newer values",
             "%0 컴팩션: 같은 키의 새 레코드가 있는 이전 레코드 %1개 삭제",
-            &[Code(partition), Text(records)],
+            &[Code(partition), Text(&removed.len())],
         ),
         Fact::DirectoryFailed { directory, .. } => {
             leader("can no longer write to log directory %0", "로그 디렉터리 %0에 더는 쓸 수 없음", &[Code(directory)])

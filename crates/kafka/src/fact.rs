@@ -47,6 +47,8 @@ pub enum TransactionEndReason {
     Fenced,
     /// The coordinator aborted the transaction after `transaction.timeout.ms`.
     TimedOut,
+    /// A new coordinator found the decision in the log. The previous one may or may not have lived to report it.
+    Loaded,
 }
 
 /// A state change of records in a share group.
@@ -239,8 +241,8 @@ pub enum Fact {
     BecameFollower { partition: TopicPartition, leader: i32, leader_epoch: i32 },
     /// Old records were removed from the start of a log.
     RecordsRemoved { partition: TopicPartition, from: i64, to: i64, by: RemovalReason },
-    /// Compaction removed records that were superseded by later records with the same key.
-    LogCompacted { partition: TopicPartition, records: i32 },
+    /// Compaction removed records that were superseded by later records with the same key. Each range is one record.
+    LogCompacted { partition: TopicPartition, removed: Rc<[OffsetRange]> },
     /// A replica truncated its log.
     Truncated { partition: TopicPartition, from: i64, to: i64 },
     /// A follower stopped fetching a partition until the leader changes or the broker restarts.

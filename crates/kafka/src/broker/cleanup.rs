@@ -41,14 +41,14 @@ impl Broker {
             let Some(replica) = self.replicas.get_mut(&partition).filter(|_| config.compaction.is_some() == compacted) else { continue };
             let now_ms = now / MILLISECOND;
             let from = replica.log.start_offset();
-            let records = config.compaction.map_or(0, |c| replica.log.compact_if_dirty(now_ms, replica.last_stable_offset(), c));
+            let removed = config.compaction.map(|c| replica.log.compact_if_dirty(now_ms, replica.last_stable_offset(), c));
             replica.log.delete_old_segments(now_ms, replica.high_watermark, config.retention);
             let to = replica.log.start_offset();
             if replica.leader_state().is_none() || is_internal(&partition.topic) {
                 continue;
             }
-            if records > 0 {
-                out.fact(Fact::LogCompacted { partition: partition.clone(), records: records as i32 });
+            if let Some(removed) = removed.filter(|removed| !removed.is_empty()) {
+                out.fact(Fact::LogCompacted { partition: partition.clone(), removed: removed.into() });
             }
             if to > from {
                 out.fact(Fact::RecordsRemoved { partition, from, to, by: RemovalReason::Retention });

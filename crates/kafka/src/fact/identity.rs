@@ -83,7 +83,7 @@ impl Fact {
             Fact::BecameLeader { partition: _, leader_epoch, start_offset } => (*leader_epoch, *start_offset) = (0, 0),
             Fact::BecameFollower { partition: _, leader: _, leader_epoch } => *leader_epoch = 0,
             Fact::RecordsRemoved { partition: _, from, to, by: _ } => (*from, *to) = (0, 0),
-            Fact::LogCompacted { partition: _, records } => *records = 0,
+            Fact::LogCompacted { partition: _, removed } => *removed = Rc::default(),
             Fact::Truncated { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::QuorumElectionStarted { epoch } => *epoch = 0,
             Fact::ControllerActivated { epoch } => *epoch = 0,

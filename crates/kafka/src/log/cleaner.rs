@@ -1,7 +1,7 @@
 //! Log compaction: keeps only the latest record for each key (`Cleaner`).
 
 use super::{CHUNK_BATCHES, Chunk, Log};
-use crate::record::{BatchKind, BatchRecords, DecompressedRecords, RecordBatch};
+use crate::record::{BatchKind, BatchRecords, DecompressedRecords, OffsetRange, RecordBatch};
 use crate::sim::SortedMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -20,8 +20,8 @@ pub(crate) struct CompactionConfig {
 }
 
 impl Log {
-    /// Compacts the log if enough of it is dirty (`LogCleanerManager.grabFilthiestCompactedLog`). Returns the number of records removed.
-    pub(crate) fn compact_if_dirty(&mut self, now_ms: i64, last_stable_offset: i64, config: CompactionConfig) -> usize {
+    /// Compacts the log if enough of it is dirty (`LogCleanerManager.grabFilthiestCompactedLog`). Returns the records that it removed.
+    pub(crate) fn compact_if_dirty(&mut self, now_ms: i64, last_stable_offset: i64, config: CompactionConfig) -> Vec<OffsetRange> {
         let clean_to = self.clean_to.max(self.start_offset);
         let young = |segment: &super::segment::Segment| config.min_lag_ms > 0 && segment.largest_timestamp_ms > now_ms - config.min_lag_ms;
         let young = self.closed.iter().find(|segment| segment.base_offset >= clean_to && young(segment));
@@ -31,19 +31,19 @@ impl Log {
         };
         let (clean, dirty) = (bytes(i64::MIN, clean_to), bytes(clean_to, to));
         if to <= clean_to || dirty == 0 {
-            return 0;
+            return Vec::new();
         }
         let oldest = self.closed.iter().find(|segment| segment.base_offset >= clean_to).map_or(now_ms, |s| s.largest_timestamp_ms);
         let is_overdue = now_ms - oldest > config.max_lag_ms;
         if !is_overdue && dirty.saturating_mul(1_000_000) <= config.min_cleanable_dirty_ratio.saturating_mul(clean + dirty) {
-            return 0;
+            return Vec::new();
         }
         let gone = self.compact(now_ms, to, config.delete_retention_ms);
         self.clean_to = to;
         gone
     }
 
-    fn compact(&mut self, now_ms: i64, to: i64, delete_retention_ms: i64) -> usize {
+    fn compact(&mut self, now_ms: i64, to: i64, delete_retention_ms: i64) -> Vec<OffsetRange> {
         let batches: Vec<Rc<RecordBatch>> = self.batches(self.first_offset(), self.end_offset).cloned().collect();
         let aborted = aborted(&batches, to);
         let opened: Vec<Option<DecompressedRecords>> = batches.iter().map(|batch| open(batch).filter(|_| batch.last_offset < to)).collect();
@@ -56,7 +56,7 @@ impl Log {
         }
         let mut horizons = SortedMap::new();
         let mut with_data = BTreeSet::new();
-        let mut gone = 0;
+        let mut gone = Vec::new();
         let mut kept = Vec::with_capacity(batches.len());
         for ((batch, opened), entries) in batches.iter().zip(&opened).zip(&all) {
             if batch.last_offset >= to {
@@ -82,7 +82,8 @@ impl Log {
             };
             let stays: Vec<bool> = entries.iter().map(stays).collect();
             let left = stays.iter().filter(|stays| **stays).count();
-            gone += entries.len() - left;
+            let removed = entries.iter().zip(&stays).filter(|(_, stays)| !**stays);
+            gone.extend(removed.map(|(entry, _)| OffsetRange { epoch: batch.leader_epoch, from: entry.offset, to: entry.offset + 1 }));
             let ages = match batch.kind {
                 BatchKind::Commit | BatchKind::Abort => !with_data.remove(&batch.producer_id),
                 _ => entries.iter().zip(&stays).any(|(entry, stays)| *stays && entry.is_tombstone),

@@ -133,9 +133,11 @@ impl TransactionCoordinator {
                 self.transactions.insert(id.clone(), TransactionEntry { metadata: metadata.clone(), pending: false });
             }
         }
-        let prepared: Vec<Rc<str>> = self.transactions().filter(|(_, t)| t.state.is_prepared()).map(|(id, _)| id.clone()).collect();
-        for id in prepared.iter().filter(|id| self.partition_for(id) == partition) {
-            self.send_markers(id, out);
+        let prepared = self.transactions().filter(|(id, of)| of.state.is_prepared() && self.partition_for(id) == partition);
+        for (id, producer_id, state) in Vec::from_iter(prepared.map(|(id, of)| (id.clone(), of.producer.id, of.state))) {
+            let (commit, by) = (state == TransactionState::PrepareCommit, TransactionEndReason::Loaded);
+            out.facts.push(Fact::TransactionDecided { id: id.clone(), producer_id, commit, by });
+            self.send_markers(&id, out);
         }
     }
 

@@ -77,7 +77,7 @@ impl Scope {
         let left_out = LeftOut {
             roles,
             brokers: nodes.iter().filter(|node| !matters(node)).count(),
-            topics: traffic::idle_topics(world, &spec.meanwhile),
+            topics: traffic::idle_topics(&trial.world, &spec.meanwhile),
             partitions: unwritten.iter().map(ToString::to_string).collect(),
             stopped_producers: world.producers().filter(|(node, _)| !world.is_up(**node)).map(|(_, of)| of.name.to_string()).collect(),
         };

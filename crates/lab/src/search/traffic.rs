@@ -78,7 +78,9 @@ pub(super) struct DefaultTraffic {
 pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> DefaultTraffic {
     let mut traffic = DefaultTraffic::default();
     let mut written = BTreeSet::new();
-    let has_transactions = !transactional_producers(world).is_empty();
+    let transactional = transactional_producers(world).into_iter().filter_map(|name| world.client(&name));
+    let transactions =
+        transactional.map(|node| target_classes(world, classifier, node, topic).len().min(MAX_PARTITIONS_PER_PRODUCER)).max();
     for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
         let is_transactional = producer.client.config().transactional_id.is_some();
         // The transactional id is part of this, because it selects the coordinator.
@@ -101,11 +103,14 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         let needs_batches = *promise == Promise::KeyOrder || partitions.iter().any(|partition| flushes_in_groups(world, &partition.topic));
         let connects_first = needs_batches && world.ledger.recent_sends(*node).next().is_none();
         // An open transaction holds back only the records that follow it in the log.
-        let follows_transaction = matches!(promise, Promise::ReadWithin(_)) && has_transactions && !is_transactional;
-        let (start, first) = if connects_first || follows_transaction { (CONNECT_DURATION, 0) } else { (0, 1) };
+        let followed = transactions.filter(|_| matches!(promise, Promise::ReadWithin(_)) && !is_transactional);
+        let (start, first) = if connects_first || followed.is_some() { (CONNECT_DURATION, 0) } else { (0, 1) };
         // Only separate batches can be reordered. A transaction must not wait that long, and is never reordered.
         let linger = if *promise == Promise::KeyOrder && !is_transactional { producer.client.config().linger } else { 0 };
-        let interval = RECORD_INTERVAL.max(linger + LINGER_MARGIN);
+        let (count, interval) = match followed {
+            Some(transactions) => (transactions as Micros, TRANSACTION_INTERVAL),
+            None => (count, RECORD_INTERVAL.max(linger + LINGER_MARGIN)),
+        };
         for (index, partition) in (0..).zip(&partitions) {
             // In one transaction, a partition that delays the commit would hide what happens to an earlier commit.
             let begin = if is_transactional { index * TRANSACTION_INTERVAL } else { 0 };

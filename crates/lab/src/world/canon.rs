@@ -108,6 +108,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
                 TransactionEndReason::Asked => "asked",
                 TransactionEndReason::Fenced => "fenced",
                 TransactionEndReason::TimedOut => "timedOut",
+                TransactionEndReason::Loaded => "loaded",
             };
             write!(f, "TransactionDecided id={id} commit={commit} by={by}")
         }
@@ -205,7 +206,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         }
         Fact::Truncated { partition, from, to } => write!(f, "Truncated {partition} from={from} to={to}"),
         Fact::RecordsRemoved { partition, from, to, by } => write!(f, "RecordsRemoved {partition} from={from} to={to} by={by:?}"),
-        Fact::LogCompacted { partition, records } => write!(f, "LogCompacted {partition} records={records}"),
+        Fact::LogCompacted { partition, removed } => write!(f, "LogCompacted {partition} records={}", removed.len()),
         Fact::ReplicaFailed { partition } => write!(f, "ReplicaFailed {partition}"),
         Fact::IsrProposed { partition, from, to } => {
             write!(f, "IsrProposed {partition} from={} to={}", describe::format_sorted_ids(from), describe::format_sorted_ids(to))

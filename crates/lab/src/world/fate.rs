@@ -11,7 +11,7 @@ use super::record_set::{RecordSet, log_has};
 use super::topic_ids::TopicIds;
 use super::trace::TraceEntry;
 use crate::kafka::errors::Exception;
-use crate::kafka::fact::Fact;
+use crate::kafka::fact::{Fact, TransactionEndReason};
 use crate::kafka::log::Log;
 use crate::kafka::record::{OffsetRange, RecordId, TopicPartition};
 use crate::kafka::zookeeper::ZooKeeper;
@@ -133,7 +133,7 @@ impl Failover {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct PartitionLedger {
-    /// The appended records that retention has not deleted.
+    /// The appended records that neither retention nor compaction has removed.
     appended: RecordSet,
     /// Like `appended`, with the transaction markers.
     written: RecordSet,
@@ -294,6 +294,9 @@ impl RecordLedger {
                 }
             }
             Fact::RecordsRemoved { partition, to, .. } => records_of(&mut self.partitions, partition).remove_before(*to),
+            Fact::LogCompacted { partition, removed } => {
+                records_of(&mut self.partitions, partition).forget(&removed.iter().copied().collect());
+            }
             Fact::RecordFailed { record, partition, error, .. } => {
                 let Some(sent) = self.sent_mut(*record) else { return };
                 sent.status = SendStatus::Failed { error: *error };
@@ -322,6 +325,9 @@ impl RecordLedger {
                 let id = cluster.producer(node).and_then(|producer| producer.client.config().transactional_id.clone());
                 self.abort_undecided(|producer, other| producer != node && Some(other) == id.as_ref());
             }
+            // The producer may have heard of the decision, and begun its next transaction. That gets no ack until this one is complete.
+            Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. }
+                if self.transactions.iter().all(|((_, other), of)| other != id || of.acknowledged.is_empty()) => {}
             Fact::TransactionDecided { id, commit: true, .. } => self.transactions.retain(|(_, other), _| other != id),
             Fact::TransactionDecided { id, commit: false, .. } => {
                 for ((producer, _), transaction) in self.transactions.iter_mut().filter(|((_, other), _)| other == id) {
@@ -542,13 +548,17 @@ impl PartitionLedger {
         is_current
     }
 
-    /// Forgets the records that were deleted on purpose, so that they cannot count as lost later. Earlier losses stay.
     fn remove_before(&mut self, offset: i64) {
-        let removed = self.written.within(0..offset).without(&self.gone);
+        self.forget(&self.written.within(0..offset));
+        self.deleted_to = self.deleted_to.max(offset);
+    }
+
+    /// Forgets the records that were removed on purpose, so that they cannot count as lost later. Earlier losses stay.
+    fn forget(&mut self, removed: &RecordSet) {
+        let removed = removed.without(&self.gone);
         for set in [&mut self.written, &mut self.appended].into_iter().chain(self.producers.iter_mut().map(|(_, sent)| sent)) {
             *set = set.without(&removed);
         }
-        self.deleted_to = self.deleted_to.max(offset);
     }
 
     /// The part of `written` records that a log lacks. After an unclean election, new records can take offsets that another replica has

@@ -8,7 +8,7 @@ mod summary;
 mod transactions;
 
 use super::history::FactAt;
-use crate::kafka::fact::{Fact, FactKind};
+use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
 use crate::kafka::protocol::{Api, Isolation};
 use crate::kafka::record::{OffsetRange, RecordDigest, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
@@ -40,7 +40,8 @@ struct PartitionAudit {
     committed_reads_end: i64,
     /// The offsets and the fact of each such read, in partitions that have transactions.
     committed_read_facts: Vec<(std::ops::Range<i64>, FactAt)>,
-    was_compacted: bool,
+    /// The records that a leader has removed by compaction.
+    compacted: RecordSet,
     /// Whether a leader has taken a batch for a duplicate. Only then can an acknowledgement be mistaken.
     has_found_duplicate: bool,
     /// Whether the leader lacks records of its own epoch. Otherwise, an append at a used position comes from the leader of a deleted topic.
@@ -154,7 +155,10 @@ impl Audit {
     }
 
     pub(super) fn was_compacted(&self, partition: &TopicPartition) -> bool {
-        self.topics.get(&partition.topic).and_then(|topic| topic.partitions.get(&partition.partition)).is_some_and(|of| of.was_compacted)
+        self.topics
+            .get(&partition.topic)
+            .and_then(|topic| topic.partitions.get(&partition.partition))
+            .is_some_and(|of| !of.compacted.is_empty())
     }
 
     fn group(&mut self, group: &Rc<str>, partition: &TopicPartition) -> &mut GroupProgress {
@@ -308,6 +312,7 @@ impl Audit {
                 }
             }
             Fact::TransactionExtended { id, began: true, .. } => _ = self.transaction_starts.insert(id.clone(), when.fact),
+            Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. } if !self.transaction_starts.contains_key(id) => {}
             Fact::TransactionDecided { id, producer_id, commit, .. } => {
                 self.last_commit_at = if *commit { when.at } else { self.last_commit_at };
                 let began = self.transaction_starts.remove(id).unwrap_or(when.fact);
@@ -321,7 +326,7 @@ impl Audit {
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }
             Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
-            Fact::LogCompacted { partition, .. } => self.partition(partition).was_compacted = true,
+            Fact::LogCompacted { partition, removed } => self.partition(partition).compacted.add_all(&removed.iter().copied().collect()),
             // An application that gets its input again also writes its output again.
             Fact::RecordsRead { partition, ranges, .. } => {
                 if self.partition(partition).is_reread(node, ranges) {
@@ -443,13 +448,14 @@ impl Audit {
             committed_reads,
             groups,
             reads_without_group,
+            compacted,
             transactions,
             ..
         } = of;
         let of_groups = groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.before_start]);
         let of_others = reads_without_group.iter_mut().map(|(_, reads)| &mut reads.records);
         let Transactions { unrequested, confirmed, .. } = transactions;
-        let sets = [written, appended, acknowledged, read, unidentified, committed_reads, unrequested, confirmed];
+        let sets = [written, appended, acknowledged, read, unidentified, committed_reads, compacted, unrequested, confirmed];
         sets.into_iter().chain(of_groups).chain(of_others).for_each(|set| overwrite.rename_all(set));
         of.transactions.batches.iter_mut().for_each(|batch| overwrite.rename_batch(&mut batch.offsets));
         let markers = of.transactions.markers.iter_mut().flat_map(|(_, markers)| markers).map(|marker| &mut marker.position);

@@ -5,7 +5,7 @@ use super::history::FactAt;
 use super::report::{ClientStats, ClientWait, ReportedClient};
 use super::{ClientAccounting, Tallies};
 use crate::kafka::errors::{ErrorCode, Exception};
-use crate::kafka::fact::Fact;
+use crate::kafka::fact::{Fact, TransactionEndReason};
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
@@ -157,6 +157,8 @@ impl ClientAccounting {
                     self.tallies.add_producer_wait(Finding::HeldBack, node, from..at, Some(when.fact));
                 }
             }
+            // This may be the previous transaction, while the next one waits for its commit.
+            Fact::TransactionDecided { by: TransactionEndReason::Loaded, .. } => {}
             Fact::TransactionBegun { id } | Fact::TransactionDecided { id, commit: false, .. } => {
                 // An external client that begins anew has given up on its commit.
                 let has_given_up = self.outside.contains(&node) && self.committing.contains_key(&(node, id.clone()));

@@ -75,7 +75,7 @@ impl Audit {
                 has_repeated_content: topic.records.extra_copies(&counts).next().is_some(),
             });
             for (index, mut fates) in fates {
-                if fates.audit.was_compacted {
+                if !fates.audit.compacted.is_empty() {
                     fates.versions = topic.records.versions(index, &fates.stored.without(&fates.open));
                 }
                 fates.summarize(summary);
@@ -443,10 +443,9 @@ impl<'a> Fates<'a> {
 
     /// Leaves out the records that compaction has removed. A consumer need not read those.
     fn not_compacted(&self, world: &World, records: RecordSet) -> RecordSet {
-        if !self.audit.was_compacted {
-            return records;
-        }
-        let Some(log) = self.leader_log(world) else { return RecordSet::default() };
+        let records = records.without(&self.audit.compacted);
+        // The leader may have compacted its log while it was a follower.
+        let Some(log) = self.leader_log(world).filter(|_| world.is_compacted(&self.partition.topic)) else { return records };
         let is_kept = |offset| log.batches(offset, offset + 1).flat_map(|batch| batch.iter()).any(|(at, _)| at == offset);
         records.iter().filter(|position| position.offset < log.start_offset() || is_kept(position.offset)).map(Into::into).collect()
     }
