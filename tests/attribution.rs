@@ -1,6 +1,8 @@
 //! Tests the verdicts for which the cluster has to infer what clients did: who read or committed for a group, and what waited or was stored.
 
 use crate::verdicts::{assert_says, assert_verdict, run};
+use kafka_playground::kafka::fact::Fact;
+use kafka_playground::lab::runner;
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
@@ -504,4 +506,18 @@ fn a_record_that_compaction_has_removed_cannot_be_lost_later() {
     assert_eq!(assert_verdict(&lost_disk, "nothing-lost", (Broken, Some(Finding::Lost))), 3);
     // Without a leader, every skip in a compacted partition was excused.
     assert_verdict(&scenario("reset g t-0@3 · start c · wait 20s · kill 1"), "read-all", (Broken, Some(Finding::Skipped)));
+}
+
+#[test]
+fn a_change_counts_if_the_next_controller_commits_it_and_only_then() {
+    // Why: a deletion that outlived its controller was reported as a loss, and partitions were announced that no quorum had committed.
+    let cluster = "cluster brokers=3 controllers=3 · topic a replicas=1,2,3 · producer p · produce p a value=1 · wait 8s";
+    let deleted = format!(
+        "{cluster} · slow 3001 3002 latency=100ms · slow 3001 3003 latency=100ms · slow 3002 3003 latency=100ms · wait 1s \
+        · after 150ms kill controller:active · delete a · wait 20s · produce p a value=2 · wait 5s"
+    );
+    assert_eq!(run(&deleted).review().count(Broken), 0);
+    let retried = format!("{cluster} · cut 3001 3002 · cut 3001 3003 · after 100ms kill 3001 · after 0ms partitions a 3 · wait 60s");
+    let facts = runner::run(&retried.replace(" · ", "\n")).facts;
+    assert_eq!(facts.iter().filter(|entry| matches!(entry.fact, Fact::PartitionsAdded { .. })).count(), 1);
 }

@@ -76,6 +76,22 @@ enum DeferredOutput {
     Response(Ticket, Response),
 }
 
+/// A fact about records that a leader wrote in `epoch`, up to `end_offset`, and did not see committed.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct UnreportedFact {
+    epoch: i32,
+    end_offset: i64,
+    pub fact: Fact,
+}
+
+impl UnreportedFact {
+    /// Whether a controller's log has the records.
+    pub fn is_in_log_of(&self, controller: &Controller) -> bool {
+        let (epoch, end_offset) = controller.log.end_of_epoch(self.epoch);
+        epoch == self.epoch && end_offset >= self.end_offset
+    }
+}
+
 /// A KRaft controller node (`QuorumController`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Controller {
@@ -98,6 +114,8 @@ pub struct Controller {
     batch: Vec<MetadataRecord>,
     delayed_fetches: Vec<DelayedMetadataFetch>,
     deferred: Vec<(i64, DeferredOutput)>,
+    /// The facts that were still deferred when this controller stopped leading. A successor may yet commit their records.
+    unreported: Vec<UnreportedFact>,
     fence_timer_id: u32,
 }
 
@@ -120,6 +138,7 @@ impl Controller {
             batch: Vec::new(),
             delayed_fetches: Vec::new(),
             deferred: Vec::new(),
+            unreported: Vec::new(),
             fence_timer_id: 0,
         };
         let record =
@@ -180,6 +199,7 @@ impl Controller {
         if let Some(committed) = self.committed.take() {
             self.image = committed;
         }
+        self.set_deferred_facts_aside();
         for (_, deferred) in std::mem::take(&mut self.deferred) {
             if let DeferredOutput::Response(ticket, _) = deferred {
                 out.respond(ticket, Response::Error(ErrorCode::NotController));
@@ -198,6 +218,7 @@ impl Controller {
         if let Some(committed) = self.committed.take() {
             self.image = committed;
         }
+        self.set_deferred_facts_aside();
         self.quorum.crash();
         self.contacts.clear();
         self.delayed_fetches.clear();
@@ -208,7 +229,27 @@ impl Controller {
     /// Replaces the disk of a stopped controller with a newly formatted one. The voter forgets its log, its epoch and its vote.
     pub fn replace_disk(&mut self) {
         let empty = Controller::new(self.id, self.quorum.voters.clone(), self.settings.clone());
-        *self = Controller { combined_broker: self.combined_broker, ..empty };
+        *self = Controller { combined_broker: self.combined_broker, unreported: std::mem::take(&mut self.unreported), ..empty };
+    }
+
+    fn set_deferred_facts_aside(&mut self) {
+        for (end_offset, output) in std::mem::take(&mut self.deferred) {
+            match output {
+                // A refusal has no records.
+                DeferredOutput::Fact(Fact::AdminRefused { .. } | Fact::RegistrationRefused { .. }) => {}
+                DeferredOutput::Fact(fact) => self.unreported.push(UnreportedFact { epoch: self.quorum.epoch, end_offset, fact }),
+                response => self.deferred.push((end_offset, response)),
+            }
+        }
+    }
+
+    /// Takes the facts that this controller could not report as the leader of an epoch before `epoch`. No real node knows these; they only
+    /// keep the observers of a simulation informed.
+    pub fn take_unreported_facts(&mut self, epoch: i32) -> Vec<UnreportedFact> {
+        if self.quorum.epoch < epoch {
+            self.set_deferred_facts_aside();
+        }
+        self.unreported.extract_if(.., |of| of.epoch < epoch).collect()
     }
 
     pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {

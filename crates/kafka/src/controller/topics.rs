@@ -165,8 +165,8 @@ impl Controller {
                 self.registrations(assignments, from, true)?
             }
         };
-        self.defer_fact(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
         self.add(topic, from, registrations);
+        self.defer_fact(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
         Ok(())
     }
 

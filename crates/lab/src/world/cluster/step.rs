@@ -233,9 +233,21 @@ impl Cluster {
             Effect::EndWithoutResponse { ticket, close } => self.network.end_without_response(now, rng, ticket, close),
             Effect::Disconnect { to, channel } => self.network.disconnect(now, rng, node, to, channel_number(channel)),
             Effect::SetTimer { at, timer } => self.queue.push(at.max(now), Event::Timer { node, process, timer, origin }),
+            Effect::Fact(fact @ Fact::ControllerActivated { epoch }) => {
+                self.add_fact(node, fact);
+                self.report_inherited_changes(node, epoch);
+            }
             Effect::Fact(fact) => self.add_fact(node, fact),
             Effect::Exit => self.process_ended(node),
         }
+    }
+
+    /// Reports the changes that a controller has committed by becoming active, such as the deletion of a topic. Its predecessor had
+    /// replicated them, but did not live to see them committed.
+    fn report_inherited_changes(&mut self, node: NodeId, epoch: i32) {
+        let mut facts = Vec::from_iter(self.controllers.iter_mut().flat_map(|(_, controller)| controller.take_unreported_facts(epoch)));
+        facts.retain(|fact| self.controllers.get(&node.0).is_some_and(|successor| fact.is_in_log_of(successor)));
+        facts.into_iter().for_each(|unreported| self.add_fact(node, unreported.fact));
     }
 
     pub(super) fn add_fact(&mut self, node: NodeId, fact: Fact) {
