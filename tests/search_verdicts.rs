@@ -791,3 +791,12 @@ fn the_traffic_follows_the_faults_that_the_scenario_has_left_behind() {
     let closed = search(spec(&format!("{SAFE}after 3s close p1\n"), &[FaultKind::Kill], 1));
     assert_eq!(closed.outcome(), SearchOutcome::Kept);
 }
+
+#[test]
+fn a_gap_is_found_if_the_recovery_takes_long() {
+    // Why: the later record expired too, because a slow disk delayed the return of the broker to the ISR.
+    let scenario = "cluster brokers=2\ntopic o min.insync.replicas=2 flush.ms=1000 replicas=1,2\nproducer p linger.ms=500\nwait 10s\n\
+        disk 1 latency=300ms\nwait 50s\n";
+    let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Isolate], 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Broken);
+}

@@ -396,3 +396,13 @@ fn the_assumed_traffic_avoids_a_topic_that_is_already_offline() {
     assert!(table.assumed[0].to_string().starts_with("rate p orders "), "{}", table.assumed[0]);
     assert_eq!(table.stopped_brokers(), [1]);
 }
+
+#[test]
+fn a_row_is_marked_if_chance_decides_whether_the_metadata_survives() {
+    // Why: one seed showed 70 lost records, and the next an unmarked 0.
+    let lab = run_scenario("cluster brokers=3 combined=1,2,3 seed=2\ntopic a replicas=1,2,3\nproducer p\nrate p a 5/s\nwait 5s\n");
+    let failure = BrokerFailure { mode: FailureMode::DiskLoss, duration: Some(10 * SECOND) };
+    let doubt = |brokers| describe_loss_doubt(Lang::En, &outcome(&lab, failure, brokers)).map(|doubt| doubt.text()).unwrap_or_default();
+    assert!(doubt(&[1, 2]).contains("Chance then decides"));
+    assert_eq!(doubt(&[1]), "");
+}

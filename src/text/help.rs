@@ -68,9 +68,10 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
         Command::Produce { .. } => ("Sends records and waits for their outcome.", "레코드를 보내고 결과를 기다립니다."),
         Command::Send { .. } => ("Sends records without waiting; see await.", "레코드를 보내고 기다리지 않습니다. 결과는 await로 봅니다."),
         Command::Await { .. } => ("Waits for the outcome of everything sent.", "보낸 레코드의 결과를 모두 기다립니다."),
-        Command::Rate { .. } | Command::RateOff { .. } => {
-            ("Keeps sending records until you turn it off.", "off로 끌 때까지 레코드를 계속 보냅니다.")
-        }
+        Command::Rate { .. } | Command::RateOff { .. } => (
+            "Keeps sending records until you turn it off. It replaces the producer's earlier rate.",
+            "off로 끌 때까지 레코드를 계속 보냅니다. 이 프로듀서의 이전 rate를 대체합니다.",
+        ),
         Command::Begin { .. } => ("Begins a transaction.", "트랜잭션을 시작합니다."),
         Command::Commit { .. } => ("Commits a consumer's positions, or a transaction.", "컨슈머의 위치나 트랜잭션을 커밋합니다."),
         Command::Abort { .. } => ("Aborts a transaction.", "트랜잭션을 중단합니다."),

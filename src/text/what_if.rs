@@ -55,7 +55,14 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
 /// Says why a table row may show too little harm. Returns `None` if there is no such reason.
 pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> {
     let is_unwritten = |tally: &ClientStats| tally.longest_ack_wait.is_none();
-    if let Some(example) = outcome.untested.first() {
+    if outcome.has_election_race {
+        Some(say(
+            lang,
+            "Most controllers would lose their disks. Chance then decides whether the metadata, and with it every record, is lost.",
+            "컨트롤러 과반이 디스크를 잃습니다. 그러면 메타데이터와 함께 모든 레코드가 유실될지는 우연에 달려 있습니다.",
+            &[],
+        ))
+    } else if let Some(example) = outcome.untested.first() {
         Some(say(
             lang,
             "Not tested: %0 partition|s without records, such as %1, would have no in-sync replica elsewhere.",

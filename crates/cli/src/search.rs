@@ -297,6 +297,10 @@ fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Writ
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
     writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, [lost.len(), count.runs]), describe_records_per_run(Lang::En, &count))?;
+    let idle = search::traffic::idle_topics(odds.base(), &[]);
+    if !idle.is_empty() {
+        writeln!(out, "Not tried: writes to {}.", idle.join(", "))?;
+    }
     let Some((_, first)) = lost.first() else {
         if odds.base().producers().any(|(_, producer)| producer.rate.is_some() && producer.client.config().acks == 1) {
             writeln!(out, "{}.", early_acks_warning(Lang::En))?;

@@ -34,10 +34,11 @@ pub(super) fn late_write_delays(world: &World) -> Vec<Micros> {
     delays
 }
 
-/// How much later than another a record must be sent to survive a fault that outlasts the longest `delivery.timeout.ms`.
+/// How much later than another a record is sent, so that it survives a fault that outlasts the longest `delivery.timeout.ms`, and the
+/// recovery from it. The first record is still waiting then.
 pub(super) fn delivery_margin(world: &World) -> Micros {
     let timeout = world.producers().map(|(_, producer)| producer.client.config().delivery_timeout).max().unwrap_or_default();
-    outlasting(timeout) - timeout
+    timeout * 3 / 4 / MILLISECOND * MILLISECOND
 }
 
 fn just_over(timeout: Micros) -> Micros {

@@ -440,17 +440,12 @@ impl SearchRun {
         !self.is_settling || self.changed_at == self.world.now
     }
 
-    /// Whether the search has wiped the disks of most controllers, but not all, at once. Chance then decides whether they elect one of
-    /// themselves before they hear of a controller that still has the metadata.
+    /// Whether the search has wiped disks at once that [cause an election race](causes_election_race).
     pub(super) fn has_election_race(&self) -> bool {
-        let world = &self.world;
         let wipes = || self.injections.iter().filter(|injection| injection.fault.kind == FaultKind::LoseDisk);
         wipes().any(|latest| {
             let is_concurrent = |other: &&Injection| other.when.at <= latest.when.at && other.ends_at() >= Some(latest.when.at);
-            let nodes = wipes().filter(is_concurrent).flat_map(|injection| &injection.fault.nodes);
-            let wiped: BTreeSet<NodeId> = nodes.map(|node| world.combined_controller(*node).unwrap_or(*node)).collect();
-            let count = wiped.iter().filter(|node| world.controllers.contains_key(&node.0)).count();
-            count * 2 > world.controllers.len() && count < world.controllers.len()
+            causes_election_race(&self.world, wipes().filter(is_concurrent).flat_map(|injection| &injection.fault.nodes).copied())
         })
     }
 
@@ -464,6 +459,14 @@ impl SearchRun {
         let is_idle = verdict.outcome == Outcome::Kept && verdict.records <= self.checked_before;
         PromiseVerdict { outcome: if is_idle { Outcome::NotTested } else { verdict.outcome }, ..verdict }
     }
+}
+
+/// Whether the `wiped` nodes include most controllers, but not all. Chance then decides whether they elect one of themselves before they
+/// hear of a controller that still has the metadata.
+pub(super) fn causes_election_race(world: &World, wiped: impl Iterator<Item = NodeId>) -> bool {
+    let wiped: BTreeSet<NodeId> = wiped.map(|node| world.combined_controller(node).unwrap_or(node)).collect();
+    let count = wiped.iter().filter(|node| world.controllers.contains_key(&node.0)).count();
+    count * 2 > world.controllers.len() && count < world.controllers.len()
 }
 
 /// Whether the cluster stays as it is unless a fault is injected.

@@ -207,7 +207,7 @@ pub fn has_something_to_lose(world: &World) -> bool {
 }
 
 /// Returns the topics that neither the `meanwhile` commands nor a steady stream write to.
-pub(super) fn idle_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
+pub fn idle_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
     let streams = world.producers().filter_map(|(_, producer)| Some(&producer.rate.as_ref()?.send));
     let sends: Vec<&SendSpec> = meanwhile.iter().filter_map(send_of).map(|(_, send)| send).chain(streams).collect();
     user_topics(world).filter(|topic| sends.iter().all(|send| send.topic != **topic)).map(ToString::to_string).collect()

@@ -2,6 +2,7 @@
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
 use super::durations;
+use super::run::causes_election_race;
 use super::traffic::{has_stream, stream_commands, streaming_producers, user_topics};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::record::TopicPartition;
@@ -105,6 +106,8 @@ pub struct FailureImpact {
     pub is_unfinished: bool,
     /// The partitions that the failure would have damaged in every in-sync replica, but that had no acknowledged record.
     pub untested: Vec<TopicPartition>,
+    /// Whether most controllers lose their disks and come back. Whether the metadata survives is then a matter of chance.
+    pub has_election_race: bool,
 }
 
 /// A row of the "What if" table: a set of nodes that fail together.
@@ -179,6 +182,7 @@ pub struct Fork {
     controllers_left_down: usize,
     initial_trouble: Trouble,
     untested: Vec<TopicPartition>,
+    has_election_race: bool,
 }
 
 /// Drains the world's new facts and passes them to `account`.
@@ -207,6 +211,9 @@ impl Fork {
         };
         let untested = user_topics(base).flat_map(|topic| base.partitions(topic)).filter(is_untested).collect();
         let initial_trouble = Trouble::count(base, true);
+        let has_election_race = failure.mode == FailureMode::DiskLoss
+            && failure.duration.is_some()
+            && causes_election_race(base, nodes.iter().copied().map(NodeId));
         Fork {
             world,
             account,
@@ -217,6 +224,7 @@ impl Fork {
             controllers_left_down,
             initial_trouble,
             untested,
+            has_election_race,
         }
     }
 
@@ -233,7 +241,8 @@ impl Fork {
                 if healed || look_at == self.ends_at {
                     let is_unfinished = !healed && (self.settles_at.is_some() || self.has_removed_members());
                     let report = self.account.report(&self.world);
-                    return Some(FailureImpact { report, healed, is_unfinished, untested: self.untested.clone() });
+                    let (untested, has_election_race) = (self.untested.clone(), self.has_election_race);
+                    return Some(FailureImpact { report, healed, is_unfinished, untested, has_election_race });
                 }
                 continue;
             }
