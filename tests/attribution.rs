@@ -521,3 +521,25 @@ fn a_change_counts_if_the_next_controller_commits_it_and_only_then() {
     let facts = runner::run(&retried.replace(" · ", "\n")).facts;
     assert_eq!(facts.iter().filter(|entry| matches!(entry.fact, Fact::PartitionsAdded { .. })).count(), 1);
 }
+
+#[test]
+fn a_consumer_without_a_group_may_not_skip_either() {
+    // Why: it missed the records that were written during its restart, and no promise showed that.
+    let scenario = |reset| {
+        format!(
+            "cluster brokers=1 · topic a · producer p · produce p a value=0 · consumer c assign=a-0 auto.offset.reset={reset} · wait 2s \
+            · produce p a value=1 · wait 1s · close c · produce p a value=2 · start c · wait 2s · produce p a value=3 · wait 2s"
+        )
+    };
+    assert_eq!(assert_verdict(&scenario("latest"), "read-within 1m", (Broken, Some(Finding::SkippedWithoutGroup))), 1);
+    assert_verdict(&scenario("earliest"), "read-within 1m", (Kept, None));
+}
+
+#[test]
+fn a_record_that_a_share_group_acquired_waits_until_a_member_has_it() {
+    // Why: the response to the member's last fetch never arrived, and both promises were kept.
+    let scenario = "cluster brokers=3 · topic a replicas=1,2,3 · producer p · share s topics=a group=g · wait 15s · produce p a value=0 \
+        · wait 1s · isolate s · produce p a value=1 · wait 100s";
+    assert_verdict(scenario, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(scenario, "read-all", (NotTested, Some(Finding::Undelivered)));
+}

@@ -671,7 +671,7 @@ fn a_late_reader_stays_late_when_it_catches_up() {
     assert_verdict(latest, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
     let alone = "consumer c assign=orders-0";
     let restarted = format!("{A} · {alone} · wait 1s · produce p1 orders · kill c · produce p1 orders · wait 150s · {alone} · wait 1s");
-    assert_verdict(&restarted, "read-within 30s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(&restarted, "read-within 30s", (Broken, Some(Finding::SkippedWithoutGroup)));
     let consumer = "consumer c1 topics=orders group=g";
     let compacted = format!(
         "cluster brokers=1 · topic orders cleanup.policy=compact segment.ms=1000 · producer p1 · {consumer} · wait 6s \

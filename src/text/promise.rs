@@ -233,6 +233,13 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 fetched %1 before it was lost, and has also gone back. The cluster can't see whether the application got that record.",
             "그룹 %3|은 %1|을 유실되기 전에 가져갔고, 이전 위치로 되돌아간 적도 있습니다. 애플리케이션이 그 레코드를 받았는지 클러스터는 알 수 없습니다.",
         ),
+        Finding::SkippedWithoutGroup => {
+            ("%0 record|s never read. %3 missed %1 first.", "끝내 읽지 않은 레코드가 %0개입니다. %3|이 처음 놓친 레코드는 %1입니다.")
+        }
+        Finding::Undelivered => (
+            "Group %3 acquired %0 record|s that none of its members received; the first is %1.",
+            "그룹 %3|이 획득했지만 어느 멤버도 받지 못한 레코드가 %0개입니다. 첫 레코드는 %1입니다.",
+        ),
         Finding::LateStart => (
             "Group %3 was running when %1 was written, but began to read that partition only %2 later, and after that record.",
             "%1|이 쓰일 때 그룹 %3|은 실행 중이었지만, %2 뒤에야 그 레코드 다음부터 파티션을 읽기 시작했습니다.",

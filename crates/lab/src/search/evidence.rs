@@ -126,7 +126,7 @@ pub struct Evidence {
     /// How often consumers reset their position to the end of a log in the run without faults.
     #[serde(default)]
     initial_resets: u32,
-    /// The faults of the first run of a `read-all` search in which they did so more often.
+    /// The faults of the first run in which they did so more often, if a skipped record would break the promise.
     #[serde(default)]
     reset_faults: Option<Vec<String>>,
     /// How many acknowledged records were lost after a read in the run without faults.
@@ -203,10 +203,11 @@ impl Evidence {
         }
         self.idle_lines.retain(|line| idle_lines(run).contains(line));
         self.has_election_race |= run.has_election_race();
-        if verdict.promise == Promise::ReadAll && run.resets_to_latest > self.initial_resets {
+        let forbids_skips = matches!(verdict.promise, Promise::ReadAll | Promise::ReadWithin(_));
+        if forbids_skips && run.resets_to_latest > self.initial_resets {
             self.reset_faults.get_or_insert_with(faults);
         }
-        if matches!(verdict.promise, Promise::ReadAll | Promise::ReadWithin(_)) && count_lost_after_read(run) > self.initial_losses {
+        if forbids_skips && count_lost_after_read(run) > self.initial_losses {
             self.loss_faults.get_or_insert_with(faults);
         }
         match SearchOutcome::of(verdict) {

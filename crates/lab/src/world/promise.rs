@@ -107,7 +107,16 @@ impl Promise {
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
             Promise::ReadAll => (
                 &[F::Skipped],
-                &[F::PossibleSkip, F::SharedClientId, F::Unread, F::NeverStarted, F::LateStart, F::FetchedBeforeRestart, F::FetchedAndLost],
+                &[
+                    F::PossibleSkip,
+                    F::SharedClientId,
+                    F::Unread,
+                    F::Undelivered,
+                    F::NeverStarted,
+                    F::LateStart,
+                    F::FetchedBeforeRestart,
+                    F::FetchedAndLost,
+                ],
             ),
             Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
             Promise::EffectOnce => (
@@ -131,9 +140,10 @@ impl Promise {
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
                 &[F::HiddenWait, F::DelayedStart, F::HeldBack, F::OpenTransaction, F::PendingWrites],
             ),
-            Promise::ReadWithin(_) => {
-                (&[F::Skipped, F::ReadDelay], &[F::PossibleSkip, F::SharedClientId, F::NeverStarted, F::PendingReads, F::ReadOfFormerTopic])
-            }
+            Promise::ReadWithin(_) => (
+                &[F::Skipped, F::SkippedWithoutGroup, F::ReadDelay],
+                &[F::PossibleSkip, F::SharedClientId, F::NeverStarted, F::LateStart, F::Undelivered, F::PendingReads, F::ReadOfFormerTopic],
+            ),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::PartlyOffline, F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),
         }

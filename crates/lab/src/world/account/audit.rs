@@ -56,6 +56,8 @@ struct PartitionAudit {
     groups: SortedMap<Rc<str>, GroupProgress>,
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
     reads_without_group: SortedMap<NodeId, UngroupedReads>,
+    /// The position of each such consumer, and the records that it has passed by moving its position forward.
+    jumps_without_group: SortedMap<NodeId, (i64, RecordSet)>,
 }
 
 impl PartitionAudit {
@@ -66,12 +68,21 @@ impl PartitionAudit {
         read.any(|read| ranges.iter().any(|range| read.overlaps(*range)))
     }
 
+    fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
+        self.groups.iter_mut().for_each(|(_, progress)| progress.on_position(node, offset, when));
+        if !self.groups.values().any(|progress| progress.members.contains(&node)) {
+            let (position, passed) = self.jumps_without_group.entry(node).or_insert_with(|| (offset, RecordSet::default()));
+            passed.add_all(&self.appended.within(std::mem::replace(position, offset)..offset));
+        }
+    }
+
     fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
         let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
         ranges.iter().for_each(|range| self.read.add(*range));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
             self.reads_without_group.entry(node).or_default().add(ranges, when);
+            self.jumps_without_group.entry(node).or_default().0 = last_offset + 1;
         }
         if *isolation == Isolation::LastStable {
             ranges.iter().for_each(|range| self.committed_reads.add(*range));
@@ -341,7 +352,7 @@ impl Audit {
                     of.committed_reads_end = of.committed_reads_end.max(*to);
                 }
             }
-            Fact::PositionReset { partition, offset } => self.groups(partition).for_each(|of| of.on_position(node, *offset, when)),
+            Fact::PositionReset { partition, offset } => self.partition(partition).on_position(node, *offset, when),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
                     self.group(group, partition).on_commit(*offset, *producer_id, when);
@@ -448,12 +459,14 @@ impl Audit {
             committed_reads,
             groups,
             reads_without_group,
+            jumps_without_group,
             compacted,
             transactions,
             ..
         } = of;
         let of_groups = groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.before_start]);
         let of_others = reads_without_group.iter_mut().map(|(_, reads)| &mut reads.records);
+        let of_others = of_others.chain(jumps_without_group.iter_mut().map(|(_, (_, passed))| passed));
         let Transactions { unrequested, confirmed, .. } = transactions;
         let sets = [written, appended, acknowledged, read, unidentified, committed_reads, compacted, unrequested, confirmed];
         sets.into_iter().chain(of_groups).chain(of_others).for_each(|set| overwrite.rename_all(set));

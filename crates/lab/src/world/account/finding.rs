@@ -25,6 +25,8 @@ pub enum Finding {
     OutOfOrder,
     /// A group passed records without reading them, or lost the chance to read them.
     Skipped,
+    /// The same for a simulated consumer without a group.
+    SkippedWithoutGroup,
     /// A `read_committed` consumer read records whose transaction was not committed.
     AbortedRead,
     /// A group read records again.
@@ -79,6 +81,8 @@ pub enum Finding {
     PossibleSkip,
     /// A group had not read records when the run ended.
     Unread,
+    /// A share group acquired records that none of its members has received.
+    Undelivered,
     /// An external group that had never committed began anew, and did not go back to the records that it had fetched.
     FetchedBeforeRestart,
     /// An external group that has gone back had fetched acknowledged records that are lost.

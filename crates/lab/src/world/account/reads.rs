@@ -447,20 +447,15 @@ impl ClientAccounting {
         let readers: Vec<ReportedClient> = self.readers_of(node, partition, from).collect();
         // An external consumer without a group chooses when to read a partition, so its wait begins anew.
         let starts_anew = reset && self.is_unassigned_external(&ReportedClient::Consumer(node));
-        let is_alone = !self.outside.contains(&node) && !self.groups.contains_key(&node);
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let late_start = readers.iter().find_map(|client| self.late_start(at, client, partition, to)).filter(|_| reset);
         self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
         let of = self.partitions.entry(partition.clone()).or_default();
         for client in readers {
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
-            // With `auto.offset.reset=latest`, a late first position passes over records that were written for a running group, and a
-            // restarted consumer without a group passes over all that it has missed.
-            let passed = match (&client, reader.next) {
-                (ReportedClient::Group(_), None) => of.history.first_stored_after(reader.since),
-                (ReportedClient::Consumer(_), Some(next)) if is_alone => of.history.stored_at(next).map(|stored| (next, stored)),
-                _ => None,
-            };
+            // With `auto.offset.reset=latest`, a late first position passes over records that were written for a running group.
+            let is_first = matches!(client, ReportedClient::Group(_)) && reader.next.is_none();
+            let passed = of.history.first_stored_after(reader.since).filter(|_| is_first);
             if let Some((offset, stored)) = passed.filter(|(offset, _)| reset && *offset < to) {
                 let case = WorstCase { partition: partition.clone(), offset, client: Some(client), from: stored.at, to: at, fact: None };
                 self.tallies.findings.add_wait(Finding::ReadDelay, case);

@@ -12,6 +12,7 @@ use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::SubscriptionSpec;
 use crate::world::fate::{Losses, OffsetAndEpoch};
+use crate::world::record_set::RecordSet;
 use std::collections::BTreeSet;
 
 /// A client that sends the same request this many times in a row is probably stuck.
@@ -236,6 +237,17 @@ impl Summary<'_> {
 
     pub(super) fn application_end(&self) -> Option<Micros> {
         self.account.application_end(self.world)
+    }
+
+    /// The records that a reader has received, if it is known to read the partition.
+    pub(super) fn received_by(&self, reader: &ReportedClient, partition: &TopicPartition) -> Option<&RecordSet> {
+        Some(&self.account.partitions.get(partition)?.readers.get(reader)?.records)
+    }
+
+    /// The time from which a record has waited for a reader.
+    pub(super) fn waiting_since(&self, reader: &ReportedClient, partition: &TopicPartition, offset: i64) -> Option<Micros> {
+        let of = self.account.partitions.get(partition)?;
+        Some(of.history.stored_by(offset)?.at.max(of.readers.get(reader)?.since))
     }
 
     /// The time at which the leader stored the record at this offset, if it is known.

@@ -329,6 +329,7 @@ impl<'a> Fates<'a> {
         let case = exposed.lowest().map(|first| WorstCase::of_record(partition, first.offset, read_in(first.offset), summary.now));
         summary.tallies.findings.add(Finding::AbortedRead, exposed.len(), case);
 
+        self.summarize_readers_without_group(summary);
         for (group, progress) in &audit.groups {
             if progress.was_assigned {
                 self.summarize_group(group, progress, summary);
@@ -338,6 +339,37 @@ impl<'a> Fates<'a> {
                 let client = Some(ReportedClient::Group(group.clone()));
                 summary.tallies.findings.add(Finding::UncertainEffect, 1, Some(WorstCase { client, ..case }));
             }
+        }
+    }
+
+    /// Finds the records that simulated consumers without a group have missed. An external one may have meant to leave them out.
+    fn summarize_readers_without_group(&self, summary: &mut Summary) {
+        let (world, none) = (summary.world, UngroupedReads::default());
+        for (node, (position, passed)) in &self.audit.jumps_without_group {
+            if world.consumer(*node).is_none_or(|consumer| consumer.group.is_some()) {
+                continue;
+            }
+            let read = &self.audit.reads_without_group.get(node).unwrap_or(&none).records;
+            let mut missed = self.not_compacted(world, passed.intersection(&self.stored).without(&self.open).without(read));
+            let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).fold(*position, i64::min);
+            missed.add_all(&self.losses.acknowledged.within(first..i64::MAX).without(read));
+            let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
+            let case = case.map(|case| WorstCase { client: Some(ReportedClient::Consumer(*node)), ..case });
+            summary.tallies.findings.add(Finding::SkippedWithoutGroup, missed.len(), case);
+        }
+    }
+
+    /// Finds the records that a share group has acquired, but that no member has received, for example because the responses were lost.
+    fn summarize_undelivered(&self, group: &ReportedClient, acquired: &RecordSet, summary: &mut Summary) {
+        let Some(received) = summary.received_by(group, &self.partition).filter(|_| !self.is_deleted) else { return };
+        let undelivered = acquired.without(&self.aborted).without(&self.open).without(received);
+        let Some(first) = undelivered.lowest() else { return };
+        let to = summary.application_end().unwrap_or(summary.now);
+        let from = summary.waiting_since(group, &self.partition, first.offset).unwrap_or(to).min(to);
+        let case = WorstCase { from, to, client: Some(group.clone()), ..WorstCase::of_record(&self.partition, first.offset, None, to) };
+        if case.duration() > IN_FLIGHT_DURATION {
+            summary.tallies.findings.add_wait(Finding::ReadDelay, case.clone());
+            summary.tallies.findings.add(Finding::Undelivered, undelivered.len(), Some(case));
         }
     }
 
@@ -352,6 +384,9 @@ impl<'a> Fates<'a> {
         let expected = from_start(&self.stored).without(&self.open);
         if progress.has_shared_member {
             return summary.tallies.findings.add(Finding::SharedClientId, expected.len(), case(&expected, &|_| None));
+        }
+        if progress.is_share_group {
+            self.summarize_undelivered(&client, &progress.read, summary);
         }
         let unattributed = self.unattributed_reads(progress, summary);
         summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
