@@ -440,11 +440,11 @@ fn a_remedy_is_a_configuration_that_kafka_accepts() {
 }
 
 #[test]
-fn a_permanent_fault_lasts_until_a_removed_member_has_noticed() {
-    // Why: the consumer waits five minutes for its paused coordinator, and only then reads its records again.
+fn a_member_survives_the_silence_of_its_coordinator() {
+    // Why: its heartbeat never timed out, so it was removed and read its records again. On Kafka 4.4.0, it moves to the new coordinator.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g\nwait 20s\n";
     let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::Forever]);
-    assert_eq!(found_faults(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) })), ["pause 3"]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome(), SearchOutcome::Kept);
 }
 
 #[test]

@@ -84,10 +84,10 @@ fn a_partition_with_a_dead_leader_counts_as_leaderless() {
 
 #[test]
 fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
-    // Why: when broker 2 resumes, it becomes leader and then follower in one instant. This was once counted as the start of a leaderless
+    // Why: when broker 2 resumes, it becomes leader and, with its next fetch, follower. This was once counted as the start of a leaderless
     // period, although broker 3 was the leader.
     let lab = run_scenario(
-        "cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 7s\npause 2\nwait 30s\nresume 2\nwait 100s\n",
+        "cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\non LeaderElected t-0 pause 2\nkill 1\nwait 37s\nresume 2\nwait 100s\n",
     );
     let at = |is_it: fn(&Fact) -> bool| lab.all_facts().iter().find(|entry| is_it(&entry.fact)).expect("the fact").at;
     let [deposed, next] = [

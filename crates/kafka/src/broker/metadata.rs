@@ -60,11 +60,10 @@ impl Broker {
             }
             Some(fetched) if fetched.error.is_none() => {
                 self.leader_is_unresponsive = false;
-                if asked.offset == self.image.end_offset {
-                    for batch in &fetched.batches {
-                        self.metadata_epoch = batch.epoch;
-                        self.apply_metadata(now, &batch.records, out);
-                    }
+                // All batches make one delta (`MetadataLoader.handleCommit`), so a broker that catches up skips the roles that it had meanwhile.
+                if let Some(last) = fetched.batches.last().filter(|_| asked.offset == self.image.end_offset) {
+                    self.metadata_epoch = last.epoch;
+                    self.apply_metadata(now, fetched.batches.iter().flat_map(|batch| batch.records.iter()), out);
                 }
                 self.fetch_metadata(out);
             }
@@ -91,7 +90,7 @@ impl Broker {
         news
     }
 
-    fn apply_metadata(&mut self, now: Micros, records: &[MetadataRecord], out: &mut Effects) {
+    fn apply_metadata<'a>(&mut self, now: Micros, records: impl Iterator<Item = &'a MetadataRecord>, out: &mut Effects) {
         let mut touched = BTreeSet::new();
         let mut removed = Vec::new();
         let image = Rc::make_mut(&mut self.image);

@@ -383,7 +383,7 @@ impl SearchRun {
             && !self.has_removed_members()
     }
 
-    /// Whether a consumer has yet to notice that it was removed from its group. It may wait for its old coordinator for minutes.
+    /// Whether a consumer has yet to notice that it was removed from its group.
     fn has_removed_members(&self) -> bool {
         self.follows_readers && Trouble::count(&self.world, true).removed_members > self.initial_trouble.removed_members
     }

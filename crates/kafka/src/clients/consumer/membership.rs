@@ -277,7 +277,8 @@ impl Consumer {
         };
         m.heartbeat_at = now + self.config.heartbeat_interval;
         let session_ends = m.session_ends;
-        let call = self.send_to_coordinator(out, heartbeat, self.config.client.request_timeout);
+        // When the session ends, the client closes the connection (`AbstractCoordinator.markCoordinatorUnknown`), as after a timeout.
+        let call = self.send_to_coordinator(out, heartbeat, self.config.client.request_timeout.min(session_ends - now));
         self.membership.as_mut()?.heartbeat = call;
         Some(session_ends)
     }

@@ -57,7 +57,8 @@ pub(super) struct Connection<Q> {
     pub(super) handshake_done: bool,
     pub(super) queued: VecDeque<OutboundCall<Q>>,
     pub(super) in_flight: VecDeque<OutboundCall<Q>>,
-    pub(super) deadline_set: bool,
+    /// When the next `NetworkEvent::Deadline` for this connection is due. Events for other times have been superseded.
+    pub(super) deadline_check_at: Option<Micros>,
     pub(super) inbox: VecDeque<ReceivedRequest<Q>>,
     pub(super) serving: Option<ReceivedRequest<Q>>,
     /// Faults to apply to future responses, as (call id, delay). A delay of `None` breaks the connection instead.
@@ -84,7 +85,7 @@ impl<Q> Connection<Q> {
             handshake_done: false,
             queued: VecDeque::new(),
             in_flight: VecDeque::new(),
-            deadline_set: false,
+            deadline_check_at: None,
             inbox: VecDeque::new(),
             serving: None,
             response_faults: Vec::new(),

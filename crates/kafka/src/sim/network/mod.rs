@@ -572,7 +572,7 @@ impl<Q, A> Network<Q, A> {
     pub fn on_client_wake(&mut self, now: Micros, rng: &mut Rng, client: NodeId) {
         let Some(asleep) = self.sleepers.get_mut(&client) else { return };
         *asleep = now + rng.skewed_up_to(self.wire.max_processing_delay);
-        let is_overdue = |c: &Connection<Q>| c.client == client && c.in_flight.front().is_some_and(|call| call.deadline < now);
+        let is_overdue = |c: &Connection<Q>| c.client == client && c.in_flight.iter().any(|call| call.deadline < now);
         let overdue: Vec<u64> = self.connections.iter().filter(|(_, c)| is_overdue(c)).map(|(id, _)| *id).collect();
         overdue.into_iter().for_each(|id| self.time_out(now, rng, id));
     }
@@ -603,12 +603,15 @@ impl<Q, A> Network<Q, A> {
             }
             NetworkEvent::Deadline(id) => {
                 let Some(c) = self.connections.get_mut(&id) else { return };
-                let Some(head) = c.in_flight.front() else {
-                    c.deadline_set = false;
+                // The event comes late if the client was paused.
+                if c.deadline_check_at.take_if(|at| *at <= now).is_none() {
                     return;
-                };
-                let due = self.sleepers.get(&c.client).map_or(head.deadline, |asleep| head.deadline.max(asleep + head.timeout));
+                }
+                // Any request can time out, not only the oldest (`InFlightRequests.hasExpiredRequest`).
+                let Some(first) = c.in_flight.iter().min_by_key(|call| call.deadline) else { return };
+                let due = self.sleepers.get(&c.client).map_or(first.deadline, |asleep| first.deadline.max(asleep + first.timeout));
                 if due > now {
+                    c.deadline_check_at = Some(due);
                     self.wire.schedule.push((due, NetworkEvent::Deadline(id)));
                 } else {
                     self.time_out(now, rng, id);

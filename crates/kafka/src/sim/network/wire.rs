@@ -132,8 +132,9 @@ impl<Q, A> Wire<Q, A> {
         let body = FlightBody::Request { call: entry.call, request: entry.request.clone(), expects_response: entry.expects_response };
         if entry.expects_response {
             entry.deadline = now.saturating_add(entry.timeout);
-            if !c.deadline_set && entry.deadline < NO_TIMEOUT {
-                c.deadline_set = true;
+            // An earlier request, such as JoinGroup, may have had a much longer timeout.
+            if entry.deadline < c.deadline_check_at.unwrap_or(NO_TIMEOUT) {
+                c.deadline_check_at = Some(entry.deadline);
                 self.schedule.push((entry.deadline, NetworkEvent::Deadline(c.id)));
             }
             c.in_flight.push_back(entry);
