@@ -533,6 +533,7 @@ fn a_consumer_without_a_group_may_not_skip_either() {
     };
     assert_eq!(assert_verdict(&scenario("latest"), "read-within 1m", (Broken, Some(Finding::SkippedWithoutGroup))), 1);
     assert_verdict(&scenario("earliest"), "read-within 1m", (Kept, None));
+    assert_verdict(include_str!("runs/passed-without-group.txt"), "read-within 1m", (NotTested, Some(Finding::PassedWithoutGroup)));
 }
 
 #[test]

@@ -236,6 +236,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::SkippedWithoutGroup => {
             ("%0 record|s never read. %3 missed %1 first.", "끝내 읽지 않은 레코드가 %0개입니다. %3|이 처음 놓친 레코드는 %1입니다.")
         }
+        Finding::PassedWithoutGroup => (
+            "%3 has no group and never read %0 record|s; the first is %1. The cluster can't see whether it meant to.",
+            "그룹이 없는 %3|이 읽지 않은 레코드가 %0개입니다. 첫 레코드는 %1입니다. 의도한 것인지 클러스터는 알 수 없습니다.",
+        ),
         Finding::Undelivered => (
             "Group %3 acquired %0 record|s that none of its members received; the first is %1.",
             "그룹 %3|이 획득했지만 어느 멤버도 받지 못한 레코드가 %0개입니다. 첫 레코드는 %1입니다.",

@@ -80,10 +80,12 @@ pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: 
 /// The settings that protect records.
 fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<String> {
     let commands = || script.steps.iter().map(|step| &step.command);
-    let is_set = |name: &str, value: &str| commands().any(|command| command.setting(name).is_some_and(|set| set == value));
+    let is_set =
+        |name: &str, value: &str| commands().any(|command| command.setting(name).is_some_and(|set| set.eq_ignore_ascii_case(value)));
     let producers = || world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer.client.config());
     let consumers = || commands().filter(|command| *promise != Promise::NothingLost && matches!(command, Command::Consumer { .. }));
-    let consumer_lacks = |name: &str, value: &str| consumers().any(|command| command.setting(name).is_none_or(|set| set != value));
+    let consumer_lacks =
+        |name: &str, value: &str| consumers().any(|command| command.setting(name).is_none_or(|set| !set.eq_ignore_ascii_case(value)));
     let has_few_acks = producers().any(|config| config.acks >= 0);
     // Idempotence needs acks=all, retries, and at most five requests in flight (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`).
     let idempotence = [

@@ -142,7 +142,16 @@ impl Promise {
             ),
             Promise::ReadWithin(_) => (
                 &[F::Skipped, F::SkippedWithoutGroup, F::ReadDelay],
-                &[F::PossibleSkip, F::SharedClientId, F::NeverStarted, F::LateStart, F::Undelivered, F::PendingReads, F::ReadOfFormerTopic],
+                &[
+                    F::PossibleSkip,
+                    F::SharedClientId,
+                    F::NeverStarted,
+                    F::LateStart,
+                    F::PassedWithoutGroup,
+                    F::Undelivered,
+                    F::PendingReads,
+                    F::ReadOfFormerTopic,
+                ],
             ),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::PartlyOffline, F::StillOffline]),
             Promise::Answer { .. } => (&[], &[]),

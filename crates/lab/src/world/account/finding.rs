@@ -81,6 +81,8 @@ pub enum Finding {
     PossibleSkip,
     /// A group had not read records when the run ended.
     Unread,
+    /// An external consumer without a group passed records without reading them.
+    PassedWithoutGroup,
     /// A share group acquired records that none of its members has received.
     Undelivered,
     /// An external group that had never committed began anew, and did not go back to the records that it had fetched.

@@ -342,20 +342,22 @@ impl<'a> Fates<'a> {
         }
     }
 
-    /// Finds the records that simulated consumers without a group have missed. An external one may have meant to leave them out.
+    /// Finds the records that consumers without a group have missed. An external one may have meant to leave them out.
     fn summarize_readers_without_group(&self, summary: &mut Summary) {
         let (world, none) = (summary.world, UngroupedReads::default());
         for (node, (position, passed)) in &self.audit.jumps_without_group {
-            if world.consumer(*node).is_none_or(|consumer| consumer.group.is_some()) {
-                continue;
-            }
+            let finding = match world.consumer(*node) {
+                Some(consumer) if consumer.group.is_none() => Finding::SkippedWithoutGroup,
+                None if summary.is_external(*node) && self.audit.reads_without_group.contains_key(node) => Finding::PassedWithoutGroup,
+                _ => continue,
+            };
             let read = &self.audit.reads_without_group.get(node).unwrap_or(&none).records;
             let mut missed = self.not_compacted(world, passed.intersection(&self.stored).without(&self.open).without(read));
             let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).fold(*position, i64::min);
             missed.add_all(&self.losses.acknowledged.within(first..i64::MAX).without(read));
             let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
             let case = case.map(|case| WorstCase { client: Some(ReportedClient::Consumer(*node)), ..case });
-            summary.tallies.findings.add(Finding::SkippedWithoutGroup, missed.len(), case);
+            summary.tallies.findings.add(finding, missed.len(), case);
         }
     }
 
