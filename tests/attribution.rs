@@ -471,7 +471,7 @@ fn a_group_that_begins_a_partition_long_after_its_start_gets_no_all_clear() {
 
 #[test]
 fn a_report_names_the_settings_that_are_not_simulated() {
-    // Why: a short `producer.id.expiration.ms` lets a real broker store a retry twice, and the all-clear did not mention it.
+    // Why: a setting that the simulation ignores may matter on a real cluster, and the all-clear did not mention it.
     let scenario = "cluster brokers=1 producer.id.expiration.ms=1000 · topic a · producer p · produce p a value=0";
     assert_says(&run(scenario), &["Not simulated, and so without effect here: producer.id.expiration.ms."]);
 }

@@ -34,8 +34,8 @@ pub(super) fn late_write_delays(world: &World) -> Vec<Micros> {
     delays
 }
 
-/// How much later than another a record is sent, so that it survives a fault that outlasts the longest `delivery.timeout.ms`, and the
-/// recovery from it. The first record is still waiting then.
+/// The time between two records of which only the first should expire: three quarters of the longest `delivery.timeout.ms`. The first is
+/// still waiting when the second is sent, and the second leaves the cluster time to recover.
 pub(super) fn delivery_margin(world: &World) -> Micros {
     let timeout = world.producers().map(|(_, producer)| producer.client.config().delivery_timeout).max().unwrap_or_default();
     timeout * 3 / 4 / MILLISECOND * MILLISECOND

@@ -38,8 +38,9 @@ struct Reader {
     committed: Option<bool>,
     /// Whether it only subscribes to the topic, and no member of its group has been assigned the partition yet.
     is_unassigned: bool,
-    /// The replica on the broker of its group's coordinator, and those in its rack, from which it may fetch (KIP-392).
+    /// The position, in the list of replicas, of the broker that coordinates its group.
     coordinator: Option<usize>,
+    /// The positions of the replicas in its `client.rack`, from which it may fetch (KIP-392).
     near_replicas: Vec<usize>,
 }
 
@@ -59,7 +60,7 @@ pub(super) struct PartitionClass {
     configs: [Option<Rc<str>>; DURABILITY_CONFIGS.len()],
     faults: BTreeSet<Exposure>,
     readers: BTreeSet<Reader>,
-    /// The replica on the broker of the transaction coordinator, if the class is that for one transactional producer.
+    /// The position, in the list of replicas, of a producer's transaction coordinator. Only `class_for` sets it.
     transaction_coordinator: Option<usize>,
 }
 

@@ -16,8 +16,9 @@ use std::rc::Rc;
 
 /// If the traffic goes to at most this many partitions, all of them are followed. Otherwise one of each class is.
 const MAX_FOLLOWED_WRITES: usize = 8;
-/// How often the default traffic is repeated at most, and how long after a change of the cluster.
+/// The default traffic is repeated after at most this many changes of the cluster.
 const MAX_REPETITIONS: usize = 12;
+/// The time from a change of the cluster to that repetition. Changes that are closer together count as one.
 const REPETITION_DELAY: Micros = 300 * MILLISECOND;
 
 #[derive(Debug)]

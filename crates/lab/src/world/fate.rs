@@ -325,7 +325,7 @@ impl RecordLedger {
                 let id = cluster.producer(node).and_then(|producer| producer.client.config().transactional_id.clone());
                 self.abort_undecided(|producer, other| producer != node && Some(other) == id.as_ref());
             }
-            // The producer may have heard of the decision, and begun its next transaction. That gets no ack until this one is complete.
+            // If the decision was reported before, the open transaction is the producer's next one, which cannot have an ack yet.
             Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. }
                 if self.transactions.iter().all(|((_, other), of)| other != id || of.acknowledged.is_empty()) => {}
             Fact::TransactionDecided { id, commit: true, .. } => self.transactions.retain(|(_, other), _| other != id),

@@ -157,7 +157,7 @@ impl ClientAccounting {
                     self.tallies.add_producer_wait(Finding::HeldBack, node, from..at, Some(when.fact));
                 }
             }
-            // This may be the previous transaction, while the next one waits for its commit.
+            // A loaded decision may concern the previous transaction, so it must not end the wait for the current commit.
             Fact::TransactionDecided { by: TransactionEndReason::Loaded, .. } => {}
             Fact::TransactionBegun { id } | Fact::TransactionDecided { id, commit: false, .. } => {
                 // An external client that begins anew has given up on its commit.
