@@ -11,7 +11,7 @@ use kafka_lab::kafka::errors::ErrorCode;
 use kafka_lab::kafka::log::producer_state::{AppendCheck, ProducerStates};
 use kafka_lab::kafka::metadata::registration::{LeaderRecoveryState, NO_LEADER, PartitionRegistration};
 use kafka_lab::kafka::protocol::subscription::{Subscription, decode_assignment, encode_assignment};
-use kafka_lab::kafka::record::{BatchKind, RecordBatch, Topic, TopicPartition};
+use kafka_lab::kafka::record::{BatchKind, Record, RecordBatch, Topic, TopicPartition};
 use kafka_lab::lab::runner;
 use kafka_lab::sim::rng::Rng;
 use std::collections::BTreeSet;
@@ -143,7 +143,7 @@ fn sequence_numbers_wrap_and_markers_end_transactions() {
         producer_epoch: 0,
         base_sequence,
         kind,
-        records: Vec::new().into(),
+        records: vec![(0, Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None })].into(),
     };
     let last = batch(0, i32::MAX - 1, BatchKind::Transactional);
     assert_eq!(states.check(&last), AppendCheck::Append);

@@ -42,7 +42,7 @@ impl FetchedPartition {
             while let Some((producer_id, _)) = to_come.pop_if(|(_, first_offset)| *first_offset <= batch.last_offset) {
                 aborted.insert(producer_id);
             }
-            if batch.kind == BatchKind::Abort {
+            if batch.kind == BatchKind::Abort && batch.is_marker() {
                 aborted.remove(&batch.producer_id);
             }
             if batch.next_offset() <= fetch_offset {

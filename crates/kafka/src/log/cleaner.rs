@@ -85,14 +85,18 @@ impl Log {
             let removed = entries.iter().zip(&stays).filter(|(_, stays)| !**stays);
             gone.extend(removed.map(|(entry, _)| OffsetRange { epoch: batch.leader_epoch, from: entry.offset, to: entry.offset + 1 }));
             let ages = match batch.kind {
-                BatchKind::Commit | BatchKind::Abort => !with_data.remove(&batch.producer_id),
+                BatchKind::Commit | BatchKind::Abort => batch.is_marker() && !with_data.remove(&batch.producer_id),
                 _ => entries.iter().zip(&stays).any(|(entry, stays)| *stays && entry.is_tombstone),
             };
             if ages && left > 0 {
                 horizons.insert(batch.base_offset, horizon.unwrap_or_else(|| now_ms.saturating_add(delete_retention_ms)));
             }
-            if is_data(batch) && left > 0 {
+            // A marker and its entry in the transaction index outlast the pass that removes the transaction's last batch
+            // (`CleanedTransactionMetadata.onControlBatchRead`).
+            if is_data(batch) {
                 with_data.insert(batch.producer_id);
+            } else if ages {
+                self.producers.forget_aborted(batch.last_offset);
             }
             // Keep each producer's last batch even if it has no records left, because it holds the producer's sequence number.
             let is_last = self.producers.get(batch.producer_id).is_some_and(|state| state.last_offset == batch.last_offset);
@@ -168,7 +172,7 @@ fn aborted(batches: &[Rc<RecordBatch>], to: i64) -> BTreeSet<i64> {
     let mut aborted = BTreeSet::new();
     for batch in batches.iter().rev() {
         match batch.kind {
-            BatchKind::Commit | BatchKind::Abort => {
+            _ if batch.is_marker() => {
                 ends.insert(batch.producer_id, batch.kind);
             }
             BatchKind::Transactional if batch.last_offset < to && ends.get(&batch.producer_id) == Some(&BatchKind::Abort) => {

@@ -168,6 +168,14 @@ impl ProducerStates {
         overlapping.map(|ended| (ended.producer_id, ended.first_offset)).collect()
     }
 
+    /// Drops the aborted transaction whose marker has this offset, if there is one. A consumer that is told of it and finds no marker would
+    /// discard all later records of its producer.
+    pub(crate) fn forget_aborted(&mut self, marker_offset: i64) {
+        if let Ok(index) = self.aborted.binary_search_by_key(&marker_offset, |ended| ended.last_offset) {
+            self.aborted.remove(index);
+        }
+    }
+
     /// Drops the completed transactions whose markers are below the high watermark.
     pub(crate) fn on_high_watermark_updated(&mut self, high_watermark: i64) {
         if self.ended.first().is_some_and(|ended| ended.last_offset < high_watermark) {
@@ -177,7 +185,10 @@ impl ProducerStates {
 
     /// Updates the state with a batch that is in the log, without validating the batch.
     pub fn replay(&mut self, batch: &RecordBatch) {
-        if batch.producer_id == NO_PRODUCER_ID {
+        // A follower that gets a marker only after compaction has emptied it leaves the transaction open.
+        let is_open = || self.get(batch.producer_id).is_some_and(|state| state.current_transaction_first_offset.is_some());
+        let is_emptied = matches!(batch.kind, BatchKind::Commit | BatchKind::Abort) && !batch.is_marker();
+        if batch.producer_id == NO_PRODUCER_ID || (is_emptied && is_open()) {
             return;
         }
         let timestamp_ms = batch.max_timestamp_ms();

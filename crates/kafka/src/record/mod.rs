@@ -272,6 +272,11 @@ impl RecordBatch {
         }
     }
 
+    /// Whether this batch ends a transaction. A control batch that compaction has emptied ends none (`ProducerAppendInfo.append`).
+    pub fn is_marker(&self) -> bool {
+        matches!(self.kind, BatchKind::Commit | BatchKind::Abort) && !self.records.is_empty()
+    }
+
     /// The offsets of a batch that has been appended.
     pub fn offsets(&self) -> OffsetRange {
         OffsetRange { epoch: self.leader_epoch, from: self.base_offset, to: self.next_offset() }

@@ -390,7 +390,7 @@ impl SharePartition {
             while let Some((producer, _)) = aborted.pop_if(|(_, first_offset)| *first_offset <= batch.last_offset) {
                 producers.insert(producer);
             }
-            if batch.kind == BatchKind::Abort {
+            if batch.kind == BatchKind::Abort && batch.is_marker() {
                 producers.remove(&batch.producer_id);
             } else if batch.kind == BatchKind::Transactional && producers.contains(&batch.producer_id) {
                 gone.extend(batch.base_offset..=batch.last_offset);

@@ -95,6 +95,8 @@ struct PartitionCheckState {
     committed_to: i64,
     /// Whether committed records may be lost, because of an unclean election or `min.insync.replicas` below 2.
     may_lose: bool,
+    /// Whether compaction has removed records. Each replica compacts by itself, so their logs can then differ.
+    was_compacted: bool,
     acknowledged: Vec<(i64, RecordId)>,
     /// The brokers that lost data, each with its incarnation at the time of the loss. An entry is removed when the broker registers again,
     /// because the controller then learns of the loss.
@@ -192,6 +194,10 @@ impl Checker {
                 memory.check_registration(registration)?;
                 memory.check_members(cluster, partition, registration, 0)
             }
+            Fact::LogCompacted { .. } => {
+                memory.was_compacted = true;
+                Ok(())
+            }
             Fact::IsrChanged { .. } => {
                 memory.check_registration(registration)?;
                 memory.check_members(cluster, partition, registration, 0)
@@ -211,7 +217,7 @@ impl Checker {
                 if let Fact::Appended { .. } = entry.fact {
                     check_producer(&replica.log, *base_offset)?;
                 }
-                for (id, other) in &cluster.brokers {
+                for (id, other) in cluster.brokers.iter().filter(|_| !memory.was_compacted) {
                     if *id != entry.node.0
                         && registration.replicas.contains(id)
                         && let Some(log) = other.log(partition)
@@ -252,7 +258,7 @@ impl Checker {
             }
             Fact::RecordsRead { first_offset, last_offset, records, .. } => {
                 let committed = cluster.consumer(entry.node).is_some_and(|c| c.client.is_read_committed());
-                let compacted = image.topic_config(&partition.topic, "cleanup.policy").is_some_and(|policy| policy.contains("compact"));
+                let compacted = cluster.is_compacted(&partition.topic);
                 let log = cluster.brokers.get(&registration.leader).and_then(|b| b.log(partition));
                 match log.filter(|log| committed && !compacted && !memory.may_lose && log.start_offset() <= *first_offset) {
                     Some(log) => check_committed_read(log, *first_offset, *last_offset, *records),
@@ -361,7 +367,7 @@ impl PartitionCheckState {
 
     /// Checks that every member of the ISR and the ELR has all committed records, starting at the offset `from`.
     fn check_members(&self, cluster: &Cluster, partition: &TopicPartition, r: &PartitionRegistration, from: i64) -> CheckResult {
-        if self.may_lose || self.committed_to == 0 {
+        if self.may_lose || self.was_compacted || self.committed_to == 0 {
             return Ok(());
         }
         for id in r.isr.iter().chain(&r.elr) {
