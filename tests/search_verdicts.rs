@@ -440,6 +440,15 @@ fn a_remedy_is_a_configuration_that_kafka_accepts() {
 }
 
 #[test]
+fn a_permanent_fault_lasts_until_a_removed_member_has_noticed() {
+    // Why: the consumer reads its records again only once it has found its new coordinator, long after the cluster has settled.
+    let scenario = "cluster brokers=4 offsets.topic.num.partitions=3 profile=3.9-zk\ntopic t replicas=1,2,3\nproducer p\n\
+        consumer c0 topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 heartbeat.interval.ms=2000\nwait 13s\n";
+    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::Forever]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
 fn a_member_survives_the_silence_of_its_coordinator() {
     // Why: its heartbeat never timed out, so it was removed and read its records again. On Kafka 4.4.0, it moves to the new coordinator.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g\nwait 20s\n";
@@ -619,18 +628,20 @@ fn a_remedy_names_the_pasted_internal_topic_that_needs_replicas() {
 #[test]
 fn a_reset_to_the_log_end_is_no_all_clear() {
     // Why: the default traffic has ended when the group loses its offsets, so nothing is skipped. With steady traffic, records are.
-    let outcome = |reset: &str, traffic: &str| {
+    let outcome = |reset: &str, traffic: &str, promise| {
         let scenario = format!(
             "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\n\
              topic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nconsumer c topics=t group=g auto.offset.reset={reset}\n\
              wait 8s\nproduce p t\nwait 6s\n{traffic}"
         );
-        search(SearchSpec { promise: Promise::ReadAll, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }).outcome()
+        search(SearchSpec { promise, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }).outcome()
     };
-    assert_eq!(outcome("latest", "rate p t 2/s\n"), SearchOutcome::Broken);
-    let idle = outcome("latest", "");
-    assert!(matches!(idle, SearchOutcome::NotTested(NotTestedReason::ResetToLatest { .. })), "{idle:?}");
-    assert_eq!(outcome("earliest", ""), SearchOutcome::Kept);
+    assert_eq!(outcome("latest", "rate p t 2/s\n", Promise::ReadAll), SearchOutcome::Broken);
+    for promise in [Promise::ReadAll, Promise::ReadWithin(600 * SECOND)] {
+        let idle = outcome("latest", "", promise);
+        assert!(matches!(idle, SearchOutcome::NotTested(NotTestedReason::ResetToLatest { .. })), "{idle:?}");
+    }
+    assert_eq!(outcome("earliest", "", Promise::ReadAll), SearchOutcome::Kept);
 }
 
 #[test]
@@ -790,6 +801,15 @@ fn the_traffic_follows_the_faults_that_the_scenario_has_left_behind() {
     }
     let closed = search(spec(&format!("{SAFE}after 3s close p1\n"), &[FaultKind::Kill], 1));
     assert_eq!(closed.outcome(), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_scenario_with_more_changes_than_the_traffic_can_follow_is_no_all_clear() {
+    // Why: nothing was written after the last of these lines, the only one after which a single fault loses records.
+    let harmless: String = (1..=13).map(|second| format!("after {second}s cut p1 2\nafter {second}s heal\n")).collect();
+    let scope = spec(&format!("{UNCLEAN}{harmless}after 20s stop 2\nafter 60s start 2\n"), &[FaultKind::Kill], 1);
+    let outcome = search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..scope }).outcome();
+    assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::TooManyChanges));
 }
 
 #[test]

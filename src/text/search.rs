@@ -336,6 +336,10 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0의 파티셔너가 키를 무시하므로, 같은 키의 레코드가 여러 파티션으로 나뉘어 순서 없이 도착할 수 있음",
             &[Arg::Text(producer)],
         ),
+        NotTestedReason::TooManyChanges => plain(
+            "the scenario's scheduled lines change the cluster too often to write records after each change",
+            "시나리오에 예약된 명령이 클러스터를 너무 자주 바꿔, 바뀔 때마다 레코드를 쓰지는 못함",
+        ),
         NotTestedReason::AlreadyBroken => plain(
             "the promise was already broken before the search began, though no further harm was found",
             "추가 피해는 발견되지 않았지만, 탐색을 시작하기 전에 이미 조건이 깨짐",

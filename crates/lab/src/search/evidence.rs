@@ -75,6 +75,8 @@ pub enum NotTestedReason {
     KeysIgnored {
         producer: String,
     },
+    /// The scenario's waiting lines change the cluster more often than the search repeats its traffic.
+    TooManyChanges,
     /// The scenario has broken the promise before the search began, and the search found no further harm.
     AlreadyBroken,
     /// Nothing that the promise is about happened in any run.
@@ -98,6 +100,9 @@ pub struct Evidence {
     /// The configurations that the scenario sets, and that the simulation ignores.
     #[serde(default)]
     pub unsimulated: Vec<String>,
+    /// Whether the scenario still changes the cluster after the last records of the default traffic.
+    #[serde(default)]
+    pub(super) has_untried_changes: bool,
     has_traffic: bool,
     pub acknowledged: u64,
     pub read: u64,
@@ -261,6 +266,8 @@ impl Evidence {
             Some(NotTestedReason::ResetToLatest { faults: faults.clone() })
         } else if let Some(faults) = &self.loss_faults {
             Some(NotTestedReason::LostAfterRead { faults: faults.clone() })
+        } else if self.has_untried_changes {
+            Some(NotTestedReason::TooManyChanges)
         } else if let Some(line) = self.idle_lines.first() {
             Some(NotTestedReason::IdleLine(line.clone()))
         } else if self.struck.is_empty() {

@@ -178,6 +178,7 @@ impl FaultSearch {
             }
         }
         let scope = Rc::new(Scope::new(base, &mut question)?);
+        evidence.has_untried_changes = scope.has_untried_changes;
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
         let report = SearchReport {

@@ -4,7 +4,6 @@
 use super::fault::{CandidateFault, FaultKind};
 use super::hash::hash;
 use crate::kafka::fault::partition_matches_name;
-use crate::kafka::group::partition_for;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
@@ -247,15 +246,9 @@ fn replicas_of<'a>(world: &'a World, partition: &TopicPartition) -> &'a [i32] {
     world.metadata().and_then(|image| image.partition(partition)).map_or(&[], |state| &state.replicas)
 }
 
-/// The partition of an internal topic that holds the state of a group or a transactional id.
-fn coordinator_partition(world: &World, topic: &str, key: &str) -> Option<TopicPartition> {
-    let count = world.metadata()?.topics.get(topic)?.partitions.len();
-    Some(TopicPartition::new(&topic.into(), partition_for(key, count as u32) as i32))
-}
-
 /// The position in `replicas` of the broker that coordinates a group or a transactional id.
 fn coordinator_replica(world: &World, topic: &str, key: &str, replicas: &[i32]) -> Option<usize> {
-    let leader = world.metadata()?.partition(&coordinator_partition(world, topic, key)?)?.leader;
+    let leader = world.metadata()?.partition(&world.coordinator_partition(topic, key)?)?.leader;
     replicas.iter().position(|id| *id == leader)
 }
 
@@ -269,5 +262,5 @@ pub(super) fn coordinator_partitions(world: &World, with_groups: bool) -> Vec<To
     let transactions = world.producers().filter_map(|(_, producer)| producer.client.config().transactional_id.as_ref());
     let groups = world.clients.values().filter_map(|client| client.group()).filter(|_| with_groups);
     let keys = transactions.map(|id| ("__transaction_state", id)).chain(groups.map(|group| ("__consumer_offsets", group)));
-    keys.filter_map(|(topic, key)| coordinator_partition(world, topic, key)).collect()
+    keys.filter_map(|(topic, key)| world.coordinator_partition(topic, key)).collect()
 }

@@ -264,11 +264,11 @@ impl SearchRun {
     /// expires and a later one that does not. A second batch that is still unsent would take in the later records, and expire with them.
     fn repeat_traffic(&mut self, delay: Micros) {
         let is_split = self.checks_order && traffic::transactional_producers(&self.world).is_empty();
-        let first = self.traffic.iter().filter(|command| is_split && !matches!(command, Command::After { .. }));
-        let first = first.filter_map(|command| traffic::repeated(command, delay, "single"));
+        let all = || self.traffic.iter().filter(|command| traffic::is_repeatable(command));
+        let first = all().filter(|command| is_split && !matches!(command, Command::After { .. }));
+        let first = first.map(|command| traffic::repeated(command, delay, "single"));
         let delay = if is_split { delay + durations::delivery_margin(&self.world) } else { delay };
-        let commands: Vec<Command> =
-            first.chain(self.traffic.iter().filter_map(|command| traffic::repeated(command, delay, "late"))).collect();
+        let commands: Vec<Command> = first.chain(all().map(|command| traffic::repeated(command, delay, "late"))).collect();
         commands.iter().for_each(|command| _ = self.apply(command));
     }
 
@@ -355,7 +355,7 @@ impl SearchRun {
     /// Runs a run without faults to its end. Returns the times at which the scenario still changed the cluster, with a waiting line or with
     /// the effect of an earlier one.
     pub(super) fn finish_with_changes(&mut self) -> Vec<Micros> {
-        let count_lines = |world: &World| world.deferred_lines().filter(|line| traffic::repeated(line, 0, "").is_none()).count();
+        let count_lines = |world: &World| world.deferred_lines().filter(|line| !traffic::is_repeatable(line)).count();
         let mut lines = count_lines(&self.world);
         let can_change = lines > 0 || self.initial_settling_time.is_some();
         let mut changes = Vec::from_iter(has_stuck_follower(&self.world).then_some(self.world.now));

@@ -40,6 +40,8 @@ pub(super) struct Scope {
     pub(super) with_traffic: SearchRun,
     /// A finished run with the traffic and without faults, which has counted only what followed the scenario.
     pub(super) trial: SearchRun,
+    /// Whether the scenario still changes the cluster after the last repetition of the traffic.
+    pub(super) has_untried_changes: bool,
     pub(super) left_out: LeftOut,
 }
 
@@ -63,7 +65,7 @@ impl Scope {
             (spec.meanwhile, unwritten) = (traffic.commands, traffic.left_out);
         }
         // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.
-        let trial = run_trial(&base, &mut spec.meanwhile, if is_default && allows_repetition { MAX_REPETITIONS } else { 0 })?;
+        let (trial, has_untried_changes) = run_trial(&base, &mut spec.meanwhile, is_default && allows_repetition)?;
         let with_traffic = start(base.clone(), &spec.meanwhile)?;
         let partitions = followed_partitions(&classifier, &trial, &spec.meanwhile);
         let mut brokers = brokers_of(&trial.world, &partitions);
@@ -92,15 +94,26 @@ impl Scope {
         }
         spec.lasts.sort_unstable();
         spec.lasts.dedup();
-        let can_repeat = allows_repetition
-            && !spec.meanwhile.is_empty()
-            && spec.meanwhile.iter().all(|command| traffic::repeated(command, 0, "").is_some());
+        let can_repeat = allows_repetition && !spec.meanwhile.is_empty() && spec.meanwhile.iter().all(traffic::is_repeatable);
         let late_writes = if can_repeat { durations::late_write_delays(&trial.world) } else { Vec::new() };
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
         let (promise, durations, faults) = (spec.promise.clone(), spec.lasts.clone(), faults.into_iter().map(Rc::new).collect());
-        Ok(Scope { promise, faults, durations, timeouts, late_writes, partitions, nodes, base, with_traffic, trial, left_out })
+        Ok(Scope {
+            promise,
+            faults,
+            durations,
+            timeouts,
+            late_writes,
+            partitions,
+            nodes,
+            base,
+            with_traffic,
+            trial,
+            has_untried_changes,
+            left_out,
+        })
     }
 
     /// How long after this fault the traffic can be repeated. If a write that meets a silent node waits until the cluster has
@@ -145,9 +158,10 @@ fn start(mut run: SearchRun, traffic: &[Command]) -> Result<SearchRun, SearchErr
     Ok(run)
 }
 
-/// Returns a finished run without faults. If the scenario still changes the cluster in it, `traffic` is extended by up to `repetitions`
-/// copies of itself, one after each change: a record that was replicated before a follower left the ISR says nothing about the time after.
-fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repetitions: usize) -> Result<SearchRun, SearchError> {
+/// Returns a finished run without faults. If the scenario still changes the cluster in it and `repeats` is set, `traffic` is extended by a
+/// copy of itself after each change: a record that was replicated before a follower left the ISR says nothing about the time after. Also
+/// returns whether there were more changes than [`MAX_REPETITIONS`].
+fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repeats: bool) -> Result<(SearchRun, bool), SearchError> {
     let (first, mut written_at, mut count) = (traffic.clone(), base.world.now, 0);
     loop {
         let mut trial = start(base.with_new_account(), traffic)?;
@@ -160,10 +174,13 @@ fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repetitions: usize) -
         }
         // A write can cause a change of its own, such as an ISR that shrinks, so each repetition needs a new run.
         let mut bursts = changes.chunk_by(|earlier, later| later - earlier < REPETITION_DELAY).filter_map(|burst| burst.last());
-        let Some(at) = bursts.find(|at| **at >= written_at).filter(|_| count < repetitions) else { return Ok(trial) };
+        let Some(at) = bursts.find(|at| **at >= written_at).filter(|_| repeats) else { return Ok((trial, false)) };
+        if count == MAX_REPETITIONS {
+            return Ok((trial, true));
+        }
         let delay = (at - base.world.now + REPETITION_DELAY) / MILLISECOND * MILLISECOND;
         (written_at, count) = (base.world.now + delay, count + 1);
-        traffic.extend(first.iter().filter_map(|command| traffic::repeated(command, delay, &count.to_string())));
+        traffic.extend(first.iter().map(|command| traffic::repeated(command, delay, &count.to_string())));
     }
 }
 

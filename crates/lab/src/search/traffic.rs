@@ -125,19 +125,25 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
     traffic
 }
 
-/// Returns a command that repeats a send or a transaction's begin or commit `delay` later, or `None` for any other command. The value
-/// of a record gets the `suffix`.
-pub(super) fn repeated(command: &Command, delay: Micros, suffix: &str) -> Option<Command> {
+/// Returns a command that repeats a [repeatable](is_repeatable) one `delay` later. The value of a record gets the `suffix`.
+pub(super) fn repeated(command: &Command, delay: Micros, suffix: &str) -> Command {
     let command = match command {
         Command::After { delay: own, command } => return repeated(command, delay + own, suffix),
         Command::Send { producer, send } => {
             let value = send.value.as_ref().map(|value| format!("{value}-{suffix}").into());
             Command::Send { producer: producer.clone(), send: SendSpec { value, ..send.clone() } }
         }
-        Command::Begin { .. } | Command::Commit { .. } => command.clone(),
-        _ => return None,
+        _ => command.clone(),
     };
-    Some(Command::After { delay, command: Rc::new(command) })
+    Command::After { delay, command: Rc::new(command) }
+}
+
+/// Whether a command is a send, or a transaction's begin or commit, now or later.
+pub(super) fn is_repeatable(command: &Command) -> bool {
+    match command {
+        Command::After { command, .. } => is_repeatable(command),
+        _ => matches!(command, Command::Send { .. } | Command::Begin { .. } | Command::Commit { .. }),
+    }
 }
 
 /// Whether `flush.messages` exceeds 1 for a topic, and is low enough for the default traffic to reach it.

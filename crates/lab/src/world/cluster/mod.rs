@@ -327,8 +327,13 @@ impl Cluster {
 
     /// The broker that coordinates a group, according to the metadata log.
     pub fn coordinator(&self, group: &str) -> Option<i32> {
-        let offsets = self.metadata()?.topics.get("__consumer_offsets")?;
-        let partition = partition_for(group, offsets.partitions.len() as u32);
-        offsets.partitions.get(partition as usize).map(|r| r.leader).filter(|leader| *leader != NO_LEADER)
+        let partition = self.coordinator_partition("__consumer_offsets", group)?;
+        Some(self.metadata()?.partition(&partition)?.leader).filter(|leader| *leader != NO_LEADER)
+    }
+
+    /// The partition of an internal topic that holds the state of a group or a transactional id.
+    pub(crate) fn coordinator_partition(&self, topic: &str, key: &str) -> Option<TopicPartition> {
+        let count = self.metadata()?.topics.get(topic)?.partitions.len();
+        Some(TopicPartition::new(&topic.into(), partition_for(key, count as u32) as i32))
     }
 }
