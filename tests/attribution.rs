@@ -543,4 +543,5 @@ fn a_record_that_a_share_group_acquired_waits_until_a_member_has_it() {
         · wait 1s · isolate s · produce p a value=1 · wait 100s";
     assert_verdict(scenario, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
     assert_verdict(scenario, "read-all", (NotTested, Some(Finding::Undelivered)));
+    assert_verdict(&format!("{scenario} · delete a · wait 5s"), "read-all", (NotTested, Some(Finding::Undelivered)));
 }

@@ -63,3 +63,21 @@ fn an_equal_record_does_not_make_up_for_a_lost_one() {
     assert_says(&server.open_recording(), &["NOT TESTED  No acknowledged record is lost", "orders-0@0 was acknowledged and is gone"]);
     assert!(!server.open_recording().review().has_passed());
 }
+
+#[test]
+fn a_leader_that_has_missed_a_tombstone_or_an_abort_marker_has_lost_data() {
+    // Why: records that compaction removes are not lost, so a deleted value that came back, or a replaced one, got an all-clear.
+    let compaction = ["produce p o key=f value=x · wait 5s"; 5].join(" · ");
+    let scenario = |before: &str, meanwhile: &str, leaders: &str| {
+        format!(
+            "cluster brokers=3 log.cleaner.backoff.ms=1000 · topic o replicas=1,2,3 cleanup.policy=compact segment.ms=1000 \
+             min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000 · producer p · producer t transactional.id=t \
+             · produce p o key=a value=good · {before} · wait 1s · stop 2 · wait 3s · {meanwhile} · wait 2s · {compaction} · start 2 \
+             · wait 10s · begin t · produce t o key=b value=x · commit t · reassign o-0 {leaders} · wait 2s · elect preferred o-0 · {compaction}"
+        )
+    };
+    for (before, meanwhile) in [("wait 1s", "produce p o key=a"), ("begin t · produce t o key=a value=bad", "abort t")] {
+        assert_eq!(assert_verdict(&scenario(before, meanwhile, "2,1,3"), "nothing-lost", (Broken, Some(Finding::LostInCompaction))), 1);
+        assert_verdict(&scenario(before, meanwhile, "3,1,2"), "nothing-lost", (Kept, None));
+    }
+}

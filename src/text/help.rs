@@ -65,7 +65,10 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
         Command::Delete { .. } => ("Deletes a topic.", "토픽을 삭제합니다."),
         Command::DeleteRecords { .. } => ("Removes the records before an offset.", "이 오프셋보다 앞에 있는 레코드를 삭제합니다."),
         Command::Producer { .. } => ("Starts a producer.", "프로듀서를 시작합니다."),
-        Command::Produce { .. } => ("Sends records and waits for their outcome.", "레코드를 보내고 결과를 기다립니다."),
+        Command::Produce { .. } => (
+            "Sends records and waits for their outcome. A record without a value is a tombstone.",
+            "레코드를 보내고 결과를 기다립니다. 값이 없는 레코드는 툼스톤입니다.",
+        ),
         Command::Send { .. } => ("Sends records without waiting; see await.", "레코드를 보내고 기다리지 않습니다. 결과는 await로 봅니다."),
         Command::Await { .. } => ("Waits for the outcome of everything sent.", "보낸 레코드의 결과를 모두 기다립니다."),
         Command::Rate { .. } | Command::RateOff { .. } => (

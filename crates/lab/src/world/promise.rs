@@ -101,7 +101,7 @@ impl Promise {
     fn findings(&self) -> (&'static [Finding], &'static [Finding]) {
         use Finding as F;
         match self {
-            Promise::NothingLost => (&[F::Lost, F::Discarded], &F::LOSS_DOUBTS),
+            Promise::NothingLost => (&[F::Lost, F::Discarded, F::LostInCompaction], &F::LOSS_DOUBTS),
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated, F::DivergedReplicas]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),

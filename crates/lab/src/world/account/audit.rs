@@ -56,8 +56,6 @@ struct PartitionAudit {
     groups: SortedMap<Rc<str>, GroupProgress>,
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
     reads_without_group: SortedMap<NodeId, UngroupedReads>,
-    /// The position of each such consumer, and the records that it has passed by moving its position forward.
-    jumps_without_group: SortedMap<NodeId, (i64, RecordSet)>,
 }
 
 impl PartitionAudit {
@@ -71,8 +69,7 @@ impl PartitionAudit {
     fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_position(node, offset, when));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
-            let (position, passed) = self.jumps_without_group.entry(node).or_insert_with(|| (offset, RecordSet::default()));
-            passed.add_all(&self.appended.within(std::mem::replace(position, offset)..offset));
+            self.reads_without_group.entry(node).or_default().on_position(offset, &self.appended);
         }
     }
 
@@ -82,7 +79,6 @@ impl PartitionAudit {
         ranges.iter().for_each(|range| self.read.add(*range));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
             self.reads_without_group.entry(node).or_default().add(ranges, when);
-            self.jumps_without_group.entry(node).or_default().0 = last_offset + 1;
         }
         if *isolation == Isolation::LastStable {
             ranges.iter().for_each(|range| self.committed_reads.add(*range));
@@ -459,14 +455,12 @@ impl Audit {
             committed_reads,
             groups,
             reads_without_group,
-            jumps_without_group,
             compacted,
             transactions,
             ..
         } = of;
         let of_groups = groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.before_start]);
-        let of_others = reads_without_group.iter_mut().map(|(_, reads)| &mut reads.records);
-        let of_others = of_others.chain(jumps_without_group.iter_mut().map(|(_, (_, passed))| passed));
+        let of_others = reads_without_group.iter_mut().flat_map(|(_, reads)| [&mut reads.records, &mut reads.passed]);
         let Transactions { unrequested, confirmed, .. } = transactions;
         let sets = [written, appended, acknowledged, read, unidentified, committed_reads, compacted, unrequested, confirmed];
         sets.into_iter().chain(of_groups).chain(of_others).for_each(|set| overwrite.rename_all(set));

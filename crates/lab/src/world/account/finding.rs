@@ -13,6 +13,8 @@ pub enum Finding {
     Lost,
     /// Records were acknowledged and never stored, because they had the sequence numbers of other records.
     Discarded,
+    /// The leader lacks the latest acknowledged record of a key after compaction: it has kept a deleted value, or an aborted one instead.
+    LostInCompaction,
     /// Records were lost after a consumer had read them.
     LostAfterRead,
     /// Records that were sent with acks=0 are not stored.

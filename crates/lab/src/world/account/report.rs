@@ -217,7 +217,7 @@ impl ClientImpactReport {
 
     /// The number of acknowledged records that were lost.
     pub fn lost_count(&self) -> u64 {
-        self.lost.len() as u64 + self.findings.count(Finding::Discarded)
+        self.lost.len() as u64 + self.findings.count(Finding::Discarded) + self.findings.count(Finding::LostInCompaction)
     }
 
     /// The longest time in which clients could not reach a leader of some partition.

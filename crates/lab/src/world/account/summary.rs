@@ -3,7 +3,7 @@
 use super::finding::{Finding, WorstCase};
 use super::reads::{ReaderProgress, is_independent};
 use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWait, Coverage, Note, ReportedClient};
-use super::{ClientAccounting, Tallies};
+use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::group::state::GroupState;
@@ -12,7 +12,6 @@ use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::SubscriptionSpec;
 use crate::world::fate::{Losses, OffsetAndEpoch};
-use crate::world::record_set::RecordSet;
 use std::collections::BTreeSet;
 
 /// A client that sends the same request this many times in a row is probably stuck.
@@ -239,15 +238,10 @@ impl Summary<'_> {
         self.account.application_end(self.world)
     }
 
-    /// The records that a reader has received, if it is known to read the partition.
-    pub(super) fn received_by(&self, reader: &ReportedClient, partition: &TopicPartition) -> Option<&RecordSet> {
-        Some(&self.account.partitions.get(partition)?.readers.get(reader)?.records)
-    }
-
-    /// The time from which a record has waited for a reader.
-    pub(super) fn waiting_since(&self, reader: &ReportedClient, partition: &TopicPartition, offset: i64) -> Option<Micros> {
-        let of = self.account.partitions.get(partition)?;
-        Some(of.history.stored_by(offset)?.at.max(of.readers.get(reader)?.since))
+    /// The account of an existing partition, or of the one that was deleted at the given time.
+    pub(super) fn partition_account(&self, partition: &TopicPartition, deleted_at: Option<Micros>) -> Option<&PartitionAccount> {
+        let Some(at) = deleted_at else { return self.account.partitions.get(partition) };
+        self.account.deleted.iter().find(|of| of.at == at && of.partition == *partition).map(|of| &of.account)
     }
 
     /// The time at which the leader stored the record at this offset, if it is known.

@@ -33,12 +33,21 @@ pub(super) struct TransactionalCommit {
 pub(super) struct UngroupedReads {
     pub(super) records: RecordSet,
     fetches: Vec<(Rc<[OffsetRange]>, FactAt)>,
+    pub(super) position: Option<i64>,
+    /// The records that the consumer has passed by moving its position forward.
+    pub(super) passed: RecordSet,
 }
 
 impl UngroupedReads {
     pub(super) fn add(&mut self, ranges: &Rc<[OffsetRange]>, when: FactAt) {
         ranges.iter().for_each(|range| self.records.add(*range));
         self.fetches.push((ranges.clone(), when));
+        self.position = ranges.last().map(|last| last.to).or(self.position);
+    }
+
+    pub(super) fn on_position(&mut self, offset: i64, appended: &RecordSet) {
+        let from = self.position.replace(offset).unwrap_or(offset);
+        self.passed.add_all(&appended.within(from..offset));
     }
 
     /// The records that were read before the fact with this number.

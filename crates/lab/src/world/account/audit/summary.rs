@@ -41,7 +41,7 @@ struct Fates<'a> {
     read_elsewhere: SortedMap<Rc<str>, RecordSet>,
     /// If the partition was compacted, the positions of the stored records of each key that has several, in their order.
     versions: Vec<Vec<OffsetAndEpoch>>,
-    is_deleted: bool,
+    deleted_at: Option<Micros>,
 }
 
 impl Audit {
@@ -145,6 +145,11 @@ fn replicas_differ(world: &World, partition: &TopicPartition, OffsetAndEpoch { e
     let batches = world.brokers.values().filter_map(|broker| broker.log(partition)?.batches(offset, offset + 1).next());
     let mut batches = batches.filter(|batch| batch.leader_epoch == epoch);
     batches.next().is_some_and(|first| batches.any(|other| other != first))
+}
+
+/// Whether a log has no record at an offset that lies after its start.
+fn is_compacted_in(log: &Log, offset: i64) -> bool {
+    offset >= log.start_offset() && !log.batches(offset, offset + 1).flat_map(|batch| batch.iter()).any(|(at, _)| at == offset)
 }
 
 /// Makes the copies of one record count as one acknowledged or read record, which is lost only if all of them are.
@@ -285,7 +290,7 @@ impl<'a> Fates<'a> {
             read,
             read_elsewhere: SortedMap::new(),
             versions: Vec::new(),
-            is_deleted: deleted_at.is_some(),
+            deleted_at,
         }
     }
 
@@ -304,12 +309,20 @@ impl<'a> Fates<'a> {
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
         summary.coverage.aborted_before_readers += self.aborted.without(&self.losses.gone).within(0..audit.committed_reads_end).len();
 
-        for first in audit.overwritten.iter().filter(|first| !self.is_deleted && replicas_differ(summary.world, partition, **first)) {
+        for first in audit.overwritten.iter().filter(|at| self.deleted_at.is_none() && replicas_differ(summary.world, partition, **at)) {
             summary.tallies.findings.add(
                 Finding::DivergedReplicas,
                 1,
                 Some(WorstCase::of_record(partition, first.offset, None, summary.now)),
             );
+        }
+
+        let undone = self.lost_in_compaction(summary.world);
+        let case = undone.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));
+        summary.tallies.findings.add(Finding::LostInCompaction, undone.len(), case);
+        for position in undone.iter() {
+            let producer = summary.world.ledger.producer_of(partition, position).map(ReportedClient::Producer);
+            summary.tallies.count(partition, producer, |tally| tally.lost += 1);
         }
 
         // The new topic may have other records at these positions, which would hide the loss.
@@ -344,17 +357,16 @@ impl<'a> Fates<'a> {
 
     /// Finds the records that consumers without a group have missed. An external one may have meant to leave them out.
     fn summarize_readers_without_group(&self, summary: &mut Summary) {
-        let (world, none) = (summary.world, UngroupedReads::default());
-        for (node, (position, passed)) in &self.audit.jumps_without_group {
+        let world = summary.world;
+        for (node, UngroupedReads { records: read, position, passed, .. }) in &self.audit.reads_without_group {
             let finding = match world.consumer(*node) {
                 Some(consumer) if consumer.group.is_none() => Finding::SkippedWithoutGroup,
-                None if summary.is_external(*node) && self.audit.reads_without_group.contains_key(node) => Finding::PassedWithoutGroup,
+                None if summary.is_external(*node) && !read.is_empty() => Finding::PassedWithoutGroup,
                 _ => continue,
             };
-            let read = &self.audit.reads_without_group.get(node).unwrap_or(&none).records;
             let mut missed = self.not_compacted(world, passed.intersection(&self.stored).without(&self.open).without(read));
-            let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).fold(*position, i64::min);
-            missed.add_all(&self.losses.acknowledged.within(first..i64::MAX).without(read));
+            let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).chain(*position).min();
+            missed.add_all(&self.losses.acknowledged.within(first.unwrap_or(0)..i64::MAX).without(read));
             let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
             let case = case.map(|case| WorstCase { client: Some(ReportedClient::Consumer(*node)), ..case });
             summary.tallies.findings.add(finding, missed.len(), case);
@@ -363,13 +375,14 @@ impl<'a> Fates<'a> {
 
     /// Finds the records that a share group has acquired, but that no member has received, for example because the responses were lost.
     fn summarize_undelivered(&self, group: &ReportedClient, acquired: &RecordSet, summary: &mut Summary) {
-        let Some(received) = summary.received_by(group, &self.partition).filter(|_| !self.is_deleted) else { return };
-        let undelivered = acquired.without(&self.aborted).without(&self.open).without(received);
+        let Some(of) = summary.partition_account(&self.partition, self.deleted_at) else { return };
+        let Some(reader) = of.readers.get(group) else { return };
+        let undelivered = acquired.without(&self.aborted).without(&self.open).without(&reader.records);
         let Some(first) = undelivered.lowest() else { return };
-        let to = summary.application_end().unwrap_or(summary.now);
-        let from = summary.waiting_since(group, &self.partition, first.offset).unwrap_or(to).min(to);
+        let to = summary.application_end().into_iter().chain(self.deleted_at).fold(summary.now, Micros::min);
+        let from = of.history.stored_by(first.offset).map_or(to, |stored| stored.at.max(reader.since)).min(to);
         let case = WorstCase { from, to, client: Some(group.clone()), ..WorstCase::of_record(&self.partition, first.offset, None, to) };
-        if case.duration() > IN_FLIGHT_DURATION {
+        if summary.now - from > IN_FLIGHT_DURATION {
             summary.tallies.findings.add_wait(Finding::ReadDelay, case.clone());
             summary.tallies.findings.add(Finding::Undelivered, undelivered.len(), Some(case));
         }
@@ -468,7 +481,7 @@ impl<'a> Fates<'a> {
     }
 
     fn leader_log<'w>(&self, world: &'w World) -> Option<&'w Log> {
-        world.brokers.get(&world.leader(&self.partition).filter(|_| !self.is_deleted)?)?.log(&self.partition)
+        world.brokers.get(&world.leader(&self.partition).filter(|_| self.deleted_at.is_none())?)?.log(&self.partition)
     }
 
     /// Whether the leader's log has a record behind one of a later epoch. This can happen before KIP-279.
@@ -483,7 +496,28 @@ impl<'a> Fates<'a> {
         let records = records.without(&self.audit.compacted);
         // The leader may have compacted its log while it was a follower.
         let Some(log) = self.leader_log(world).filter(|_| world.is_compacted(&self.partition.topic)) else { return records };
-        let is_kept = |offset| log.batches(offset, offset + 1).flat_map(|batch| batch.iter()).any(|(at, _)| at == offset);
-        records.iter().filter(|position| position.offset < log.start_offset() || is_kept(position.offset)).map(Into::into).collect()
+        records.iter().filter(|position| !is_compacted_in(log, position.offset)).map(Into::into).collect()
+    }
+
+    /// The acknowledged records that are the latest of their key, and that the leader lacks after compaction. That is normal only for a
+    /// tombstone that has taken all earlier values with it. A follower that has missed a tombstone keeps such a value, and one that has
+    /// missed an abort marker lets the aborted record replace a committed one.
+    fn lost_in_compaction(&self, world: &World) -> RecordSet {
+        let is_relevant = !self.audit.compacted.is_empty() && self.audit.unidentified.is_empty();
+        let Some(log) = self.leader_log(world).filter(|_| is_relevant) else { return RecordSet::default() };
+        let (mut latest, mut with_earlier_value) = (self.acknowledged.intersection(&self.stored), RecordSet::default());
+        for (last, earlier) in self.versions.iter().filter_map(|versions| versions.split_last()) {
+            earlier.iter().for_each(|version| latest.remove((*version).into()));
+            if earlier.iter().any(|version| version.offset >= log.start_offset() && !is_compacted_in(log, version.offset)) {
+                with_earlier_value.add(*last);
+            }
+        }
+        let has_value = |OffsetAndEpoch { epoch, offset }| {
+            let batches = world.brokers.values().filter_map(|broker| broker.log(&self.partition)?.batches(offset, offset + 1).next());
+            let mut records = batches.filter(|batch| batch.leader_epoch == epoch).flat_map(|batch| batch.decode().unwrap_or_default());
+            records.any(|(at, record)| at == offset && record.key.is_some() && record.value.is_some())
+        };
+        let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
+        missing.filter(|position| with_earlier_value.has(*position) || has_value(*position)).map(Into::into).collect()
     }
 }
