@@ -199,3 +199,15 @@ fn a_member_that_its_group_refuses_is_no_fault() {
     let (_, said) = run(&folder, "explore,cluster.txt,--catalogue,own,--faults,1", "sh write app; sleep 1");
     assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("joins")), "{said}");
 }
+
+#[test]
+fn a_fault_whose_last_step_never_came_has_not_passed() {
+    // Why: a short test with acks=1 passed `leader-cut-off`, because it had ended before the leader crashed.
+    let folder = folder("last-step");
+    fs::create_dir(folder.join("own")).unwrap();
+    let trigger = "on Produce $topic from=$client nth=$nth";
+    let fault = format!("# A slow disk, then a crash.\n{trigger} disk 1 latency=1ms\n{trigger} after 60s kill 1\n");
+    fs::write(folder.join("own/two-steps.txt"), fault).unwrap();
+    let (_, said) = run(&folder, "explore,cluster.txt,--catalogue,own,--faults,1", "sh write app");
+    assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("two-steps")), "{said}");
+}

@@ -13,6 +13,7 @@ use kafka_playground::text::promise::{describe_evidence, describe_finding, descr
 use kafka_playground::text::report::{describe_note, describe_unapplied, format_report};
 use kafka_playground::text::{Lang, format_clock};
 use kafka_playground::world::account::{Finding, Note, ReportedClient};
+use kafka_playground::world::command::Command;
 use kafka_playground::world::promise::{Outcome, PromiseVerdict};
 use kafka_playground::world::trace::TraceEntry;
 use std::collections::BTreeSet;
@@ -111,7 +112,11 @@ impl Judge<'_> {
                 return Verdict::NotStruck(format!("The group refused {}, because they share no assignor.", test.world.name(refused.node)));
             }
             if test.failure.is_none() {
-                return doubt.map_or(Verdict::Passed, Verdict::NotTested);
+                // A fault of several steps may do its harm only with the last one, such as the crash of a leader that is cut off.
+                let is_missing_step = |line: &str| Command::parse(line).is_ok_and(|command| command.is_fault());
+                let missing = test.review.unapplied.iter().find(|(line, error)| error.is_none() && is_missing_step(line));
+                let unfinished = missing.map(|(line, _)| Verdict::NotStruck(describe_unapplied(Lang::En, line, None).text()));
+                return doubt.map(Verdict::NotTested).or(unfinished).unwrap_or(Verdict::Passed);
             }
             let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
             if ended.next_back().is_some_and(|gone| !self.has_reconnected(gone)) {
