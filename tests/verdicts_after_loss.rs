@@ -81,3 +81,14 @@ fn a_leader_that_has_missed_a_tombstone_or_an_abort_marker_has_lost_data() {
         assert_verdict(&scenario(before, meanwhile, "3,1,2"), "nothing-lost", (Kept, None));
     }
 }
+
+#[test]
+fn nothing_replaces_a_record_without_a_key() {
+    // Why: such records seemed to have the same key, so a group did not have to read those that compaction had discarded.
+    let scenario = format!(
+        "cluster brokers=3 log.cleaner.backoff.ms=1000 · topic t replicas=1 segment.ms=1000 · producer p · {CONSUMER} \
+         · produce p t value=read · wait 1s · close c · produce p t value=unread count=5 · wait 3s · produce p t value=last \
+         · config t cleanup.policy=compact · wait 10s · start c · wait 10s"
+    );
+    assert_eq!(assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped))), 5);
+}

@@ -78,6 +78,7 @@ impl LogConfig {
             max_lag_ms: config.long("max.compaction.lag.ms"),
             delete_retention_ms: config.long("delete.retention.ms"),
         };
+        let compaction = policy.contains(&"compact").then_some(compaction);
         LogConfig {
             min_insync_replicas: config.int("min.insync.replicas"),
             max_message_bytes: config.int("max.message.bytes"),
@@ -87,7 +88,8 @@ impl LogConfig {
             flush: FlushPolicy {
                 messages: config.long("flush.messages"),
                 segment_bytes: config.long("segment.bytes"),
-                segment_ms: config.long("segment.ms"),
+                // The cleaner never touches the active segment (`LogConfig.maxSegmentMs`).
+                segment_ms: config.long("segment.ms").min(compaction.map_or(i64::MAX, |compaction| compaction.max_lag_ms)),
             },
             flush_interval: config.micros("flush.ms"),
             retention: RetentionConfig {
@@ -95,7 +97,7 @@ impl LogConfig {
                 bytes: config.long("retention.bytes"),
                 ms: config.long("retention.ms"),
             },
-            compaction: policy.contains(&"compact").then_some(compaction),
+            compaction,
         }
     }
 

@@ -33,8 +33,9 @@ impl Log {
         if to <= clean_to || dirty == 0 {
             return Vec::new();
         }
-        let oldest = self.closed.iter().find(|segment| segment.base_offset >= clean_to).map_or(now_ms, |s| s.largest_timestamp_ms);
-        let is_overdue = now_ms - oldest > config.max_lag_ms;
+        // A segment is as old as its first batch (`LogCleanerManager.maxCompactionDelay`).
+        let dirty_segments = self.closed.iter().filter(|segment| segment.base_offset >= clean_to);
+        let is_overdue = dirty_segments.filter_map(|segment| segment.first_timestamp_ms).any(|first| now_ms - first > config.max_lag_ms);
         if !is_overdue && dirty.saturating_mul(1_000_000) <= config.min_cleanable_dirty_ratio.saturating_mul(clean + dirty) {
             return Vec::new();
         }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub(super) struct Segment {
     pub(super) base_offset: i64,
     pub(super) bytes: i64,
-    first_timestamp_ms: Option<i64>,
+    pub(super) first_timestamp_ms: Option<i64>,
     pub(super) largest_timestamp_ms: i64,
 }
 

@@ -64,6 +64,12 @@ struct TrackedRecord {
     copies: Vec<StoredCopy>,
 }
 
+impl TrackedRecord {
+    fn has_key(&self) -> bool {
+        self.key != RecordDigest::new(None, None).key
+    }
+}
+
 /// The appends of the records that one producer sent to one partition with one key.
 #[derive(Clone, Debug, Default)]
 struct KeyHistory {
@@ -270,12 +276,18 @@ impl Records {
     /// For each key with several of the `stored` records of a partition, their positions in ascending order.
     pub(super) fn versions(&self, partition: i32, stored: &RecordSet) -> Vec<Vec<OffsetAndEpoch>> {
         let mut by_key = BTreeMap::<u64, Vec<OffsetAndEpoch>>::new();
-        for record in self.records.values() {
+        for record in self.records.values().filter(|record| record.has_key()) {
             let copies = record.copies.iter().filter(|copy| copy.partition == partition && stored.has(copy.position));
             by_key.entry(record.key).or_default().extend(copies.map(|copy| copy.position));
         }
         by_key.values_mut().for_each(|positions| positions.sort_unstable());
         by_key.into_values().filter(|positions| positions.len() > 1).collect()
+    }
+
+    /// The positions of the records of a partition that have no key.
+    pub(super) fn without_key(&self, partition: i32) -> RecordSet {
+        let copies = self.records.values().filter(|record| !record.has_key()).flat_map(|record| &record.copies);
+        copies.filter(|copy| copy.partition == partition).map(|copy| copy.position.into()).collect()
     }
 
     /// The digests of all keys that were stored, each with its partition.

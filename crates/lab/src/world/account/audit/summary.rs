@@ -41,6 +41,10 @@ struct Fates<'a> {
     read_elsewhere: SortedMap<Rc<str>, RecordSet>,
     /// If the partition was compacted, the positions of the stored records of each key that has several, in their order.
     versions: Vec<Vec<OffsetAndEpoch>>,
+    /// If the partition was compacted, the records without a key. Compaction discards them although nothing replaces them.
+    without_key: RecordSet,
+    /// The records that are [lost in compaction](Fates::lost_in_compaction).
+    undone_by_compaction: RecordSet,
     deleted_at: Option<Micros>,
 }
 
@@ -77,6 +81,8 @@ impl Audit {
             for (index, mut fates) in fates {
                 if !fates.audit.compacted.is_empty() {
                     fates.versions = topic.records.versions(index, &fates.stored.without(&fates.open));
+                    fates.without_key = topic.records.without_key(index);
+                    fates.undone_by_compaction = fates.lost_in_compaction(summary.world);
                 }
                 fates.summarize(summary);
                 if summary.now - self.last_commit_at > IN_FLIGHT_DURATION {
@@ -290,6 +296,8 @@ impl<'a> Fates<'a> {
             read,
             read_elsewhere: SortedMap::new(),
             versions: Vec::new(),
+            without_key: RecordSet::default(),
+            undone_by_compaction: RecordSet::default(),
             deleted_at,
         }
     }
@@ -317,7 +325,7 @@ impl<'a> Fates<'a> {
             );
         }
 
-        let undone = self.lost_in_compaction(summary.world);
+        let undone = &self.undone_by_compaction;
         let case = undone.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));
         summary.tallies.findings.add(Finding::LostInCompaction, undone.len(), case);
         for position in undone.iter() {
@@ -491,21 +499,25 @@ impl<'a> Fates<'a> {
         falls(&self.stored) && self.leader_log(world).is_some_and(|log| falls(&held_by(log)))
     }
 
-    /// Leaves out the records that compaction has removed. A consumer need not read those.
+    /// Leaves out the records that compaction has replaced, and expired tombstones. A consumer need not read those.
     fn not_compacted(&self, world: &World, records: RecordSet) -> RecordSet {
-        let records = records.without(&self.audit.compacted);
         // The leader may have compacted its log while it was a follower.
-        let Some(log) = self.leader_log(world).filter(|_| world.is_compacted(&self.partition.topic)) else { return records };
-        records.iter().filter(|position| !is_compacted_in(log, position.offset)).map(Into::into).collect()
+        let log = self.leader_log(world).filter(|_| world.is_compacted(&self.partition.topic));
+        let mut kept = records.without(&self.audit.compacted);
+        if let Some(log) = log {
+            kept = kept.iter().filter(|position| !is_compacted_in(log, position.offset)).map(Into::into).collect();
+        }
+        [&self.without_key, &self.undone_by_compaction].into_iter().for_each(|unreplaced| kept.add_all(&records.intersection(unreplaced)));
+        kept
     }
 
     /// The acknowledged records that are the latest of their key, and that the leader lacks after compaction. That is normal only for a
     /// tombstone that has taken all earlier values with it. A follower that has missed a tombstone keeps such a value, and one that has
     /// missed an abort marker lets the aborted record replace a committed one.
     fn lost_in_compaction(&self, world: &World) -> RecordSet {
-        let is_relevant = !self.audit.compacted.is_empty() && self.audit.unidentified.is_empty();
-        let Some(log) = self.leader_log(world).filter(|_| is_relevant) else { return RecordSet::default() };
-        let (mut latest, mut with_earlier_value) = (self.acknowledged.intersection(&self.stored), RecordSet::default());
+        let Some(log) = self.leader_log(world).filter(|_| self.audit.unidentified.is_empty()) else { return RecordSet::default() };
+        let (mut latest, mut with_earlier_value) =
+            (self.acknowledged.intersection(&self.stored).without(&self.without_key), RecordSet::default());
         for (last, earlier) in self.versions.iter().filter_map(|versions| versions.split_last()) {
             earlier.iter().for_each(|version| latest.remove((*version).into()));
             if earlier.iter().any(|version| version.offset >= log.start_offset() && !is_compacted_in(log, version.offset)) {
@@ -515,7 +527,7 @@ impl<'a> Fates<'a> {
         let has_value = |OffsetAndEpoch { epoch, offset }| {
             let batches = world.brokers.values().filter_map(|broker| broker.log(&self.partition)?.batches(offset, offset + 1).next());
             let mut records = batches.filter(|batch| batch.leader_epoch == epoch).flat_map(|batch| batch.decode().unwrap_or_default());
-            records.any(|(at, record)| at == offset && record.key.is_some() && record.value.is_some())
+            records.any(|(at, record)| at == offset && record.value.is_some())
         };
         let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
         missing.filter(|position| with_earlier_value.has(*position) || has_value(*position)).map(Into::into).collect()
