@@ -4,7 +4,7 @@ use crate::stock_clients::{TestServer, produce};
 use crate::verdicts::{assert_says, assert_verdict, run};
 use kafka_playground::sim::SECOND;
 use kafka_playground::world::account::Finding;
-use kafka_playground::world::promise::Outcome::{Broken, Kept};
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
 const CLUSTER: &str = "cluster brokers=2 · topic t replicas=1,2 · producer p enable.idempotence=false";
 const CONSUMER: &str = "consumer c topics=t group=g auto.offset.reset=earliest · wait 6s";
@@ -91,4 +91,12 @@ fn nothing_replaces_a_record_without_a_key() {
          · config t cleanup.policy=compact · wait 10s · start c · wait 10s"
     );
     assert_eq!(assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped))), 5);
+}
+
+#[test]
+fn a_record_on_a_leader_without_followers_is_not_on_its_way() {
+    // Why: a run that ended right after the ack was kept, although the record could not reach any follower.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p acks=1 · produce p t value=0 · wait 1s · cut 1 2";
+    assert_verdict(&format!("{scenario} · produce p t value=1"), "nothing-lost", (Kept, None));
+    assert_verdict(&format!("{scenario} · cut 1 3 · produce p t value=1"), "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
 }

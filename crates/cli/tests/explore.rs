@@ -121,7 +121,7 @@ fn only_an_application_is_killed_and_never_the_test() {
     assert!(said.contains("exit 137") && !said.contains("only closed"), "{said}");
     for script in ["sh write app; echo exit $?", "exec sh write app"] {
         let said = serve(&folder, kill, "", script);
-        assert!(said.contains("only closed the connections of app") && !said.contains("137") && !said.contains("SIGKILL"), "{said}");
+        assert!(said.contains("only closed the connections of app") && !said.contains(" 137") && !said.contains("SIGKILL"), "{said}");
     }
 }
 

@@ -20,8 +20,9 @@ impl Controller {
     ) -> Result<(), AdminError> {
         let mut min_isr_changed = false;
         for (name, value) in compute_new_values(&self.image, resource, ops, &self.settings.server, out)? {
-            // An unchanged value needs no record, and so doesn't clear the ELR.
-            if self.image.configs.get(resource).and_then(|c| c.get(&name)) == value.as_ref() {
+            // A broker's configuration gets a record even if it is unchanged (KAFKA-14136), and that record clears the ELR too.
+            let is_unchanged = self.image.configs.get(resource).and_then(|c| c.get(&name)) == value.as_ref();
+            if is_unchanged && !matches!(resource, ConfigResource::Broker(_)) {
                 continue;
             }
             min_isr_changed |= &*name == "min.insync.replicas";

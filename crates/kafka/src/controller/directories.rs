@@ -1,6 +1,6 @@
 //! The controller's tracking of replicas' log directories, and its handling of directory failures (KIP-858).
 
-use super::partition_change::{ElectionRules, PartitionChangeBuilder};
+use super::partition_change::PartitionChangeBuilder;
 use super::{Controller, partition_change};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -38,8 +38,8 @@ impl Controller {
         self.write(MetadataRecord::BrokerDirectories { broker, directories });
     }
 
-    /// Handles AssignReplicasToDirs (`ReplicationControlManager.handleAssignReplicasToDirs`). As in Kafka, the partition change is computed
-    /// with ELR disabled, which clears the ELR. Any leader election still uses the previous directories.
+    /// Handles AssignReplicasToDirs (`ReplicationControlManager.handleAssignReplicasToDirs`). Before 4.3, the partition change was computed
+    /// with ELR disabled, which cleared the ELR. Any leader election still uses the previous directories.
     pub(super) fn assign_replicas_to_dirs(
         &mut self,
         broker: BrokerEpoch,
@@ -55,7 +55,8 @@ impl Controller {
             if image.topics.get(&partition.topic).is_none_or(|t| t.id != *topic_id) {
                 continue;
             }
-            let rules = ElectionRules { elr_enabled: false, ..self.election_rules(&partition.topic) };
+            let mut rules = self.election_rules(&partition.topic);
+            rules.elr_enabled &= !self.settings.is_4_1_or_older;
             let active = |id: i32| image.may_lead(id, registration);
             let mut change = PartitionChangeBuilder::new(registration, &rules, &active).build().unwrap_or_default();
             let mut directories = self.directories(&registration.replicas, registration);

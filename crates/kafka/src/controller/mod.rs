@@ -42,7 +42,9 @@ pub struct ControllerSettings {
     pub min_insync_replicas: i32,
     pub elr_enabled: bool,
     pub bump_leader_epoch_on_isr_shrink: bool,
-    pub reassignment_awaits_all: bool,
+    /// Whether the controller has two bugs of Kafka 4.1: a reassignment also waits for the retained replicas (KAFKA-19975), and the report
+    /// of a replica's directory clears the ELR.
+    pub is_4_1_or_older: bool,
     pub num_partitions: i32,
     pub default_replication_factor: i16,
     pub quorum: QuorumSettings,

@@ -27,6 +27,8 @@ pub struct ElectionRules {
     /// Whether a reassignment also waits for the retained replicas to be in sync, as it did up to 4.1 (KAFKA-19975).
     pub reassignment_awaits_all: bool,
     pub unclean_leader_election_enable: bool,
+    /// `min.insync.replicas`, but at most the number of replicas of the topic's partition 0, whichever partition changes
+    /// (`ReplicationControlManager.getTopicEffectiveMinIsr`).
     pub min_insync_replicas: i32,
 }
 
@@ -34,11 +36,6 @@ impl ElectionRules {
     /// The default election type, for events that don't request a specific one.
     pub(crate) fn default_election(&self) -> Election {
         if self.unclean_leader_election_enable { Election::Unclean } else { Election::Online }
-    }
-
-    /// `min.insync.replicas`, but at most the number of replicas.
-    fn effective_min_isr(&self, partition: &PartitionRegistration) -> usize {
-        usize::try_from(self.min_insync_replicas).unwrap_or(0).min(partition.replicas.len())
     }
 }
 
@@ -75,7 +72,7 @@ impl<'a> PartitionChangeBuilder<'a> {
         PartitionChangeBuilder {
             partition,
             acceptable_leader,
-            min_isr: rules.effective_min_isr(partition),
+            min_isr: usize::try_from(rules.min_insync_replicas).unwrap_or(0),
             election: rules.default_election(),
             elr_enabled: rules.elr_enabled,
             use_last_known_leader: true,

@@ -17,12 +17,14 @@ impl Controller {
     pub(super) fn election_rules(&self, topic: &Topic) -> ElectionRules {
         let number = |name| self.topic_value(topic, name).and_then(|v| v.parse().ok());
         let unclean = self.topic_value(topic, "unclean.leader.election.enable").map(|v| &**v == "true");
+        let first = self.image.topics.get(topic).and_then(|topic| topic.partitions.first());
+        let replication_factor = first.map_or(i32::MAX, |first| first.replicas.len() as i32);
         ElectionRules {
             elr_enabled: self.settings.elr_enabled,
             bump_leader_epoch_on_isr_shrink: self.settings.bump_leader_epoch_on_isr_shrink,
-            reassignment_awaits_all: self.settings.reassignment_awaits_all,
+            reassignment_awaits_all: self.settings.is_4_1_or_older,
             unclean_leader_election_enable: unclean.unwrap_or(self.settings.unclean_leader_election_enable),
-            min_insync_replicas: number("min.insync.replicas").unwrap_or(self.settings.min_insync_replicas),
+            min_insync_replicas: number("min.insync.replicas").unwrap_or(self.settings.min_insync_replicas).min(replication_factor),
         }
     }
 

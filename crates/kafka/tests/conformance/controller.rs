@@ -126,6 +126,8 @@ pub(crate) fn traces(facts: &Value) -> Vec<Case> {
         let mut partition = registration(&fact["initial"], "recovery");
         let mut active = ints(&fact["initial"]["active"]);
         first_mismatch(array(fact, "steps"), |step| {
+            // Each trace is about a topic with one partition.
+            let rules = ElectionRules { min_insync_replicas: rules.min_insync_replicas.min(partition.replicas.len() as i32), ..rules };
             let event = &step["event"];
             let broker = event["broker"].as_i64().unwrap_or(-1) as i32;
             let before = active.clone();

@@ -36,7 +36,7 @@ pub struct CauseStep {
     pub what: CauseKind,
     /// The producer's `acks` setting, if this step of the chain is a send or an acknowledgement.
     pub acks: Option<Rc<str>>,
-    /// The unfenced replicas that an unclean election skipped. The controller elected the last known leader without comparing logs.
+    /// The running replicas that an unclean election skipped. The controller elected the last known leader without comparing logs.
     pub passed_over: Vec<i32>,
 }
 
@@ -420,7 +420,7 @@ impl<'a> CauseSearch<'a> {
         self.unreachable_cause(sent, leader, entry.node).or_else(|| self.facts.since(sent).find(|(_, e)| is_trouble(e)))
     }
 
-    /// The unfenced replicas that an unclean election skipped in favour of the last known leader. With an empty ISR and ELR, only the last
+    /// The running replicas that an unclean election skipped in favour of the last known leader. With an empty ISR and ELR, only the last
     /// known leader is eligible.
     fn passed_over(&self, (number, entry): NumberedFact) -> Option<Vec<i32>> {
         let Fact::LeaderElected { partition, to: elected, unclean: true, .. } = &entry.fact else { return None };
@@ -437,6 +437,8 @@ impl<'a> CauseSearch<'a> {
         let is_there = |id: &i32| {
             let state = self.before(self.facts.next_number()).filter(|(_, e)| e.step <= entry.step).find_map(|(_, e)| match &e.fact {
                 Fact::BrokerUnfenced { broker } if broker == id => Some(true),
+                // A broker that registers after an unclean shutdown leaves the ELR, and that can cause the election.
+                Fact::BrokerRegistered { broker, .. } if broker == id && e.step == entry.step => Some(true),
                 Fact::BrokerFenced { broker, .. } if broker == id => Some(false),
                 _ => None,
             });

@@ -49,6 +49,8 @@ pub(super) struct PartitionClass {
     pub(super) is_offline: bool,
     in_sync: usize,
     min_in_sync: i32,
+    /// The size of the ISR below which the controller keeps an ELR. It depends on the topic's partition 0.
+    elr_threshold: usize,
     /// For each replica: whether it leads, whether it is in the ISR, whether it lacks records that another replica has, and whether it has
     /// records that are not flushed.
     replicas: Vec<[bool; 4]>,
@@ -159,10 +161,12 @@ impl<'a> Classifier<'a> {
             let number = word.strip_prefix("partition=").is_some_and(|number| number.parse() == Ok(partition.partition));
             (name || number, nodes.iter().filter_map(|node| state.replicas.iter().position(|id| *id == node.0)).collect())
         };
+        let min_in_sync = self.world.min_insync_replicas(&partition.topic);
         Some(PartitionClass {
             is_offline: state.leader == NO_LEADER,
             in_sync: state.isr.len(),
-            min_in_sync: self.world.min_insync_replicas(&partition.topic),
+            min_in_sync,
+            elr_threshold: replicas_of(self.world, &TopicPartition::new(&partition.topic, 0)).len().min(min_in_sync as usize),
             replicas: state
                 .replicas
                 .iter()

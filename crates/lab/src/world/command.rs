@@ -123,11 +123,6 @@ impl Profile {
         self == Profile::Kafka44
     }
 
-    /// Whether a reassignment waits for the retained replicas to be in sync, as well as the added ones (up to 4.1, KAFKA-19975).
-    pub(crate) fn reassignment_awaits_all(self) -> bool {
-        self != Profile::Kafka44
-    }
-
     /// Whether a shrinking ISR increases the leader epoch in KRaft (before metadata version 3.6).
     pub(crate) fn bumps_leader_epoch_on_isr_shrink(self) -> bool {
         self == Profile::Kafka34Kraft

@@ -62,7 +62,8 @@ impl ClientAccounting {
             let is_in_flight = |offset| {
                 self.partitions.get(partition).and_then(|of| of.history.stored_at(offset)).is_some_and(|stored| now - stored.at < SECOND)
             };
-            if !offline.contains(partition) && at_risk.lowest().is_some_and(|first| is_in_flight(first.offset)) {
+            let can_replicate = !offline.contains(partition) && reaches_follower(world, partition);
+            if can_replicate && at_risk.lowest().is_some_and(|first| is_in_flight(first.offset)) {
                 continue;
             }
             let case = at_risk.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
@@ -204,6 +205,13 @@ impl ClientAccounting {
         notes.extend((!self.unsimulated.is_empty()).then(|| Note::NotSimulated(self.unsimulated_configs())));
         notes
     }
+}
+
+/// Whether the links between a partition's leader and one of its followers work.
+fn reaches_follower(world: &World, partition: &TopicPartition) -> bool {
+    let Some(state) = world.metadata().and_then(|image| image.partition(partition)) else { return false };
+    let is_cut = |from, to| world.network.link(NodeId(from), NodeId(to)).cut;
+    state.replicas.iter().any(|id| *id != state.leader && !is_cut(*id, state.leader) && !is_cut(state.leader, *id))
 }
 
 /// Whether a group runs, and none of its members subscribes to the topic any more.

@@ -101,7 +101,7 @@ pub(super) fn controller_settings(config: &Config, cluster: &NewCluster) -> Cont
         min_insync_replicas: config.int("min.insync.replicas"),
         elr_enabled: cluster.elr.unwrap_or(cluster.profile.has_elr()) && !cluster.profile.is_zookeeper(),
         bump_leader_epoch_on_isr_shrink: cluster.profile.bumps_leader_epoch_on_isr_shrink(),
-        reassignment_awaits_all: cluster.profile.reassignment_awaits_all(),
+        is_4_1_or_older: cluster.profile != Profile::Kafka44,
         num_partitions: config.int("num.partitions"),
         default_replication_factor: config.int("default.replication.factor") as i16,
         quorum: QuorumSettings {
