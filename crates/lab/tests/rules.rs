@@ -333,3 +333,12 @@ fn subscriptions_and_assignments_are_encoded_as_in_kafka() {
     assert_eq!(*encode_assignment(&assigned, &bytes("0000")), bytes(&format!("0000{assignment}")), "in the version of the subscription");
     assert_eq!(decode_assignment(&bytes(&format!("0003{assignment}")), &[]).map(|(read, _)| read), Some(assigned));
 }
+
+#[test]
+fn a_broker_has_no_minimum_isr_of_its_own_with_elr() {
+    // Why: the setting protected records here, while Kafka 4.4.0 refuses it.
+    let answer =
+        |options: &str| runner::run(&format!("cluster brokers=2 {options}\nconfig broker=1 min.insync.replicas=2\n")).answers.concat();
+    assert_eq!(answer(""), ["INVALID_CONFIG"]);
+    assert!(answer("elr=off").is_empty());
+}

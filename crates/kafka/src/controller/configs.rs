@@ -18,8 +18,20 @@ impl Controller {
         ops: &[(Rc<str>, AlterConfigOp)],
         out: &mut Effects,
     ) -> Result<(), AdminError> {
+        let values = compute_new_values(&self.image, resource, ops, &self.settings.server, out)?;
+        // The ELR is safe only if the controller and all brokers use the same minimum (`ConfigurationControlManager.validateAlterConfig`).
+        let refusal = match (resource, values.iter().find(|(name, _)| &**name == "min.insync.replicas")) {
+            (ConfigResource::Broker(Some(_)), Some(_)) => Some("Broker-level min.insync.replicas cannot be altered while ELR is enabled."),
+            (ConfigResource::Broker(None), Some((_, None))) => {
+                Some("Cluster-level min.insync.replicas cannot be removed while ELR is enabled.")
+            }
+            _ => None,
+        };
+        if let Some(message) = refusal.filter(|_| self.settings.elr_enabled) {
+            return Err((ErrorCode::InvalidConfig, message.to_owned()).into());
+        }
         let mut min_isr_changed = false;
-        for (name, value) in compute_new_values(&self.image, resource, ops, &self.settings.server, out)? {
+        for (name, value) in values {
             // A broker's configuration gets a record even if it is unchanged (KAFKA-14136), and that record clears the ELR too.
             let is_unchanged = self.image.configs.get(resource).and_then(|c| c.get(&name)) == value.as_ref();
             if is_unchanged && !matches!(resource, ConfigResource::Broker(_)) {
