@@ -541,6 +541,22 @@ fn a_fault_also_strikes_while_a_request_is_on_its_way() {
 }
 
 #[test]
+fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
+    // Why: the few records of the search stayed in order, but a steady stream is reordered by one of the same faults.
+    let outcome = |settings: &str| {
+        let scenario = format!(
+            "cluster brokers=3 replica.lag.time.max.ms=10000\ntopic t replicas=1,3 min.insync.replicas=2\nproducer p {settings}\n\
+             wait 12s\nproduce p t value=first\nwait 6s\n"
+        );
+        let lasts = vec![FaultDuration::For(50 * SECOND)];
+        search(SearchSpec { promise: Promise::KeyOrder, lasts, ..spec(&scenario, &[FaultKind::CutOneWay], 1) }).outcome()
+    };
+    let unordered = outcome("enable.idempotence=false");
+    assert!(matches!(unordered, SearchOutcome::NotTested(NotTestedReason::UnorderedRetry { .. })), "{unordered:?}");
+    assert_eq!(outcome("enable.idempotence=false max.in.flight.requests.per.connection=1"), SearchOutcome::Kept);
+}
+
+#[test]
 fn a_long_linger_does_not_hide_reordering() {
     // Why: the default traffic fitted into one batch, which cannot overtake itself.
     let scenario = SAFE.replace("producer p1", "producer p1 enable.idempotence=false linger.ms=200");

@@ -330,6 +330,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 ack를 받은 레코드가 유실됨. 이미 읽은 뒤였지만, 더 느린 컨슈머라면 읽지 못함",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::UnorderedRetry { faults } => say(
+            lang,
+            "after “%0”, a producer without idempotence retried a batch. With more traffic, a later batch can overtake it",
+            "‘%0’ 뒤에 멱등성을 끈 프로듀서가 배치를 재시도함. 트래픽이 더 많으면 나중 배치가 앞지를 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::KeysIgnored { producer } => say(
             lang,
             "the partitioner of %0 ignores keys, so the records of one key can go to several partitions and arrive in any order",

@@ -71,6 +71,10 @@ pub enum NotTestedReason {
     LostAfterRead {
         faults: Vec<String>,
     },
+    /// After these faults, a producer without idempotence retried a batch. With other traffic, a later batch may overtake it.
+    UnorderedRetry {
+        faults: Vec<String>,
+    },
     /// This producer spreads the records of a key over several partitions. The traffic of the search names its partitions.
     KeysIgnored {
         producer: String,
@@ -140,6 +144,9 @@ pub struct Evidence {
     /// The faults of the first run that lost more of them, if a skipped record would break the promise.
     #[serde(default)]
     loss_faults: Option<Vec<String>>,
+    /// The faults of the first run with a retry that could have changed the order, if the promise is about that.
+    #[serde(default)]
+    retry_faults: Option<Vec<String>>,
     /// A producer whose partitioner ignores keys, and that wrote to a topic with several partitions.
     #[serde(default)]
     key_ignoring_producer: Option<String>,
@@ -215,6 +222,9 @@ impl Evidence {
         if forbids_skips && count_lost_after_read(run) > self.initial_losses {
             self.loss_faults.get_or_insert_with(faults);
         }
+        if verdict.promise == Promise::KeyOrder && run.has_unordered_retry {
+            self.retry_faults.get_or_insert_with(faults);
+        }
         match SearchOutcome::of(verdict) {
             SearchOutcome::Kept => self.kept_runs += 1,
             SearchOutcome::NotTested(_) => self.open_runs += 1,
@@ -229,6 +239,7 @@ impl Evidence {
         self.undecided = self.undecided.take().or(other.undecided);
         self.reset_faults = self.reset_faults.take().or(other.reset_faults);
         self.loss_faults = self.loss_faults.take().or(other.loss_faults);
+        self.retry_faults = self.retry_faults.take().or(other.retry_faults);
         self.has_election_race |= other.has_election_race;
         self.kept_runs += other.kept_runs;
         self.open_runs += other.open_runs;
@@ -266,6 +277,8 @@ impl Evidence {
             Some(NotTestedReason::ResetToLatest { faults: faults.clone() })
         } else if let Some(faults) = &self.loss_faults {
             Some(NotTestedReason::LostAfterRead { faults: faults.clone() })
+        } else if let Some(faults) = &self.retry_faults {
+            Some(NotTestedReason::UnorderedRetry { faults: faults.clone() })
         } else if self.has_untried_changes {
             Some(NotTestedReason::TooManyChanges)
         } else if let Some(line) = self.idle_lines.first() {

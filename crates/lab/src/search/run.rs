@@ -80,6 +80,8 @@ pub(super) struct SearchRun {
     pub(super) milestones: ClientMilestones,
     /// How often a consumer has moved its position to the end of a log, because of `auto.offset.reset=latest`.
     pub(super) resets_to_latest: u32,
+    /// Whether a producer has retried a batch although its settings let a later batch overtake it.
+    pub(super) has_unordered_retry: bool,
     /// All faults so far, in the order of their injection.
     pub(super) injections: Vec<Injection>,
     /// The indices of the injections that have not ended.
@@ -131,6 +133,7 @@ impl SearchRun {
             checks_duplicates: *promise == Promise::StoredOnce,
             milestones: ClientMilestones::default(),
             resets_to_latest: 0,
+            has_unordered_retry: false,
             injections: Vec::new(),
             active: Vec::new(),
             prolonged: BTreeSet::new(),
@@ -205,6 +208,10 @@ impl SearchRun {
                 }
                 Fact::RecordAcknowledged { sent_at, .. } if entry.at - sent_at > PROMPT_DURATION => self.on_change(),
                 Fact::RecordFailed { .. } => self.on_change(),
+                Fact::BatchRetried { .. } => {
+                    let config = self.world.producer(entry.node).map(|producer| producer.client.config());
+                    self.has_unordered_retry |= config.is_some_and(|config| !config.idempotence && config.max_in_flight > 1);
+                }
                 fact if is_partition_change(fact) => self.on_change(),
                 _ => {}
             }
