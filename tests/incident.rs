@@ -374,3 +374,26 @@ fn a_last_leader_that_came_back_lost_nothing() {
     assert!(said.contains("## 1 partition lost nothing, unless a host lost power or its disk"), "{said}");
     assert!(said.contains("**t-0**: The last leader died, came back and leads again."), "{said}");
 }
+
+#[test]
+fn a_leader_with_a_new_disk_has_lost_its_records() {
+    // Why: on Kafka 4.4.0 such a partition lost everything, and the report said "lost nothing, unless a host lost power or its disk".
+    let directory = |name: char| format!("\"AAAAAAAAAAEAAAAAAAAAA{name}\"");
+    let register =
+        |process, disk| register_broker_record(1, process).replace("\"rack\"", &format!("\"logDirs\":[{}],\"rack\"", directory(disk)));
+    let partition = PARTITION.replace("\"isr\":[1,2]", &format!("\"directories\":[{},{}],\"isr\":[1]", directory('Q'), directory('w')));
+    let risk_after_return_with = |disk| {
+        let incident = dump(&[
+            (0, &register('Q', 'Q')),
+            (0, TOPIC),
+            (0, &partition),
+            (60, &fence_broker_record(1, 'Q', 1)),
+            (60, &partition_change_record(r#""leader":-1"#)),
+            (90, &register('g', disk)),
+            (91, &partition_change_record(r#""leader":1"#)),
+        ]);
+        IncidentReport::new(&incident.expect("a log")).elections[0].risk
+    };
+    assert_eq!(risk_after_return_with('g'), ElectionRisk::NewDisk);
+    assert_eq!(risk_after_return_with('Q'), ElectionRisk::Crashed);
+}

@@ -325,6 +325,16 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
                 let says = unclean(lang, incident, election, (from, to), all);
                 lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
             }
+            ElectionRisk::NewDisk => {
+                lost.extend(ids);
+                let says = say(
+                    lang,
+                    "All earlier records may be gone: %0 came back with a new log directory, and became the leader.",
+                    "이전 레코드가 모두 유실됐을 수 있습니다. %0|이 새 로그 디렉터리로 돌아와 리더가 되었습니다.",
+                    &[Arg::Name(&format!("broker-{}", election.leader))],
+                );
+                lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
+            }
             ElectionRisk::Crashed => safe.extend(ids),
         }
     }

@@ -67,6 +67,7 @@ fn json_report(incident: &Incident, report: &IncidentReport) -> String {
         let (risk, from, to, all) = match election.risk {
             ElectionRisk::Unclean { from, to, all } => ("unclean", Some(from), Some(to), Some(all)),
             ElectionRisk::Crashed => ("crashed", None, None, None),
+            ElectionRisk::NewDisk => ("new-disk", None, None, None),
         };
         json!({ "partitions": names(&election.partitions), "time": election.time, "leader": election.leader, "risk": risk, "from": from, "to": to, "acksAll": all })
     };

@@ -42,6 +42,8 @@ pub enum ElectionRisk {
     Unclean { from: i64, to: i64, all: bool },
     /// The last leader was re-elected after a crash. It has all records unless its host lost unflushed data.
     Crashed,
+    /// The leader came back without the log directory that had held its replica, so all earlier records may be lost (KIP-858).
+    NewDisk,
 }
 
 /// An election that may have lost acknowledged records.
@@ -303,6 +305,9 @@ fn risk(
 ) -> Option<ElectionRisk> {
     let leader = state.leader;
     let has_all = |state: &PartitionRegistration| state.isr.contains(&leader) || state.elr.contains(&leader);
+    if leader != NO_LEADER && has_lost_directory(incident, leader, past, moment) {
+        return Some(ElectionRisk::NewDisk);
+    }
     if leader == NO_LEADER || before.elr.contains(&leader) {
         return None;
     }
@@ -328,10 +333,23 @@ fn risk(
     Some(ElectionRisk::Unclean { from, to, all })
 }
 
+/// The change that took the partition offline, if it has had no leader from then until `moment`.
+fn went_offline(past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -> Option<(usize, &Rc<PartitionRegistration>)> {
+    past.iter().rev().skip_while(|(other, _)| *other >= moment).take_while(|(_, state)| state.leader == NO_LEADER).last()
+}
+
+/// Whether the broker no longer has the log directory that held its replica when the partition went offline.
+fn has_lost_directory(incident: &Incident, broker: i32, past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -> bool {
+    let held_in =
+        went_offline(past, moment).and_then(|(_, state)| state.directories.get(state.replicas.iter().position(|id| *id == broker)?));
+    let (Some(directory), Some(now)) = (held_in, incident.broker(broker, moment + 1)) else { return false };
+    let mut registrations = incident.brokers.get(&broker).into_iter().flat_map(StateHistory::iter).filter_map(|(_, state)| state.as_ref());
+    !now.directories.contains(directory) && registrations.any(|earlier| earlier.directories.contains(directory))
+}
+
 /// Whether the broker has restarted without a controlled shutdown since the partition went offline.
 fn has_crashed(incident: &Incident, broker: i32, past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -> bool {
-    let offline = past.iter().rev().skip_while(|(other, _)| *other >= moment).take_while(|(_, state)| state.leader == NO_LEADER).last();
-    let Some((offline, _)) = offline else { return false };
+    let Some((offline, _)) = went_offline(past, moment) else { return false };
     let (then, now) = (incident.broker(broker, offline), incident.broker(broker, moment + 1));
     then.zip(now).is_some_and(|(then, now)| then.incarnation != now.incarnation && !then.in_controlled_shutdown)
 }
@@ -339,8 +357,9 @@ fn has_crashed(incident: &Incident, broker: i32, past: &StateHistory<Rc<Partitio
 /// Merges elections with the same time, leader and risk. The worst risk comes first.
 fn group_elections(mut found: Vec<RiskyElection>) -> Vec<RiskyElection> {
     let rank = |election: &RiskyElection| match election.risk {
-        ElectionRisk::Unclean { from, to, all } => (0, !all, from, to),
-        ElectionRisk::Crashed => (1, false, 0, 0),
+        ElectionRisk::NewDisk => (0, false, 0, 0),
+        ElectionRisk::Unclean { from, to, all } => (1, !all, from, to),
+        ElectionRisk::Crashed => (2, false, 0, 0),
     };
     found.sort_by_cached_key(|election| (rank(election), election.time, election.leader, election.partitions[0]));
     let mut elections: Vec<RiskyElection> = Vec::new();
