@@ -317,6 +317,10 @@ fn controllers_are_where_the_pasted_text_puts_them() {
         let text = assert_builds(&read_without_errors(&format!("{topic}{racks}{quorum}")));
         assert_eq!(text.lines().next(), Some(&*format!("cluster brokers=3 {options}")), "{quorum}");
     }
+    // A crash takes longer to fail over if the broker is also the active controller.
+    let text = assert_builds(&read_without_errors(&format!("{topic}LeaderId: 2\nCurrentVoters: [1,2,3]\n")));
+    let world = kafka_playground::lab::runner::run(&format!("{text}\nwait 1s\n")).world;
+    assert!(text.contains("combined=2,1,3") && world.controllers[&3001].is_active, "{text}");
     // Combined nodes that are down, even if they are the majority.
     for isr in ["1,2", "2,3", "1,3", "1"] {
         let leader = &isr[..1];

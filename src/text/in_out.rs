@@ -192,6 +192,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "투표자 %0|은 번호를 새로 받음(여기서는 컨트롤러가 3001번부터)",
             &[Arg::Ids(ids)],
         ),
+        ImportNote::OtherActiveController { id } => say(
+            lang,
+            "Voter %0 leads your quorum. Here the first controller does",
+            "실제 쿼럼의 리더는 투표자 %0. 여기서는 첫 번째 컨트롤러가 리더",
+            &[Arg::Text(id)],
+        ),
         ImportNote::VoterBehind { id, is_assumed: false } => say(
             lang,
             "Voter %0 does not keep up with the metadata log, so it is simulated as stopped",

@@ -155,6 +155,8 @@ pub enum ImportNote {
     NoPartitions { topic: Rc<str> },
     /// These dedicated controllers get different ids in the simulation.
     Voters { ids: Vec<i32> },
+    /// This dedicated controller leads the quorum, but another one is active in the simulation.
+    OtherActiveController { id: i32 },
     /// This voter does not keep up with the metadata log, so it will be stopped. If `is_assumed`, the text only shows that some voter
     /// does not.
     VoterBehind { id: i32, is_assumed: bool },
@@ -174,7 +176,7 @@ pub struct PastedCluster {
     pub topics: Vec<PastedTopic>,
     /// The voters of the quorum, ordered by id.
     pub voters: Vec<i32>,
-    /// The voters that are also brokers.
+    /// The voters that are also brokers, the quorum's leader first.
     pub(crate) combined: Vec<i32>,
     /// The rack of each of the other voters. It is empty if the text does not say.
     pub(crate) controller_racks: Vec<Rc<str>>,

@@ -168,6 +168,8 @@ impl PastedCluster {
             broker.rack = rack_of(broker.id);
         }
         self.combined = self.voters.iter().copied().filter(|id| self.brokers.iter().any(|broker| broker.id == *id)).collect();
+        // The first controller wins the first election, and it matters which broker fails together with the active controller.
+        self.combined.sort_by_cached_key(|id| Some(*id) != self.progress.leader);
         self.controller_racks = self.dedicated_voters().map(|id| rack_of(id).unwrap_or_default()).collect();
     }
 
@@ -180,6 +182,10 @@ impl PastedCluster {
         let QuorumProgress { leader, max_lag, max_lag_ms, caught_up_at } = std::mem::take(&mut self.progress);
         let down = self.down_brokers();
         let in_order: Vec<i32> = self.combined.iter().copied().chain(self.dedicated_voters()).collect();
+        let is_placed = !self.combined.is_empty() || self.controller_racks.iter().any(|rack| !rack.is_empty());
+        if let Some(id) = leader.filter(|leader| is_placed && in_order.first() != Some(leader)) {
+            self.remark(ImportNote::OtherActiveController { id });
+        }
         let followers =
             in_order.into_iter().zip(FIRST_CONTROLLER..FIRST_CONTROLLER + MAX_CONTROLLERS).filter(|(id, _)| Some(*id) != leader);
         let (stopped, mut running): (Vec<_>, Vec<_>) = followers.partition(|(id, _)| down.contains(id));
@@ -201,7 +207,8 @@ impl PastedCluster {
 
     pub(super) fn add_quorum_remarks(&mut self) {
         if !self.combined.is_empty() {
-            self.remark(ImportNote::Combined { brokers: self.combined.clone() });
+            let brokers = self.voters.iter().copied().filter(|id| self.combined.contains(id)).collect();
+            self.remark(ImportNote::Combined { brokers });
         }
         let ids: Vec<i32> = self.dedicated_voters().collect();
         if ids.iter().zip(FIRST_CONTROLLER + self.combined.len() as i32..).any(|(id, simulated)| *id != simulated) {
