@@ -557,6 +557,16 @@ fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
 }
 
 #[test]
+fn a_reset_to_the_earliest_offset_is_no_all_clear_for_read_once() {
+    // Why: only 2 of 139 start times let the consumer read between its two resets. A fourth broker in the same rack passed for a remedy.
+    let scenario = "cluster brokers=4 racks=a,a,a,a\ntopic orders replicas=1,2,3,4 min.insync.replicas=2\nproducer p1\n\
+        consumer c1 topics=orders group=g auto.offset.reset=earliest\nwait 8s\n";
+    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::For(15 * SECOND)]);
+    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) }).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::ResetToEarliest { .. })), "{outcome:?}");
+}
+
+#[test]
 fn a_long_linger_does_not_hide_reordering() {
     // Why: the default traffic fitted into one batch, which cannot overtake itself.
     let scenario = SAFE.replace("producer p1", "producer p1 enable.idempotence=false linger.ms=200");

@@ -324,6 +324,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 컨슈머가 auto.offset.reset=latest로 위치를 재설정함. 그때 쓰인 레코드가 있다면 건너뜀",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::ResetToEarliest { faults } => say(
+            lang,
+            "after “%0”, a consumer reset its position with auto.offset.reset=earliest, which repeats any records that it has already read",
+            "‘%0’ 뒤에 컨슈머가 auto.offset.reset=earliest로 위치를 재설정함. 이미 읽은 레코드가 남아 있다면 다시 읽음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::LostAfterRead { faults } => say(
             lang,
             "“%0” lost an acknowledged record. It had already been read, but a slower consumer would have missed it",

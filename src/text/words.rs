@@ -176,7 +176,7 @@ words! {
     NotYetTried "not tried yet" "아직 시험 전",
     Tried "Tried" "시험한 것",
     NotTried "Not tried" "시험하지 않은 것",
-    NotTriedWhy "Click one to add it to the search. Other durations or other traffic can also change the result. A run may end before leaders return to their preferred brokers." "누르면 해당 항목을 추가해 다시 탐색합니다. 장애 시간이나 트래픽이 다르면 결과가 달라질 수 있습니다. 실행은 리더가 선호 브로커로 돌아가기 전에 끝날 수 있습니다.",
+    NotTriedWhy "Click one to add it to the search. Other durations or other traffic can also change the result, and so can random timers and the place of the active controller and the coordinators. A run may end before leaders return to their preferred brokers." "누르면 해당 항목을 추가해 다시 탐색합니다. 장애 시간이나 트래픽, 무작위 타이머, 활성 컨트롤러와 코디네이터의 위치가 다르면 결과가 달라질 수 있습니다. 실행은 리더가 선호 브로커로 돌아가기 전에 끝날 수 있습니다.",
     AtRandom "Random runs" "무작위 실행",
     MoreAtRandom "more faults, slower links and other traffic, at random" "더 많은 장애, 느린 링크, 다른 트래픽을 무작위로",
     SearchFaults "Faults" "장애",

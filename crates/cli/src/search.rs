@@ -487,6 +487,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     let latest = report.squares.iter().map(|square| square.at).max().filter(|_| report.found.is_none());
     left_out.extend(latest.map(|at| format!("a first fault after {}", format_clock(at))));
     left_out.push("harm after the cluster has recovered, such as from the automatic return to preferred leaders".into());
+    left_out.push("another `seed=`, which moves the active controller, the coordinators and random timers".into());
     left_out.extend(
         ["more faults", "other durations", "other traffic, also from producers and to partitions that resemble these"].map(String::from),
     );

@@ -67,6 +67,10 @@ pub enum NotTestedReason {
     ResetToLatest {
         faults: Vec<String>,
     },
+    /// After these faults, a consumer moved its position to the start of a log. Whether it then reads records again can depend on a race.
+    ResetToEarliest {
+        faults: Vec<String>,
+    },
     /// These faults lost an acknowledged record. No group skipped it only because it had been read just before.
     LostAfterRead {
         faults: Vec<String>,
@@ -132,10 +136,10 @@ pub struct Evidence {
     /// Whether a run had a race between controllers with and without the metadata.
     #[serde(default)]
     has_election_race: bool,
-    /// How often consumers reset their position to the end of a log in the run without faults.
+    /// How often consumers reset their position in a way that can break the promise, in the run without faults.
     #[serde(default)]
     initial_resets: u32,
-    /// The faults of the first run in which they did so more often, if a skipped record would break the promise.
+    /// The faults of the first run in which they did so more often.
     #[serde(default)]
     reset_faults: Option<Vec<String>>,
     /// How many acknowledged records were lost after a read in the run without faults.
@@ -186,7 +190,7 @@ impl Evidence {
         self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
         self.has_traffic |= !self.failed_producers.is_empty();
         self.idle_lines = idle_lines(run);
-        (self.initial_resets, self.initial_losses) = (run.resets_to_latest, count_lost_after_read(run));
+        (self.initial_resets, self.initial_losses) = (run.risky_resets, count_lost_after_read(run));
         let world = &run.world;
         let has_followers =
             |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);
@@ -216,7 +220,7 @@ impl Evidence {
         self.idle_lines.retain(|line| idle_lines(run).contains(line));
         self.has_election_race |= run.has_election_race();
         let forbids_skips = matches!(verdict.promise, Promise::ReadAll | Promise::ReadWithin(_));
-        if forbids_skips && run.resets_to_latest > self.initial_resets {
+        if run.risky_resets > self.initial_resets {
             self.reset_faults.get_or_insert_with(faults);
         }
         if forbids_skips && count_lost_after_read(run) > self.initial_losses {
@@ -266,13 +270,15 @@ impl Evidence {
     }
 
     /// Why the faults of a finished search have not tested its promise, if that is so.
-    pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
+    pub(super) fn fault_gap(&self, promise: &Promise) -> Option<NotTestedReason> {
         if self.is_already_broken {
             Some(NotTestedReason::AlreadyBroken)
         } else if let Some(faults) = &self.undecided {
             Some(NotTestedReason::Undecided { faults: faults.clone() })
         } else if self.has_election_race {
             Some(NotTestedReason::ElectionRace)
+        } else if let Some(faults) = self.reset_faults.clone().filter(|_| *promise == Promise::ReadOnce) {
+            Some(NotTestedReason::ResetToEarliest { faults })
         } else if let Some(faults) = &self.reset_faults {
             Some(NotTestedReason::ResetToLatest { faults: faults.clone() })
         } else if let Some(faults) = &self.loss_faults {

@@ -12,7 +12,6 @@ use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::protocol::Request;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
-use crate::world::ConsumerNode;
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use crate::world::apply::Refusal;
@@ -78,8 +77,9 @@ pub(super) struct SearchRun {
     checks_order: bool,
     checks_duplicates: bool,
     pub(super) milestones: ClientMilestones,
-    /// How often a consumer has moved its position to the end of a log, because of `auto.offset.reset=latest`.
-    pub(super) resets_to_latest: u32,
+    /// The `auto.offset.reset` that breaks the promise if a consumer applies it at the wrong moment, and how often one has applied it.
+    risky_reset: Option<OffsetReset>,
+    pub(super) risky_resets: u32,
     /// Whether a producer has retried a batch although its settings let a later batch overtake it.
     pub(super) has_unordered_retry: bool,
     /// All faults so far, in the order of their injection.
@@ -132,7 +132,12 @@ impl SearchRun {
             checks_order: *promise == Promise::KeyOrder,
             checks_duplicates: *promise == Promise::StoredOnce,
             milestones: ClientMilestones::default(),
-            resets_to_latest: 0,
+            risky_reset: match promise {
+                Promise::ReadAll | Promise::ReadWithin(_) => Some(OffsetReset::Latest),
+                Promise::ReadOnce => Some(OffsetReset::Earliest),
+                _ => None,
+            },
+            risky_resets: 0,
             has_unordered_retry: false,
             injections: Vec::new(),
             active: Vec::new(),
@@ -192,10 +197,7 @@ impl SearchRun {
         let facts = self.world.drain_facts();
         self.account.on_facts(&self.world, &facts);
         for entry in &facts {
-            let prefers_latest = |consumer: &ConsumerNode| consumer.client.config().auto_offset_reset == OffsetReset::Latest;
-            if matches!(entry.fact, Fact::PositionReset { .. }) && self.world.consumer(entry.node).is_some_and(prefers_latest) {
-                self.resets_to_latest += 1;
-            }
+            self.risky_resets += u32::from(self.is_risky_reset(entry));
             match &entry.fact {
                 Fact::OffsetsCommitted { group, offsets, .. } if self.follows_readers => {
                     for (partition, offset) in offsets {
@@ -217,6 +219,14 @@ impl SearchRun {
             }
         }
         facts
+    }
+
+    fn is_risky_reset(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
+        let (Fact::PositionReset { partition, offset }, world) = (fact, &self.world) else { return false };
+        let reset = world.consumer(*node).map(|consumer| consumer.client.config().auto_offset_reset);
+        // A consumer also resets its position to the offset at which the log was truncated.
+        let is_start = || world.brokers.values().filter_map(|broker| broker.log(partition)).any(|log| log.start_offset() == *offset);
+        reset.is_some() && reset == self.risky_reset && (reset == Some(OffsetReset::Latest) || is_start())
     }
 
     /// Runs the simulation up to `when`. Faults that are due by then end.
