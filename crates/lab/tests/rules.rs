@@ -342,3 +342,10 @@ fn a_broker_has_no_minimum_isr_of_its_own_with_elr() {
     assert_eq!(answer(""), ["INVALID_CONFIG"]);
     assert!(answer("elr=off").is_empty());
 }
+
+#[test]
+fn every_broker_gets_the_rack_on_the_cluster_line() {
+    // Why: the setting was accepted and ignored, so a search tried no fault of that rack.
+    let world = runner::run("cluster brokers=2 broker.rack=a\nbroker 3\n").world;
+    assert_eq!(world.rack_nodes("a").len(), 3);
+}

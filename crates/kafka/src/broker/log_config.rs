@@ -61,7 +61,7 @@ impl Broker {
         let mut config = (*self.settings.topic_defaults).clone();
         for key in config::keys(Scope::Topic) {
             let dynamic = key.synonym.and_then(|synonym| self.image.broker_config(self.id, synonym));
-            config.set.extend(dynamic.map(|value| (Rc::from(key.name), value.clone())));
+            config.set.extend(dynamic.map(|value| (Rc::from(key.name), Rc::from(value))));
         }
         let own = self.image.configs.get(&ConfigResource::Topic(topic.clone()));
         config.set.extend(own.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())));

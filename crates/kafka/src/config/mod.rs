@@ -296,7 +296,7 @@ impl Config {
 
     /// The value as a boolean; false if there is none.
     pub fn bool(&self, name: &str) -> bool {
-        self.text(name).eq_ignore_ascii_case("true")
+        is_true(self.text(name))
     }
 
     /// A decimal value in millionths; 0 if there is none.
@@ -312,6 +312,11 @@ impl Config {
     pub fn list(&self, name: &str) -> Vec<&str> {
         self.text(name).split(',').map(str::trim).filter(|item| !item.is_empty()).collect()
     }
+}
+
+/// Reads a valid boolean value. Kafka accepts any case, and Python writes `True`.
+pub(crate) fn is_true(value: &str) -> bool {
+    value.trim().eq_ignore_ascii_case("true")
 }
 
 /// Parses a valid ISO 8601 duration such as `P1DT2H3M4.5S`, rounded down to microseconds.

@@ -408,8 +408,7 @@ impl Controller {
     }
 
     /// A topic's configuration value, falling back to the cluster's dynamic default.
-    fn topic_value(&self, topic: &Topic, name: &str) -> Option<&Rc<str>> {
-        let cluster = || self.image.configs.get(&ConfigResource::Broker(None)).and_then(|c| c.get(name));
-        self.image.topic_config(topic, name).or_else(cluster)
+    fn topic_value(&self, topic: &Topic, name: &str) -> Option<&str> {
+        self.image.topic_config(topic, name).or_else(|| self.image.config(&ConfigResource::Broker(None), name))
     }
 }

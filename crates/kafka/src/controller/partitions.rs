@@ -3,6 +3,7 @@
 
 use super::partition_change::{self, Election, ElectionRules, IsrProposal};
 use super::{Controller, placement, reassignment};
+use crate::config::is_true;
 use crate::errors::ErrorCode;
 use crate::metadata::MetadataRecord;
 use crate::metadata::registration::{NO_LEADER, PartitionChange, PartitionRegistration};
@@ -16,7 +17,7 @@ const MAX_ELECTIONS: usize = 1000;
 impl Controller {
     pub(super) fn election_rules(&self, topic: &Topic) -> ElectionRules {
         let number = |name| self.topic_value(topic, name).and_then(|v| v.parse().ok());
-        let unclean = self.topic_value(topic, "unclean.leader.election.enable").map(|v| &**v == "true");
+        let unclean = self.topic_value(topic, "unclean.leader.election.enable").map(is_true);
         let first = self.image.topics.get(topic).and_then(|topic| topic.partitions.first());
         let replication_factor = first.map_or(i32::MAX, |first| first.replicas.len() as i32);
         ElectionRules {

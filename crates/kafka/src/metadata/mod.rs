@@ -138,14 +138,19 @@ impl MetadataImage {
     }
 
     /// The value that was set on this topic, if any.
-    pub fn topic_config(&self, topic: &Topic, name: &str) -> Option<&Rc<str>> {
-        self.configs.get(&ConfigResource::Topic(topic.clone()))?.get(name)
+    pub fn topic_config(&self, topic: &Topic, name: &str) -> Option<&str> {
+        self.config(&ConfigResource::Topic(topic.clone()), name)
     }
 
     /// Returns a dynamic configuration value for this broker, falling back to the dynamic default for all brokers.
-    pub fn broker_config(&self, broker: i32, name: &str) -> Option<&Rc<str>> {
-        let of = |id| self.configs.get(&ConfigResource::Broker(id)).and_then(|c| c.get(name));
+    pub fn broker_config(&self, broker: i32, name: &str) -> Option<&str> {
+        let of = |id| self.config(&ConfigResource::Broker(id), name);
         of(Some(broker)).or_else(|| of(None))
+    }
+
+    /// Returns a resource's own value. It is stored as it was given, and trimmed when it is read (`ConfigDef.parseType`).
+    pub(crate) fn config(&self, resource: &ConfigResource, name: &str) -> Option<&str> {
+        Some(self.configs.get(resource)?.get(name)?.trim())
     }
 
     /// Sets a configuration value, or removes it if `value` is `None`.

@@ -174,7 +174,7 @@ impl<'a> Classifier<'a> {
                 .collect(),
             conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
             mentions: self.deferred_words.iter().map(mention).collect(),
-            configs: DURABILITY_CONFIGS.map(|name| image.topic_config(&partition.topic, name).cloned()),
+            configs: DURABILITY_CONFIGS.map(|name| image.topic_config(&partition.topic, name).map(Rc::from)),
             faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
             transaction_coordinator: None,

@@ -97,7 +97,7 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<Stri
     let can_ask_for_more =
         |topic: &&Rc<str>| replication_factor(world, topic).is_some_and(|count| count as i32 > world.min_insync_replicas(topic));
     let min_isr = user_topics(world).filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
-    let flushes = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages")).is_some_and(|set| &**set == "1");
+    let flushes = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages")) == Some("1");
     // A topic that a producer has created has the brokers' defaults.
     let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
     let has_few_replicas = |topic: &&Rc<str>| replication_factor(world, topic) < Some(USUAL_REPLICATION_FACTOR);

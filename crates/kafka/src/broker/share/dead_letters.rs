@@ -3,6 +3,7 @@
 
 use super::Broker;
 use super::retries::Retries;
+use crate::config::is_true;
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::ShareChange;
@@ -65,10 +66,7 @@ impl Broker {
         let name = self.group_config(group, "errors.deadletterqueue.topic.name")?;
         let topic: Topic = name.into();
         let is_enabled = match self.image.topics.contains_key(&topic) {
-            true => self
-                .image
-                .topic_config(&topic, "errors.deadletterqueue.group.enable")
-                .is_some_and(|value| value.eq_ignore_ascii_case("true")),
+            true => self.image.topic_config(&topic, "errors.deadletterqueue.group.enable").is_some_and(is_true),
             false => settings.creates_dead_letter_topics,
         };
         (is_enabled && !name.starts_with("__") && name.starts_with(&*settings.dead_letter_prefix)).then_some(topic)
@@ -78,7 +76,7 @@ impl Broker {
     /// adds headers that identify the original record.)
     fn dead_letter_records(&self, now: Micros, letter: &DeadLetter) -> Vec<Record> {
         let copies = self.group_config(&letter.key.group, "errors.deadletterqueue.copy.record.enable");
-        let copies = copies.is_some_and(|value| value.eq_ignore_ascii_case("true"));
+        let copies = copies.is_some_and(is_true);
         let log = self.replicas.get(&letter.key.partition).map(|replica| &replica.log).filter(|_| copies);
         let original = |offset: i64| log?.batches(offset, offset + 1).flat_map(|b| b.iter()).find(|(at, _)| *at == offset).map(|(_, r)| r);
         let copy = |offset: i64| {

@@ -180,7 +180,7 @@ impl Broker {
     }
 
     fn group_config(&self, group: &Rc<str>, name: &str) -> Option<&str> {
-        self.image.configs.get(&ConfigResource::Group(group.clone()))?.get(name).map(|value| &**value)
+        self.image.config(&ConfigResource::Group(group.clone()), name)
     }
 
     /// Reports a state change of the records at offsets `first..=last`.
@@ -194,7 +194,7 @@ impl Broker {
 fn group_config(image: &crate::metadata::MetadataImage, settings: &ShareGroupConfig, group: &Rc<str>) -> ShareGroupConfig {
     let own = image.configs.get(&ConfigResource::Group(group.clone()));
     let micros = |name: &str, otherwise: Micros| {
-        own.and_then(|configs| configs.get(name)?.parse::<i64>().ok()).map_or(otherwise, |ms| ms * MILLISECOND)
+        own.and_then(|configs| configs.get(name)?.trim().parse::<i64>().ok()).map_or(otherwise, |ms| ms * MILLISECOND)
     };
     ShareGroupConfig {
         session_timeout: micros("share.session.timeout.ms", settings.session_timeout),

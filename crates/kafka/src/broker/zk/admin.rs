@@ -3,6 +3,7 @@
 use super::controller::ZkController;
 use super::partitions::ElectionStrategy;
 use crate::config;
+use crate::config::is_true;
 use crate::controller::configs::{check_configs, compute_new_values, report_not_simulated, resource_name};
 use crate::controller::placement::{self, LegacyPlacementStart};
 use crate::effect::Effects;
@@ -137,7 +138,7 @@ impl ZkController {
         for (name, value) in compute_new_values(&self.image, resource, ops, &self.settings.server, out)? {
             self.write(ZkWrite::Config { resource: resource.clone(), name: name.clone(), value: value.clone() });
             self.effects.facts.push(Fact::ConfigChanged { resource: resource_name(resource), name: name.clone(), value: value.clone() });
-            if &*name == "unclean.leader.election.enable" && value.as_deref() == Some("true") {
+            if &*name == "unclean.leader.election.enable" && value.as_deref().is_some_and(is_true) {
                 let topic = match resource {
                     ConfigResource::Topic(topic) => Some(topic),
                     ConfigResource::Broker(_) | ConfigResource::Group(_) => None,

@@ -2,6 +2,7 @@
 //! Election). Every write raises the leader epoch.
 
 use super::controller::ZkController;
+use crate::config::is_true;
 use crate::errors::ErrorCode;
 use crate::metadata::registration::{LeaderRecoveryState, NO_LEADER};
 use crate::metadata::znodes::NO_STATE;
@@ -24,7 +25,7 @@ impl ZkController {
     fn allows_unclean(&self, topic: &Topic) -> bool {
         let name = "unclean.leader.election.enable";
         let dynamic = self.image.topic_config(topic, name).or_else(|| self.image.broker_config(self.id, name));
-        dynamic.map_or(self.settings.unclean_leader_election_enable, |v| &**v == "true")
+        dynamic.map_or(self.settings.unclean_leader_election_enable, is_true)
     }
 
     /// Elects a leader, which brings the partition online.

@@ -475,6 +475,7 @@ impl Cluster {
     fn new_broker(&mut self, id: i32, rack: Option<Rc<str>>, delay: Micros) {
         let controllers = self.controllers.keys().map(|id| NodeId(*id)).collect();
         let Some(cluster) = &self.created else { return };
+        let rack = rack.or_else(|| self.config.get("broker.rack").filter(|rack| !rack.is_empty()).map(Rc::from));
         let mut broker = Broker::new(id, rack, settings::broker_settings(&self.config, cluster), controllers);
         broker.combined_controller = self.combined_controller(NodeId(id));
         if let Some(zk) = &mut broker.zk {

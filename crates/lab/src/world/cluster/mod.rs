@@ -210,7 +210,7 @@ impl Cluster {
         let image = self.metadata();
         let set =
             image.and_then(|image| image.topic_config(topic, "cleanup.policy").or_else(|| image.broker_config(-1, "log.cleanup.policy")));
-        set.map_or_else(|| self.config.text("log.cleanup.policy"), |policy| &**policy).contains("compact")
+        set.unwrap_or_else(|| self.config.text("log.cleanup.policy")).contains("compact")
     }
 
     pub(super) fn logs_mut(&mut self) -> impl Iterator<Item = &mut Log> {
