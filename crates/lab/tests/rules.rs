@@ -349,3 +349,15 @@ fn every_broker_gets_the_rack_on_the_cluster_line() {
     let world = runner::run("cluster brokers=2 broker.rack=a\nbroker 3\n").world;
     assert_eq!(world.rack_nodes("a").len(), 3);
 }
+
+#[test]
+fn the_controller_of_a_combined_node_uses_the_configuration_of_its_broker() {
+    // Why: on Kafka 4.4.0, this setting elects the replica that is out of sync. A dedicated controller ignores it.
+    let leader = |options: &str| {
+        let faults = "stop 3\nkill 2\nwait 15s\nstart 3\nwait 15s";
+        let scenario =
+            format!("cluster brokers=3 {options}\ntopic t replicas=2,3\nconfig broker=1 unclean.leader.election.enable=true\n{faults}\n");
+        runner::run(&scenario).world.leader(&TopicPartition::new(&"t".into(), 0))
+    };
+    assert_eq!((leader("combined=1"), leader("")), (Some(3), None));
+}

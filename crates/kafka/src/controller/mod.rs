@@ -407,8 +407,10 @@ impl Controller {
         }
     }
 
-    /// A topic's configuration value, falling back to the cluster's dynamic default.
+    /// A topic's configuration value, falling back to the dynamic value of this node, and then to that of the cluster.
     fn topic_value(&self, topic: &Topic, name: &str) -> Option<&str> {
-        self.image.topic_config(topic, name).or_else(|| self.image.config(&ConfigResource::Broker(None), name))
+        // A combined node has one id, so its broker's configuration is also the controller's (`currentControllerConfig`).
+        let of_broker = |id| self.image.config(&ConfigResource::Broker(id), name);
+        self.image.topic_config(topic, name).or_else(|| of_broker(self.combined_broker)).or_else(|| of_broker(None))
     }
 }
