@@ -397,3 +397,20 @@ fn a_leader_with_a_new_disk_has_lost_its_records() {
     assert_eq!(risk_after_return_with('g'), ElectionRisk::NewDisk);
     assert_eq!(risk_after_return_with('Q'), ElectionRisk::Crashed);
 }
+
+#[test]
+fn the_records_at_risk_begin_when_the_new_leader_left_the_isr() {
+    // Why: they began when it left the ELR. The partition had no leader by then, so the window was empty although records were lost.
+    let incident = dump(&[
+        (0, &register_broker_record(1, 'Q')),
+        (0, &register_broker_record(2, 'g')),
+        (0, TOPIC),
+        (0, PARTITION),
+        (10, &partition_change_record(r#""isr":[1],"eligibleLeaderReplicas":[2]"#)),
+        (20, &partition_change_record(r#""isr":[],"leader":-1,"eligibleLeaderReplicas":[1,2]"#)),
+        (30, &partition_change_record(r#""eligibleLeaderReplicas":[1]"#)),
+        (40, &partition_change_record(r#""isr":[2],"leader":2"#)),
+    ]);
+    let risk = IncidentReport::new(&incident.expect("a log")).elections[0].risk;
+    assert!(matches!(risk, ElectionRisk::Unclean { from: 1_700_000_010_000, to: 1_700_000_020_000, .. }), "{risk:?}");
+}

@@ -304,7 +304,6 @@ fn risk(
     min_isr: &MinIsr,
 ) -> Option<ElectionRisk> {
     let leader = state.leader;
-    let has_all = |state: &PartitionRegistration| state.isr.contains(&leader) || state.elr.contains(&leader);
     if leader != NO_LEADER && has_lost_directory(incident, leader, past, moment) {
         return Some(ElectionRisk::NewDisk);
     }
@@ -321,7 +320,7 @@ fn risk(
     let earlier = || past.iter().rev().skip_while(|(other, _)| *other >= moment);
     let time = |moment: usize| incident.moments.get(moment).map_or(0, |moment| moment.time);
     // The states since the new leader left the ISR, or since the start of the log if it was already out of sync.
-    let without: Vec<(usize, &Rc<PartitionRegistration>)> = earlier().take_while(|(_, state)| !has_all(state)).collect();
+    let without: Vec<(usize, &Rc<PartitionRegistration>)> = earlier().take_while(|(_, state)| !state.isr.contains(&leader)).collect();
     let from = without.last().map_or(incident.times.0, |(left, _)| time(*left).max(incident.times.0));
     let led = without.iter().position(|(_, state)| state.leader != NO_LEADER);
     let to = match led {
