@@ -831,7 +831,7 @@ fn the_traffic_follows_the_faults_that_the_scenario_has_left_behind() {
 
 #[test]
 fn a_scenario_with_more_changes_than_the_traffic_can_follow_is_no_all_clear() {
-    // Why: nothing was written after the last of these lines, the only one after which a single fault loses records.
+    // Why: the search writes nothing after the twelfth change, so it does not test the time in which broker 2 is stopped.
     let harmless: String = (1..=13).map(|second| format!("after {second}s cut p1 2\nafter {second}s heal\n")).collect();
     let scope = spec(&format!("{UNCLEAN}{harmless}after 20s stop 2\nafter 60s start 2\n"), &[FaultKind::Kill], 1);
     let outcome = search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..scope }).outcome();
