@@ -414,3 +414,22 @@ fn the_records_at_risk_begin_when_the_new_leader_left_the_isr() {
     let risk = IncidentReport::new(&incident.expect("a log")).elections[0].risk;
     assert!(matches!(risk, ElectionRisk::Unclean { from: 1_700_000_010_000, to: 1_700_000_020_000, .. }), "{risk:?}");
 }
+
+#[test]
+fn an_election_from_the_elr_can_lose_records_without_acks_all() {
+    // Why: on a real cluster, such an election lost three acknowledged records, and the report did not name the partition.
+    let elections = |leader: i32| {
+        let incident = dump(&[
+            (0, &register_broker_record(1, 'Q')),
+            (0, &register_broker_record(2, 'g')),
+            (0, TOPIC),
+            (0, PARTITION),
+            (10, &partition_change_record(r#""isr":[1],"eligibleLeaderReplicas":[2]"#)),
+            (20, &partition_change_record(r#""isr":[],"leader":-1,"eligibleLeaderReplicas":[1,2]"#)),
+            (30, &partition_change_record(&format!(r#""isr":[{leader}],"leader":{leader}"#))),
+        ]);
+        Vec::from_iter(IncidentReport::new(&incident.expect("a log")).elections.iter().map(|election| election.risk))
+    };
+    assert_eq!(elections(2), [ElectionRisk::FromElr { from: 1_700_000_010_000, to: 1_700_000_020_000 }]);
+    assert_eq!(elections(1), []);
+}

@@ -325,6 +325,20 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
                 let says = unclean(lang, incident, election, (from, to), all);
                 lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
             }
+            ElectionRisk::FromElr { from, to } => {
+                lost.extend(ids);
+                let says = say(
+                    lang,
+                    "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync then, and was elected from the ELR. It has all records with `acks=all`.",
+                    "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 ELR에서 리더로 선출되었습니다. `acks=all` 레코드는 모두 가지고 있습니다.",
+                    &[
+                        Arg::Name(&format_time_of_day(from)),
+                        Arg::Name(&format_time_of_day(to)),
+                        Arg::Name(&format!("broker-{}", election.leader)),
+                    ],
+                );
+                lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
+            }
             ElectionRisk::NewDisk => {
                 lost.extend(ids);
                 let says = say(

@@ -66,6 +66,7 @@ fn json_report(incident: &Incident, report: &IncidentReport) -> String {
     let election = |election: &RiskyElection| {
         let (risk, from, to, all) = match election.risk {
             ElectionRisk::Unclean { from, to, all } => ("unclean", Some(from), Some(to), Some(all)),
+            ElectionRisk::FromElr { from, to } => ("from-elr", Some(from), Some(to), Some(false)),
             ElectionRisk::Crashed => ("crashed", None, None, None),
             ElectionRisk::NewDisk => ("new-disk", None, None, None),
         };

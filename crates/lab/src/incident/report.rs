@@ -40,6 +40,9 @@ pub enum ElectionRisk {
     /// The new leader was out of sync, so records acknowledged between `from` and `to` may be lost. `all` is true if `acks=all` records may
     /// be among them. Such records are accepted only while `min.insync.replicas` is met.
     Unclean { from: i64, to: i64, all: bool },
+    /// The new leader was an eligible leader replica (KIP-966). It has all `acks=all` records, but not the others that the previous leader
+    /// acknowledged between `from` and `to`.
+    FromElr { from: i64, to: i64 },
     /// The last leader was re-elected after a crash. It has all records unless its host lost unflushed data.
     Crashed,
     /// The leader came back without the log directory that had held its replica, so all earlier records may be lost (KIP-858).
@@ -307,14 +310,15 @@ fn risk(
     if leader != NO_LEADER && has_lost_directory(incident, leader, past, moment) {
         return Some(ElectionRisk::NewDisk);
     }
-    if leader == NO_LEADER || before.elr.contains(&leader) {
+    if leader == NO_LEADER {
         return None;
     }
     if before.isr.contains(&leader) {
         // Without eligible leader replicas, the last ISR member stays in the ISR even if it crashes.
         return (before.leader == NO_LEADER && has_crashed(incident, leader, past, moment)).then_some(ElectionRisk::Crashed);
     }
-    if before.isr.is_empty() && before.last_known_elr == [leader] {
+    let is_eligible = before.elr.contains(&leader);
+    if !is_eligible && before.isr.is_empty() && before.last_known_elr == [leader] {
         return Some(ElectionRisk::Crashed);
     }
     let earlier = || past.iter().rev().skip_while(|(other, _)| *other >= moment);
@@ -328,6 +332,9 @@ fn risk(
         Some(led) => time(without[led - 1].0),
         None => from,
     };
+    if is_eligible {
+        return (from < to).then_some(ElectionRisk::FromElr { from, to });
+    }
     let all = without.iter().any(|(moment, state)| state.leader != NO_LEADER && min_isr.is_met(state, moment + 1));
     Some(ElectionRisk::Unclean { from, to, all })
 }
@@ -358,7 +365,8 @@ fn group_elections(mut found: Vec<RiskyElection>) -> Vec<RiskyElection> {
     let rank = |election: &RiskyElection| match election.risk {
         ElectionRisk::NewDisk => (0, false, 0, 0),
         ElectionRisk::Unclean { from, to, all } => (1, !all, from, to),
-        ElectionRisk::Crashed => (2, false, 0, 0),
+        ElectionRisk::FromElr { from, to } => (2, false, from, to),
+        ElectionRisk::Crashed => (3, false, 0, 0),
     };
     found.sort_by_cached_key(|election| (rank(election), election.time, election.leader, election.partitions[0]));
     let mut elections: Vec<RiskyElection> = Vec::new();
