@@ -716,6 +716,14 @@ fn a_remedy_asks_for_no_session_that_zookeeper_would_not_grant() {
 }
 
 #[test]
+fn a_short_crash_ends_with_zookeeper_too() {
+    // Why: the one start came while the old session lived, so the broker exited, and "for 10 s" was for good.
+    let scenario = "cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2,3 min.insync.replicas=3\nproducer p\nwait 8s\n";
+    let (promise, lasts) = (Promise::WriteWithin(60 * SECOND), vec![FaultDuration::For(10 * SECOND)]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }).outcome(), SearchOutcome::Kept);
+}
+
+#[test]
 fn the_traffic_of_a_transactional_producer_raises_no_false_alarm() {
     // Why: a producer once refused the transaction that followed a delayed commit, and never made a commit that was due during its pause.
     let scenario = SAFE.replace("producer p1", "producer p1 transactional.id=t");

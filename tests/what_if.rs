@@ -406,3 +406,10 @@ fn a_row_is_marked_if_chance_decides_whether_the_metadata_survives() {
     assert!(doubt(&[1, 2]).contains("Chance then decides"));
     assert_eq!(doubt(&[1]), "");
 }
+
+#[test]
+fn a_broker_comes_back_from_a_short_crash_with_zookeeper_too() {
+    // Why: it was started while its old session lived, so it exited, and the cluster never recovered.
+    let lab = run_scenario("cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2,3\nproducer p\nrate p t 1/s\nwait 3s\n");
+    assert!(outcome(&lab, BrokerFailure { mode: FailureMode::Crash, duration: Some(10 * SECOND) }, &[1]).healed);
+}

@@ -11,7 +11,7 @@ use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::protocol::Request;
 use crate::kafka::record::{RecordId, TopicPartition};
-use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use crate::world::apply::Refusal;
@@ -309,16 +309,23 @@ impl SearchRun {
     pub(super) fn end_fault(&mut self, index: usize) {
         self.active.retain(|active| *active != index);
         for command in &self.injections[index].fault.clone().end {
-            _ = self.apply(&self.after_shutdown(command).unwrap_or_else(|| command.clone()));
+            _ = self.apply(&self.postponed_start(command).unwrap_or_else(|| command.clone()));
         }
     }
 
-    /// If `command` starts a broker that is still shutting down, returns a trigger that starts it as soon as it has stopped.
-    fn after_shutdown(&self, command: &Command) -> Option<Command> {
+    /// If `command` starts a broker that is still shutting down, or whose session ZooKeeper still holds, returns a command that starts it
+    /// once that is over. A service manager would repeat the start until then.
+    fn postponed_start(&self, command: &Command) -> Option<Command> {
         let Command::Start { node, .. } = command else { return None };
         let id: i32 = node.to_string().parse().ok()?;
         let is_stopping = self.world.is_up(NodeId(id)) && self.world.brokers.get(&id)?.state == BrokerState::ControlledShutdown;
-        is_stopping.then(|| Command::parse(&format!("on Stopped from={id} {command}")).ok())?
+        if is_stopping {
+            return Command::parse(&format!("on Stopped from={id} {command}")).ok();
+        }
+        let sessions = self.world.zookeeper.iter().flat_map(|zookeeper| &zookeeper.sessions);
+        let expires_at = sessions.filter(|session| session.client.0 == id).map(|session| session.expires_at).max()?;
+        let delay = (expires_at - self.world.now) / MILLISECOND * MILLISECOND;
+        (delay > 0 && !self.world.is_up(NodeId(id))).then(|| Command::After { delay, command: Rc::new(command.clone()) })
     }
 
     /// Lets a fault that is due go on until it has lasted `longer`.

@@ -62,6 +62,12 @@ impl BrokerFailure {
         self.mode == FailureMode::DiskLoss || world.is_up(NodeId(node))
     }
 
+    /// The time until the brokers are started again, if the failure `lasts` this long. A broker exits while ZooKeeper still holds its
+    /// previous session, so a service manager gets it running only after that.
+    fn start_delay(self, world: &World, lasts: Micros) -> Micros {
+        if world.zookeeper.is_some() && self.mode != FailureMode::CutOff { lasts.max(world.session_timeout()) } else { lasts }
+    }
+
     /// Returns the commands that inject this failure into `nodes` now. These are brokers and dedicated controllers. When the failure ends,
     /// they are started again, and so are the brokers that were already down.
     pub fn commands(self, world: &World, nodes: &[i32]) -> Vec<Command> {
@@ -80,7 +86,9 @@ impl BrokerFailure {
         let is_stopped = |id: &i32| !world.is_up(NodeId(*id)) || (hit.contains(id) && !is_cut);
         let stopped = controllers.chain(world.member_brokers()).filter(is_stopped);
         let starts = stopped.map(|id| Command::Start { node: NodeName::Node(id), configs: Vec::new() });
-        commands.extend(heal.into_iter().chain(starts).map(|command| Command::After { delay, command: Rc::new(command) }));
+        let start_delay = self.start_delay(world, delay);
+        let after = |delay, command| Command::After { delay, command: Rc::new(command) };
+        commands.extend(heal.map(|heal| after(delay, heal)).into_iter().chain(starts.map(|start| after(start_delay, start))));
         commands
     }
 }
@@ -199,7 +207,9 @@ impl Fork {
             debug_assert!(given.is_ok(), "{command}: {given:?}");
         }
         drain_facts_into(&mut account, &mut world);
-        let settles_at = failure.duration.map(|lasts| base.now + lasts + durations::settling_time(base).min(MAX_SETTLING_TIME));
+        let settles_at = failure
+            .duration
+            .map(|lasts| base.now + failure.start_delay(base, lasts) + durations::settling_time(base).min(MAX_SETTLING_TIME));
         let ends_at = settles_at.map_or(base.now + PERMANENT_FAILURE_DURATION, |at| at + RECOVERY_TIMEOUT);
         let controllers_left_down =
             base.dedicated_controllers().filter(|node| !base.is_running(node.0) && !nodes.contains(&node.0)).count();
