@@ -464,6 +464,7 @@ fn a_group_that_begins_a_partition_long_after_its_start_gets_no_all_clear() {
     let new_topic = "cluster brokers=1 · topic a1 · producer p · consumer c topics=a1 group=g · wait 5s \
         · produce p a1 value=0 · topic a2 · produce p a2 value=1 · wait 60s · subscribe c topics=a1,a2 · wait 20s";
     assert_verdict(new_topic, "read-all", late);
+    assert_verdict(&new_topic.replace("wait 60s", "wait 1s"), "read-all", late);
     let prompt = "cluster brokers=1 · topic a · producer p · consumer c topics=a group=g · produce p a value=0 · wait 20s \
         · produce p a value=1 · wait 3s";
     assert_verdict(prompt, "read-all", (Kept, None));

@@ -249,7 +249,7 @@ fn errors_say_where_and_suggest_what_was_meant() {
         ("slow 1 2 latency=1ms loss=3/2", "column 22: Found \"loss=3/2\", expected a fraction up to 1, such as \"1/10\"."),
         (
             "cluster brokers=3 profile=3.9-z",
-            "column 19: Found \"profile=3.9-z\", expected one of \"4.4, 4.1, 4.0, 3.9-kraft, 3.9-zk, 3.4-kraft, 2.3-zk\". Did you mean \"profile=3.9-zk\"?",
+            "column 19: Found \"profile=3.9-z\", expected one of \"4.4, 4.1, 4.0, 3.9-kraft, 3.9-zk, 3.8-kraft, 3.4-kraft, 2.3-zk\". Did you mean \"profile=3.9-zk\"?",
         ),
     ];
     for (line, message) in cases {

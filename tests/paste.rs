@@ -447,14 +447,15 @@ fn each_broker_gets_its_own_configuration() {
 fn the_cluster_keeps_its_version_and_its_defaults() {
     // Why: ZooKeeper takes twice as long as KRaft to notice a dead broker, so an outage seemed shorter than it is.
     let (zookeeper, session) = ("STATIC_BROKER zookeeper.connect=a:2181,b:2181", "STATIC_BROKER zookeeper.session.timeout.ms=9000");
-    let cases: [(&[&str], &str); 7] = [
+    let cases: [(&[&str], &str); 8] = [
         (&[zookeeper, session], "profile=3.9-zk zookeeper.session.timeout.ms=9000"),
         (
             &[zookeeper, "DEFAULT inter.broker.protocol.version=2.8-IV1"],
             "profile=2.3-zk replica.lag.time.max.ms=30000 zookeeper.session.timeout.ms=18000",
         ),
         (&["DEFAULT inter.broker.protocol.version=3.6-IV2"], "profile=3.4-kraft"),
-        (&["DEFAULT inter.broker.protocol.version=3.7-IV4"], "profile=3.9-kraft"),
+        (&["DEFAULT inter.broker.protocol.version=3.7-IV4"], "profile=3.8-kraft"),
+        (&["DEFAULT inter.broker.protocol.version=3.9-IV0"], "profile=3.9-kraft"),
         (&[zookeeper, session, "STATIC_BROKER process.roles=broker"], "elr=off"),
         (&["DEFAULT replica.lag.time.max.ms=10000", "DEFAULT min.insync.replicas=1"], "elr=off replica.lag.time.max.ms=10000"),
         (&["STATIC_BROKER broker.rack=eu,1"], "racks=eu;1 elr=off"),
@@ -462,6 +463,17 @@ fn the_cluster_keeps_its_version_and_its_defaults() {
     for (entries, options) in cases {
         let paste = read_without_errors(&format!("Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n{}", section("broker 1", entries)));
         assert_eq!(assert_builds(&paste).lines().next(), Some(&*format!("cluster brokers=1 {options}")));
+    }
+}
+
+#[test]
+fn a_cluster_without_a_cluster_wide_minimum_has_no_elr() {
+    // Why: Kafka 4.0, and clusters upgraded from it, print empty ELR columns too. With ELR, they seemed to survive a power loss.
+    let partition = "Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1 Elr: LastKnownElr:";
+    for (cluster_wide, options) in [("", " elr=off"), ("DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=1, ", "")] {
+        let minimum = format!("min.insync.replicas=1 sensitive=false synonyms={{{cluster_wide}DEFAULT_CONFIG:min.insync.replicas=1}}");
+        let paste = read_without_errors(&format!("{partition}\nAll configs for broker 1 are:\n  {minimum}\n"));
+        assert_eq!(assert_builds(&paste).lines().next(), Some(&*format!("cluster brokers=1{options}")));
     }
 }
 

@@ -79,6 +79,8 @@ fn a_leader_that_has_missed_a_tombstone_or_an_abort_marker_has_lost_data() {
     for (before, meanwhile) in [("wait 1s", "produce p o key=a"), ("begin t · produce t o key=a value=bad", "abort t")] {
         assert_eq!(assert_verdict(&scenario(before, meanwhile, "2,1,3"), "nothing-lost", (Broken, Some(Finding::LostInCompaction))), 1);
         assert_verdict(&scenario(before, meanwhile, "3,1,2"), "nothing-lost", (Kept, None));
+        let without_leader = format!("{} · stop 1 · stop 3 · stop 2 · wait 1s", scenario(before, meanwhile, "3,1,2"));
+        assert_verdict(&without_leader, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
     }
 }
 
@@ -99,4 +101,18 @@ fn a_record_on_a_leader_without_followers_is_not_on_its_way() {
     let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p acks=1 · produce p t value=0 · wait 1s · cut 1 2";
     assert_verdict(&format!("{scenario} · produce p t value=1"), "nothing-lost", (Kept, None));
     assert_verdict(&format!("{scenario} · cut 1 3 · produce p t value=1"), "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+}
+
+#[test]
+fn a_commit_counts_once_whenever_the_group_coordinator_dies() {
+    // Why: if it died after its followers had the marker, no coordinator reported the commit, and the judge left that input out.
+    for delay in (6..20).map(|ms| format!("{ms}ms")) {
+        let scenario = format!(
+            "cluster brokers=3 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 · topic i replicas=1,2,3 \
+             · topic o replicas=1,2,3 · producer p · producer t transactional.id=t \
+             · consumer c topics=i group=g auto.offset.reset=earliest enable.auto.commit=false · produce p i value=in · wait 6s · read c \
+             · begin t · produce t o value=out · offsets t c · after {delay} kill coordinator:g · commit t · wait 40s"
+        );
+        assert_eq!(assert_verdict(&scenario, "effect-once", (Kept, None)), 1, "{delay}");
+    }
 }

@@ -189,7 +189,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The key and value of %0 record|s equal those of an earlier one, such as %1. The clients also repeat records without any failure, so these need not be duplicates. Give each record a unique value.",
             "레코드 %0개의 키와 값이 앞선 레코드와 같습니다(예: %1). 클라이언트가 장애 없이도 같은 레코드를 보내므로 중복인지 알 수 없습니다. 레코드마다 고유한 값을 주세요.",
         ),
-        Finding::UnknownContents => (
+        Finding::UnknownContents | Finding::UnknownKeys => (
             "The contents of %0 record|s were not recorded. Serve with a test command or with `--save`.",
             "레코드 %0개의 내용이 기록되지 않았습니다. 테스트 명령이나 `--save`와 함께 실행하세요.",
         ),

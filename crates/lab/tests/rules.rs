@@ -273,6 +273,7 @@ fn profiles_differ_as_kafkas_versions_did() {
         ("4.1 broker.session", 0, 1, " elr=3"),
         ("4.0 broker.session", 0, 1, ""),
         ("3.9-kraft broker.session", 0, 1, ""),
+        ("3.8-kraft broker.session", 0, 1, ""),
         ("3.4-kraft broker.session", 2, 2, ""),
         ("3.9-zk zookeeper.session", 2, 1, ""),
         ("2.3-zk zookeeper.session", 2, 2, ""),
@@ -287,6 +288,21 @@ fn profiles_differ_as_kafkas_versions_did() {
         let expected = format!("t-0 leader=1 leaderEpoch={leader_epoch} partitionEpoch=2 replicas=1,2,3 isr=1{elr}");
         assert_eq!(topic.join(""), expected, "{profile}");
         assert!(log[0].contains(&format!(" hw={high_watermark} ")), "{profile}: {log:?}");
+    }
+}
+
+#[test]
+fn kraft_elects_uncleanly_by_itself_only_since_3_9() {
+    // Why: the profile of 3.4 showed a loss where Kafka 3.4.1 has an outage, and hid that outage.
+    for (profile, leader) in [("3.9-kraft", "3"), ("3.8-kraft", "none"), ("3.4-kraft", "none"), ("2.3-zk", "3")] {
+        let scenario = format!(
+            "cluster brokers=3 profile={profile}\ntopic t replicas=2,3 unclean.leader.election.enable=True\n\
+             stop 3\nkill 2\nwait 15s\nstart 3\nwait 30s\ndescribe topic t\nelect unclean t-0\nwait 1s\ndescribe topic t\n"
+        );
+        let answers = runner::run(&scenario).answers;
+        let [.., by_itself, _, _, on_request] = answers.as_slice() else { panic!("{profile}: {answers:?}") };
+        assert!(by_itself[0].starts_with(&format!("t-0 leader={leader} ")), "{profile}: {by_itself:?}");
+        assert!(on_request[0].starts_with("t-0 leader=3 "), "{profile}: {on_request:?}");
     }
 }
 

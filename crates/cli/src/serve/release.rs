@@ -63,6 +63,7 @@ fn features(profile: Profile, elr: Option<bool>) -> Vec<Feature> {
         Profile::Kafka41 => since_4_0(27, true).into_iter().chain([feature("share.version", 0..=1, 1)]).collect(),
         Profile::Kafka40 => since_4_0(25, false),
         Profile::Kafka39Kraft => vec![metadata(1, 21), feature("kraft.version", 0..=1, 0)],
+        Profile::Kafka38Kraft => vec![metadata(1, 20)],
         Profile::Kafka34Kraft => vec![metadata(1, 8)],
         Profile::Kafka39Zk | Profile::Kafka23Zk => Vec::new(),
     }

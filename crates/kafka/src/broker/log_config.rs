@@ -60,7 +60,7 @@ impl Broker {
     pub fn read_log_config(&self, topic: &Topic) -> LogConfig {
         let mut config = (*self.settings.topic_defaults).clone();
         for key in config::keys(Scope::Topic) {
-            let dynamic = key.synonym.and_then(|synonym| self.image.broker_config(self.id, synonym));
+            let dynamic = key.synonym.and_then(|synonym| self.image.broker_config(Some(self.id), synonym));
             config.set.extend(dynamic.map(|value| (Rc::from(key.name), Rc::from(value))));
         }
         let own = self.image.configs.get(&ConfigResource::Topic(topic.clone()));

@@ -39,6 +39,8 @@ pub struct ControllerSettings {
     pub leader_imbalance_check_interval: Micros,
     pub unclean_leader_election_interval: Micros,
     pub unclean_leader_election_enable: bool,
+    /// Whether that setting has any effect, on the cluster or on a topic. Before Kafka 3.9, it has none.
+    pub has_automatic_unclean_elections: bool,
     pub min_insync_replicas: i32,
     pub elr_enabled: bool,
     pub bump_leader_epoch_on_isr_shrink: bool,
@@ -410,7 +412,6 @@ impl Controller {
     /// A topic's configuration value, falling back to the dynamic value of this node, and then to that of the cluster.
     fn topic_value(&self, topic: &Topic, name: &str) -> Option<&str> {
         // A combined node has one id, so its broker's configuration is also the controller's (`currentControllerConfig`).
-        let of_broker = |id| self.image.config(&ConfigResource::Broker(id), name);
-        self.image.topic_config(topic, name).or_else(|| of_broker(self.combined_broker)).or_else(|| of_broker(None))
+        self.image.topic_config(topic, name).or_else(|| self.image.broker_config(self.combined_broker, name))
     }
 }

@@ -17,14 +17,15 @@ const MAX_ELECTIONS: usize = 1000;
 impl Controller {
     pub(super) fn election_rules(&self, topic: &Topic) -> ElectionRules {
         let number = |name| self.topic_value(topic, name).and_then(|v| v.parse().ok());
-        let unclean = self.topic_value(topic, "unclean.leader.election.enable").map(is_true);
+        let unclean =
+            self.topic_value(topic, "unclean.leader.election.enable").map_or(self.settings.unclean_leader_election_enable, is_true);
         let first = self.image.topics.get(topic).and_then(|topic| topic.partitions.first());
         let replication_factor = first.map_or(i32::MAX, |first| first.replicas.len() as i32);
         ElectionRules {
             elr_enabled: self.settings.elr_enabled,
             bump_leader_epoch_on_isr_shrink: self.settings.bump_leader_epoch_on_isr_shrink,
             reassignment_awaits_all: self.settings.is_4_1_or_older,
-            unclean_leader_election_enable: unclean.unwrap_or(self.settings.unclean_leader_election_enable),
+            unclean_leader_election_enable: unclean && self.settings.has_automatic_unclean_elections,
             min_insync_replicas: number("min.insync.replicas").unwrap_or(self.settings.min_insync_replicas).min(replication_factor),
         }
     }

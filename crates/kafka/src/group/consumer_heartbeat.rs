@@ -508,8 +508,7 @@ fn check_epoch(current: &CurrentAssignment, heartbeat: &ConsumerGroupHeartbeat) 
 
 /// Applies the group's own configuration overrides to `config`.
 pub(super) fn with_group_overrides(mut config: ConsumerGroupConfig, group: &Rc<str>, image: &MetadataImage) -> ConsumerGroupConfig {
-    let Some(own) = image.configs.get(&ConfigResource::Group(group.clone())) else { return config };
-    let number = |name: &str| own.get(name).and_then(|value| value.trim().parse::<i32>().ok());
+    let number = |name: &str| image.config(&ConfigResource::Group(group.clone()), name)?.parse::<i32>().ok();
     config.session_timeout_ms = number("consumer.session.timeout.ms").unwrap_or(config.session_timeout_ms);
     config.heartbeat_interval_ms = number("consumer.heartbeat.interval.ms").unwrap_or(config.heartbeat_interval_ms);
     config.assignment_interval_ms = number("consumer.assignment.interval.ms").map_or(config.assignment_interval_ms, i64::from);

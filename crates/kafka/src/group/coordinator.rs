@@ -13,7 +13,7 @@ use super::kind::{Group, GroupKind};
 use super::migration;
 use super::state::{GroupDescription, GroupState};
 use super::sync::sync_response;
-use super::transactions::PendingOffsets;
+use super::transactions::{OffsetsByGroup, PendingOffsets};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::MetadataImage;
@@ -152,7 +152,8 @@ impl GroupCoordinator {
                     cx.transactions.add(partition, producer.id, group, of, committed.clone());
                 }
                 Some(CoordinatorRecord::EndMarker { producer_id, commit, .. }) => {
-                    end_transaction(groups, partition, *producer_id, *commit, &mut cx);
+                    let committed = end_transaction(groups, partition, *producer_id, *commit, &mut cx);
+                    cx.transactions.on_marker_loaded(partition, *producer_id, committed);
                 }
                 Some(CoordinatorRecord::Transaction { .. }) | None => {}
                 // Share groups are loaded separately.
@@ -367,7 +368,10 @@ impl GroupCoordinator {
                 cx.respond(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
             }
             AppendPurpose::EndTransaction { producer_id, commit } => {
-                for (group, offsets) in end_transaction(groups, partition, producer_id, commit, &mut cx) {
+                let loaded = cx.transactions.take_loaded_commit(partition, producer_id);
+                let committed = end_transaction(groups, partition, producer_id, commit, &mut cx);
+                // A marker is repeated if the previous coordinator did not confirm it. That one may not have reported the commit either.
+                for (group, offsets) in if commit && committed.is_empty() { loaded } else { committed } {
                     cx.emit_fact(Fact::OffsetsCommitted { group, offsets, producer_id: Some(producer_id) });
                 }
             }
@@ -674,8 +678,6 @@ fn append_group_tombstones(
     records.extend(group.as_consumer_group().map_or_else(classic, ConsumerGroup::tombstones));
     cx.append(group.partition, name, records, AppendPurpose::Deleted(asked));
 }
-
-type OffsetsByGroup = SortedMap<Rc<str>, Vec<(TopicPartition, i64)>>;
 
 /// Applies the pending offsets of a committed transaction, or discards those of an aborted one. Returns the applied offsets.
 fn end_transaction(groups: &mut Groups, partition: i32, producer_id: i64, commit: bool, cx: &mut GroupContext) -> OffsetsByGroup {

@@ -79,6 +79,11 @@ impl Log {
         Log { directory, ..Log::default() }
     }
 
+    /// The offset before which all records have been compacted.
+    pub fn clean_to(&self) -> i64 {
+        self.clean_to
+    }
+
     pub fn start_offset(&self) -> i64 {
         self.start_offset
     }

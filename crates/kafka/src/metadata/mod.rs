@@ -142,10 +142,11 @@ impl MetadataImage {
         self.config(&ConfigResource::Topic(topic.clone()), name)
     }
 
-    /// Returns a dynamic configuration value for this broker, falling back to the dynamic default for all brokers.
-    pub fn broker_config(&self, broker: i32, name: &str) -> Option<&str> {
+    /// Returns a dynamic configuration value for this broker, falling back to the dynamic default for all brokers. Without a broker, it
+    /// returns that default.
+    pub fn broker_config(&self, broker: Option<i32>, name: &str) -> Option<&str> {
         let of = |id| self.config(&ConfigResource::Broker(id), name);
-        of(Some(broker)).or_else(|| of(None))
+        of(broker).or_else(|| of(None))
     }
 
     /// Returns a resource's own value. It is stored as it was given, and trimmed when it is read (`ConfigDef.parseType`).

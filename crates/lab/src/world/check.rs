@@ -95,8 +95,8 @@ struct PartitionCheckState {
     committed_to: i64,
     /// Whether committed records may be lost, because of an unclean election or `min.insync.replicas` below 2.
     may_lose: bool,
-    /// Whether compaction has removed records. Each replica compacts by itself, so their logs can then differ.
-    was_compacted: bool,
+    /// The highest offset up to which a replica has compacted its log. Each does so by itself, so their logs can differ before it.
+    compacted_to: i64,
     acknowledged: Vec<(i64, RecordId)>,
     /// The brokers that lost data, each with its incarnation at the time of the loss. An entry is removed when the broker registers again,
     /// because the controller then learns of the loss.
@@ -188,15 +188,13 @@ impl Checker {
         if new {
             memory.may_lose = cluster.min_insync_replicas(&partition.topic) < 2 || registration.replicas.len() < 2;
         }
+        let logs = cluster.brokers.values().filter_map(|broker| broker.log(partition));
+        memory.compacted_to = logs.fold(memory.compacted_to, |to, log| to.max(log.clean_to()));
         match &entry.fact {
             Fact::LeaderElected { unclean, .. } => {
                 memory.may_lose |= unclean;
                 memory.check_registration(registration)?;
                 memory.check_members(cluster, partition, registration, 0)
-            }
-            Fact::LogCompacted { .. } => {
-                memory.was_compacted = true;
-                Ok(())
             }
             Fact::IsrChanged { .. } => {
                 memory.check_registration(registration)?;
@@ -217,12 +215,12 @@ impl Checker {
                 if let Fact::Appended { .. } = entry.fact {
                     check_producer(&replica.log, *base_offset)?;
                 }
-                for (id, other) in cluster.brokers.iter().filter(|_| !memory.was_compacted) {
+                for (id, other) in &cluster.brokers {
                     if *id != entry.node.0
                         && registration.replicas.contains(id)
                         && let Some(log) = other.log(partition)
                     {
-                        check_matching(entry.node.0, &replica.log, *id, log, *base_offset)?;
+                        check_matching(entry.node.0, &replica.log, *id, log, *base_offset, memory.compacted_to)?;
                     }
                 }
                 check_high_watermark(replica.high_watermark, &replica.log)
@@ -367,7 +365,7 @@ impl PartitionCheckState {
 
     /// Checks that every member of the ISR and the ELR has all committed records, starting at the offset `from`.
     fn check_members(&self, cluster: &Cluster, partition: &TopicPartition, r: &PartitionRegistration, from: i64) -> CheckResult {
-        if self.may_lose || self.was_compacted || self.committed_to == 0 {
+        if self.may_lose || self.committed_to == 0 {
             return Ok(());
         }
         for id in r.isr.iter().chain(&r.elr) {
@@ -375,7 +373,7 @@ impl PartitionCheckState {
             let Some(log) = broker.log(partition) else {
                 return Err((Invariant::CommittedPrefix, format!("{id} has no log, {} is committed", self.committed_to)));
             };
-            let from = from.max(log.start_offset());
+            let from = from.max(log.start_offset()).max(self.compacted_to);
             let first = self.committed.partition_point(|b| b.last_offset < from);
             let mut held = log.batches(from, self.committed_to);
             for batch in &self.committed[first..] {
@@ -455,9 +453,9 @@ fn check_committed_read(log: &Log, first: i64, last: i64, records: i32) -> Check
 }
 
 /// Checks the `LogMatching` invariant for two logs. If a new batch in `a` has the same offset and epoch as a batch in `b`, those batches
-/// and their predecessors must be equal.
-fn check_matching(a_id: i32, a: &Log, b_id: i32, b: &Log, from: i64) -> CheckResult {
-    for batch in a.batches(from, a.end_offset().min(b.end_offset())) {
+/// and their predecessors must be equal, unless they lie before `compacted_to`.
+fn check_matching(a_id: i32, a: &Log, b_id: i32, b: &Log, from: i64, compacted_to: i64) -> CheckResult {
+    for batch in a.batches(from.max(compacted_to), a.end_offset().min(b.end_offset())) {
         let twin = |log: &Log, offset: i64| log.batches(offset, offset + 1).next().cloned();
         let Some(other) = twin(b, batch.base_offset) else { continue };
         if other.base_offset != batch.base_offset || other.leader_epoch != batch.leader_epoch {
@@ -465,7 +463,7 @@ fn check_matching(a_id: i32, a: &Log, b_id: i32, b: &Log, from: i64) -> CheckRes
         }
         let before = batch.base_offset - 1;
         let matches = same(batch, &other)
-            && (before < a.start_offset().max(b.start_offset())
+            && (before < a.start_offset().max(b.start_offset()).max(compacted_to)
                 || match (twin(a, before), twin(b, before)) {
                     (Some(x), Some(y)) => same(&x, &y),
                     (x, y) => x.is_none() == y.is_none(),

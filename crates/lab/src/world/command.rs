@@ -83,6 +83,7 @@ pub enum Profile {
     Kafka40,
     Kafka39Kraft,
     Kafka39Zk,
+    Kafka38Kraft,
     Kafka34Kraft,
     Kafka23Zk,
 }
@@ -116,6 +117,11 @@ impl Profile {
     /// Whether the high watermark stops advancing while the ISR is smaller than `min.insync.replicas` (since 3.7).
     pub(crate) fn min_isr_gates_high_watermark(self) -> bool {
         !matches!(self, Profile::Kafka34Kraft | Profile::Kafka23Zk)
+    }
+
+    /// Whether the controller obeys `unclean.leader.election.enable`. In KRaft, it has done so only since 3.9 (KAFKA-12670).
+    pub(crate) fn has_automatic_unclean_elections(self) -> bool {
+        !matches!(self, Profile::Kafka38Kraft | Profile::Kafka34Kraft)
     }
 
     /// Whether a late transaction marker is rejected (since 4.2, KIP-1228).

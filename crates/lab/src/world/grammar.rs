@@ -135,6 +135,7 @@ pub(crate) const PROFILES: &[(&str, Profile)] = &[
     ("4.0", Profile::Kafka40),
     ("3.9-kraft", Profile::Kafka39Kraft),
     ("3.9-zk", Profile::Kafka39Zk),
+    ("3.8-kraft", Profile::Kafka38Kraft),
     ("3.4-kraft", Profile::Kafka34Kraft),
     ("2.3-zk", Profile::Kafka23Zk),
 ];

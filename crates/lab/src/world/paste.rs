@@ -16,7 +16,7 @@ use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use configs::ShownConfig;
 use quorum::{NodeProperties, QuorumProgress};
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// The maximum number of partitions of an imported topic.
@@ -188,6 +188,8 @@ pub struct PastedCluster {
     pub(crate) properties: Vec<NodeProperties>,
     /// The values that the text shows for the brokers' configurations.
     pub(crate) shown_configs: Vec<ShownConfig>,
+    /// The names of all broker configurations in the text, also of those that are not simulated.
+    pub(crate) config_names: BTreeSet<Rc<str>>,
     /// The configurations that most brokers have.
     pub configs: Configs,
     /// The configurations in which each broker differs from those.
@@ -198,6 +200,8 @@ pub struct PastedCluster {
     pub(crate) has_zookeeper: bool,
     /// Whether the cluster has eligible leader replicas (ELR), as inferred from the pasted partitions.
     pub(crate) has_elr: bool,
+    /// Whether the text shows that `min.insync.replicas` has no cluster-wide value. A cluster with ELR always has one.
+    pub(crate) lacks_cluster_wide_min_isr: bool,
     /// The brokers that are known to be running, even if no ISR contains them. The tools' output does not provide this information.
     pub(crate) running: Vec<i32>,
     /// The quorum's observers: brokers and non-voting controllers that replicate the metadata log.

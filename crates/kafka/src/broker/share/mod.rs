@@ -192,10 +192,8 @@ impl Broker {
 
 /// A group's configuration, with the broker's settings as defaults.
 fn group_config(image: &crate::metadata::MetadataImage, settings: &ShareGroupConfig, group: &Rc<str>) -> ShareGroupConfig {
-    let own = image.configs.get(&ConfigResource::Group(group.clone()));
-    let micros = |name: &str, otherwise: Micros| {
-        own.and_then(|configs| configs.get(name)?.trim().parse::<i64>().ok()).map_or(otherwise, |ms| ms * MILLISECOND)
-    };
+    let millis = |name: &str| image.config(&ConfigResource::Group(group.clone()), name)?.parse::<i64>().ok();
+    let micros = |name: &str, otherwise: Micros| millis(name).map_or(otherwise, |ms| ms * MILLISECOND);
     ShareGroupConfig {
         session_timeout: micros("share.session.timeout.ms", settings.session_timeout),
         heartbeat_interval: micros("share.heartbeat.interval.ms", settings.heartbeat_interval),

@@ -24,7 +24,7 @@ pub(super) enum ElectionStrategy {
 impl ZkController {
     fn allows_unclean(&self, topic: &Topic) -> bool {
         let name = "unclean.leader.election.enable";
-        let dynamic = self.image.topic_config(topic, name).or_else(|| self.image.broker_config(self.id, name));
+        let dynamic = self.image.topic_config(topic, name).or_else(|| self.image.broker_config(Some(self.id), name));
         dynamic.map_or(self.settings.unclean_leader_election_enable, is_true)
     }
 

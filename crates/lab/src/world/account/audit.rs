@@ -1,6 +1,7 @@
 //! Follows every record from its producer to its readers. At the time of a report, it compares what clients were told with what the logs
 //! still hold.
 
+mod compaction;
 mod groups;
 mod pipelines;
 mod records;
@@ -350,8 +351,15 @@ impl Audit {
             }
             Fact::PositionReset { partition, offset } => self.partition(partition).on_position(node, *offset, when),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
+                let decided = producer_id.and_then(|id| self.decisions.iter().rfind(|of| of.producer_id == id)).map(|of| of.facts.end);
                 for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
-                    self.group(group, partition).on_commit(*offset, *producer_id, when);
+                    let progress = self.group(group, partition);
+                    // A new coordinator reports a commit again if its marker is repeated.
+                    let since_decision =
+                        progress.transactional_commits.iter().rev().take_while(|of| decided.is_some_and(|at| at < of.when.fact));
+                    if !since_decision.map(|of| (Some(of.producer_id), of.offsets.end)).any(|known| known == (*producer_id, *offset)) {
+                        progress.on_commit(*offset, *producer_id, when);
+                    }
                 }
             }
             Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),

@@ -69,6 +69,8 @@ pub enum Finding {
     EqualContents,
     /// The contents of an external client's records were not recorded.
     UnknownContents,
+    /// The same in a compacted partition whose leader has changed. The new leader may have missed a tombstone or an abort marker.
+    UnknownKeys,
     /// Requests failed, and the records do not show whether a retry changed their order.
     UncertainOrder,
     /// A producer wrote keys to several partitions. Kafka keeps the order only within a partition.
@@ -133,12 +135,13 @@ pub enum Finding {
 
 impl Finding {
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
-    pub(crate) const LOSS_DOUBTS: [Finding; 5] = [
+    pub(crate) const LOSS_DOUBTS: [Finding; 6] = [
         Finding::UncertainLoss,
         Finding::Unreplicated,
         Finding::DivergedReplicas,
         Finding::WrittenToDeletedTopic,
         Finding::HangingTransaction,
+        Finding::UnknownKeys,
     ];
 
     /// Whether this doubt rests on a sign of harm: an acknowledged record may be lost, or may not have taken effect exactly once.

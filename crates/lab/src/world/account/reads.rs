@@ -470,14 +470,16 @@ impl ClientAccounting {
         self.update_reader_waits(at, partition);
     }
 
-    /// The first record that a group passes over with a first position at `to`, if it was written long ago for the running group.
+    /// The first record that a group passes over with a first position at `to`, if it was written for the running group: long ago, or
+    /// while the group was reading other partitions and did not have this one yet.
     fn late_start(&self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
         let of = self.partitions.get(partition).filter(|_| to > 0 && matches!(client, ReportedClient::Group(_)))?;
-        of.readers.get(client).filter(|reader| reader.next.is_none())?;
-        let running_since = self.partitions.values().filter_map(|of| of.readers.get(client)).map(|reader| reader.since).min()?;
-        let (offset, stored) = of.history.first_stored_after(running_since)?;
+        let assigned_at = of.readers.get(client).filter(|reader| reader.next.is_none())?.since;
+        let readers = || self.partitions.values().filter_map(|of| of.readers.get(client));
+        let (offset, stored) = of.history.first_stored_after(readers().map(|reader| reader.since).min()?)?;
+        let was_reading = readers().filter_map(|reader| reader.first).any(|first| first.at < stored.at.min(assigned_at));
         let case = WorstCase { partition: partition.clone(), offset, client: Some(client.clone()), from: stored.at, to: at, fact: None };
-        (offset < to && case.duration() > MAX_START_DURATION).then_some(case)
+        (offset < to && (was_reading || case.duration() > MAX_START_DURATION)).then_some(case)
     }
 
     pub(super) fn on_assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {

@@ -194,7 +194,7 @@ impl Cluster {
     /// A topic's `min.insync.replicas`. Falls back to the broker setting if the topic does not override it.
     pub fn min_insync_replicas(&self, topic: &Rc<str>) -> i32 {
         let name = "min.insync.replicas";
-        let set = self.metadata().and_then(|image| image.topic_config(topic, name).or_else(|| image.broker_config(-1, name)));
+        let set = self.metadata().and_then(|image| image.topic_config(topic, name).or_else(|| image.broker_config(None, name)));
         let set = set.and_then(|value| value.parse().ok());
         set.unwrap_or_else(|| self.brokers.values().next().map_or(1, |b| b.settings.min_insync_replicas))
     }
@@ -209,7 +209,7 @@ impl Cluster {
     pub(crate) fn is_compacted(&self, topic: &Rc<str>) -> bool {
         let image = self.metadata();
         let set =
-            image.and_then(|image| image.topic_config(topic, "cleanup.policy").or_else(|| image.broker_config(-1, "log.cleanup.policy")));
+            image.and_then(|image| image.topic_config(topic, "cleanup.policy").or_else(|| image.broker_config(None, "log.cleanup.policy")));
         set.unwrap_or_else(|| self.config.text("log.cleanup.policy")).contains("compact")
     }
 

@@ -98,6 +98,7 @@ pub(super) fn controller_settings(config: &Config, cluster: &NewCluster) -> Cont
         leader_imbalance_check_interval: config.long("leader.imbalance.check.interval.seconds") * crate::sim::SECOND,
         unclean_leader_election_interval: config.micros("unclean.leader.election.interval.ms"),
         unclean_leader_election_enable: config.bool("unclean.leader.election.enable"),
+        has_automatic_unclean_elections: cluster.profile.has_automatic_unclean_elections(),
         min_insync_replicas: config.int("min.insync.replicas"),
         elr_enabled: cluster.elr.unwrap_or(cluster.profile.has_elr()) && !cluster.profile.is_zookeeper(),
         bump_leader_epoch_on_isr_shrink: cluster.profile.bumps_leader_epoch_on_isr_shrink(),

@@ -114,7 +114,7 @@ impl PastedCluster {
     }
 
     /// Whether eligible leader replicas (ELR) appear to be disabled. This is assumed if the tools print `N/A`. It is also assumed if all
-    /// ELRs are empty while some ISR is below `min.insync.replicas`.
+    /// ELRs are empty while some ISR is below `min.insync.replicas`, or while that setting has no cluster-wide value.
     fn has_no_elr(&self) -> bool {
         let default = self.defaults().int("min.insync.replicas");
         let (mut short, mut kept) = (false, false);
@@ -126,7 +126,7 @@ impl PastedCluster {
                 short |= p.isr.len() < least.min(p.replicas.len()) || (p.leader == NO_LEADER && !p.isr.is_empty());
             }
         }
-        !self.topics.is_empty() && (!self.has_elr || (short && !kept))
+        !self.topics.is_empty() && (!self.has_elr || ((short || self.lacks_cluster_wide_min_isr) && !kept))
     }
 
     fn commands(&self) -> Vec<Command> {

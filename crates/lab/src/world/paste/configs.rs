@@ -1,13 +1,17 @@
 //! Finds the version of a pasted cluster and the configuration of each of its brokers, in the output of `kafka-configs.sh --describe`.
 
 use super::{ImportNote, LineStatus, Part, PasteExpected, PasteResult, PastedCluster, Section};
-use crate::kafka::config::{self, Scope};
+use crate::kafka::config::{self, KafkaVersions, Scope};
 use crate::world::command::Profile;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// The first version in which the high watermark waits for `min.insync.replicas`. The profiles differ mainly in this.
 const GATING_VERSION: (u32, u32) = (3, 7);
+/// The first version whose KRaft controller obeys `unclean.leader.election.enable`.
+const UNCLEAN_KRAFT_VERSION: (u32, u32) = (3, 9);
+/// A text that names this many broker configurations is the whole output of `--all`, which has more than 300.
+const WHOLE_LISTING_LEN: usize = 250;
 /// What the tool prints for a configuration without a value.
 const UNSET: &str = "null";
 
@@ -36,6 +40,13 @@ impl PastedCluster {
         let source = synonyms.split(':').next().unwrap_or("");
         let value_from = |source: &str| synonyms.split(", ").find_map(|one| one.strip_prefix(&format!("{source}:{name}=")));
         let is_set = !matches!(source, "DEFAULT_CONFIG" | "") && value != UNSET;
+        if let Section::Broker(_) = section {
+            self.config_names.insert(name.into());
+        }
+        // The synonyms of a broker or a topic end with Kafka's default. ELR keeps a cluster-wide minimum among them (KIP-966).
+        let are_all_synonyms = value_from("DEFAULT_CONFIG").is_some();
+        self.lacks_cluster_wide_min_isr |=
+            name == "min.insync.replicas" && are_all_synonyms && value_from("DYNAMIC_DEFAULT_BROKER_CONFIG").is_none();
         match section {
             Section::Other => return Ok(LineStatus::LeftOut),
             Section::None | Section::Replication | Section::Nodes { .. } => return Err(piece.error(PasteExpected::Section, None)),
@@ -82,9 +93,17 @@ impl PastedCluster {
             (true, Some(version)) if version < GATING_VERSION => Profile::Kafka23Zk,
             (true, _) => Profile::Kafka39Zk,
             (false, Some(version)) if version < GATING_VERSION => Profile::Kafka34Kraft,
+            (false, Some(version)) if version < UNCLEAN_KRAFT_VERSION => Profile::Kafka38Kraft,
             (false, Some(_)) => Profile::Kafka39Kraft,
+            (false, None) if self.lacks_newest_configs() => Profile::Kafka41,
             (false, None) => Profile::Kafka44,
         }
+    }
+
+    /// Whether the text lists all broker configurations, but none of those that came after Kafka 4.1.
+    fn lacks_newest_configs(&self) -> bool {
+        let is_new = |name: &Rc<str>| config::lookup(Scope::Broker, name).is_some_and(|key| key.versions == KafkaVersions::Since42);
+        self.config_names.len() >= WHOLE_LISTING_LEN && !self.config_names.iter().any(is_new)
     }
 
     /// Gives the cluster the most common value of each configuration, and keeps the other values for their brokers.

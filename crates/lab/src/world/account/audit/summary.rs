@@ -1,8 +1,9 @@
 //! Turns the audit into the findings and the statistics of a report.
 
+use super::compaction::Compaction;
 use super::groups::{GroupProgress, UngroupedReads};
 use super::pipelines::{Input, InputRecords, Pipelines};
-use super::records::{Reordering, StoredCopy};
+use super::records::{Records, Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
 use crate::kafka::log::Log;
@@ -39,12 +40,7 @@ struct Fates<'a> {
     read: RecordSet,
     /// For each group, the copies of the records of which it has read another copy.
     read_elsewhere: SortedMap<Rc<str>, RecordSet>,
-    /// If the partition was compacted, the positions of the stored records of each key that has several, in their order.
-    versions: Vec<Vec<OffsetAndEpoch>>,
-    /// If the partition was compacted, the records without a key. Compaction discards them although nothing replaces them.
-    without_key: RecordSet,
-    /// The records that are [lost in compaction](Fates::lost_in_compaction).
-    undone_by_compaction: RecordSet,
+    compaction: Compaction,
     deleted_at: Option<Micros>,
 }
 
@@ -78,12 +74,8 @@ impl Audit {
                 has_repeated_key: topic.records.has_repeated_key(&counts),
                 has_repeated_content: topic.records.extra_copies(&counts).next().is_some(),
             });
-            for (index, mut fates) in fates {
-                if !fates.audit.compacted.is_empty() {
-                    fates.versions = topic.records.versions(index, &fates.stored.without(&fates.open));
-                    fates.without_key = topic.records.without_key(index);
-                    fates.undone_by_compaction = fates.lost_in_compaction(summary.world);
-                }
+            for (_, mut fates) in fates {
+                fates.summarize_compaction(&topic.records, summary);
                 fates.summarize(summary);
                 if summary.now - self.last_commit_at > IN_FLIGHT_DURATION {
                     let case = fates.unmarked.lowest().map(|first| WorstCase::of_record(&fates.partition, first.offset, None, summary.now));
@@ -151,11 +143,6 @@ fn replicas_differ(world: &World, partition: &TopicPartition, OffsetAndEpoch { e
     let batches = world.brokers.values().filter_map(|broker| broker.log(partition)?.batches(offset, offset + 1).next());
     let mut batches = batches.filter(|batch| batch.leader_epoch == epoch);
     batches.next().is_some_and(|first| batches.any(|other| other != first))
-}
-
-/// Whether a log has no record at an offset that lies after its start.
-fn is_compacted_in(log: &Log, offset: i64) -> bool {
-    offset >= log.start_offset() && !log.batches(offset, offset + 1).flat_map(|batch| batch.iter()).any(|(at, _)| at == offset)
 }
 
 /// Makes the copies of one record count as one acknowledged or read record, which is lost only if all of them are.
@@ -295,9 +282,7 @@ impl<'a> Fates<'a> {
             acknowledged,
             read,
             read_elsewhere: SortedMap::new(),
-            versions: Vec::new(),
-            without_key: RecordSet::default(),
-            undone_by_compaction: RecordSet::default(),
+            compaction: Compaction::default(),
             deleted_at,
         }
     }
@@ -323,14 +308,6 @@ impl<'a> Fates<'a> {
                 1,
                 Some(WorstCase::of_record(partition, first.offset, None, summary.now)),
             );
-        }
-
-        let undone = &self.undone_by_compaction;
-        let case = undone.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));
-        summary.tallies.findings.add(Finding::LostInCompaction, undone.len(), case);
-        for position in undone.iter() {
-            let producer = summary.world.ledger.producer_of(partition, position).map(ReportedClient::Producer);
-            summary.tallies.count(partition, producer, |tally| tally.lost += 1);
         }
 
         // The new topic may have other records at these positions, which would hide the loss.
@@ -360,6 +337,35 @@ impl<'a> Fates<'a> {
                 let client = Some(ReportedClient::Group(group.clone()));
                 summary.tallies.findings.add(Finding::UncertainEffect, 1, Some(WorstCase { client, ..case }));
             }
+        }
+    }
+
+    /// Finds the records that compaction has lost, or will have lost if a certain replica becomes the leader.
+    fn summarize_compaction(&mut self, records: &Records, summary: &mut Summary) {
+        if self.audit.compacted.is_empty() {
+            return;
+        }
+        let (world, partition, now) = (summary.world, &self.partition, summary.now);
+        let case = |records: &RecordSet| records.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
+        self.compaction = Compaction::new(records, partition.partition, &self.stored.without(&self.open));
+        let logs: Vec<&Log> = world.brokers.values().filter_map(|broker| broker.log(partition)).collect();
+        let lost_in = |log| self.compaction.lost_in(log, &logs, self.acknowledged.intersection(&self.stored));
+        if !self.audit.unidentified.is_empty() {
+            // Only a former follower can have missed a tombstone or a marker.
+            let doubts = if self.audit.leaders.len() > 1 { self.audit.unidentified.len() } else { 0 };
+            summary.tallies.findings.add(Finding::UnknownKeys, doubts, case(&self.audit.unidentified));
+        } else if let Some(log) = self.leader_log(world) {
+            let lost = lost_in(log);
+            summary.tallies.findings.add(Finding::LostInCompaction, lost.len(), case(&lost));
+            for position in lost.iter() {
+                let producer = world.ledger.producer_of(partition, position).map(ReportedClient::Producer);
+                summary.tallies.count(partition, producer, |tally| tally.lost += 1);
+            }
+            self.compaction.lost = lost;
+        } else if self.deleted_at.is_none() {
+            let mut at_risk = RecordSet::default();
+            logs.iter().for_each(|log| at_risk.add_all(&lost_in(log)));
+            summary.tallies.findings.add(Finding::Unreplicated, at_risk.len(), case(&at_risk));
         }
     }
 
@@ -416,10 +422,7 @@ impl<'a> Fates<'a> {
         let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();
         read.add_all(&progress.read);
         let mut unread = self.not_compacted(world, expected.without(&read));
-        // Compaction removes the last record of a key only if it is a tombstone. A group that misses it keeps the deleted value for good.
-        let known_keys = self.versions.iter().filter(|versions| versions.iter().any(|version| read.has(*version)));
-        let latest = known_keys.filter_map(|versions| versions.last()).filter(|last| expected.has(**last) && !read.has(**last));
-        latest.for_each(|last| unread.add(*last));
+        unread.add_all(&self.compaction.unread_updates(&read).intersection(&expected));
         let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
         let position = progress.position.max(furthest_read);
         let mut skipped = unread.within(0..position);
@@ -501,35 +504,7 @@ impl<'a> Fates<'a> {
 
     /// Leaves out the records that compaction has replaced, and expired tombstones. A consumer need not read those.
     fn not_compacted(&self, world: &World, records: RecordSet) -> RecordSet {
-        // The leader may have compacted its log while it was a follower.
         let log = self.leader_log(world).filter(|_| world.is_compacted(&self.partition.topic));
-        let mut kept = records.without(&self.audit.compacted);
-        if let Some(log) = log {
-            kept = kept.iter().filter(|position| !is_compacted_in(log, position.offset)).map(Into::into).collect();
-        }
-        [&self.without_key, &self.undone_by_compaction].into_iter().for_each(|unreplaced| kept.add_all(&records.intersection(unreplaced)));
-        kept
-    }
-
-    /// The acknowledged records that are the latest of their key, and that the leader lacks after compaction. That is normal only for a
-    /// tombstone that has taken all earlier values with it. A follower that has missed a tombstone keeps such a value, and one that has
-    /// missed an abort marker lets the aborted record replace a committed one.
-    fn lost_in_compaction(&self, world: &World) -> RecordSet {
-        let Some(log) = self.leader_log(world).filter(|_| self.audit.unidentified.is_empty()) else { return RecordSet::default() };
-        let (mut latest, mut with_earlier_value) =
-            (self.acknowledged.intersection(&self.stored).without(&self.without_key), RecordSet::default());
-        for (last, earlier) in self.versions.iter().filter_map(|versions| versions.split_last()) {
-            earlier.iter().for_each(|version| latest.remove((*version).into()));
-            if earlier.iter().any(|version| version.offset >= log.start_offset() && !is_compacted_in(log, version.offset)) {
-                with_earlier_value.add(*last);
-            }
-        }
-        let has_value = |OffsetAndEpoch { epoch, offset }| {
-            let batches = world.brokers.values().filter_map(|broker| broker.log(&self.partition)?.batches(offset, offset + 1).next());
-            let mut records = batches.filter(|batch| batch.leader_epoch == epoch).flat_map(|batch| batch.decode().unwrap_or_default());
-            records.any(|(at, record)| at == offset && record.value.is_some())
-        };
-        let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
-        missing.filter(|position| with_earlier_value.has(*position) || has_value(*position)).map(Into::into).collect()
+        self.compaction.unreplaced(&records, &self.audit.compacted, log)
     }
 }

@@ -1,0 +1,69 @@
+//! Tells the records that compaction has rightly removed from those that it has lost.
+
+use super::records::Records;
+use crate::kafka::log::Log;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+
+/// The keys of a compacted partition's records.
+#[derive(Default)]
+pub(super) struct Compaction {
+    /// The positions of the stored records of each key that has several, in their order.
+    versions: Vec<Vec<OffsetAndEpoch>>,
+    /// The records without a key. Compaction discards them although nothing replaces them.
+    without_key: RecordSet,
+    /// The records that are [lost in](Compaction::lost_in) the leader's log.
+    pub(super) lost: RecordSet,
+}
+
+impl Compaction {
+    pub(super) fn new(records: &Records, partition: i32, stored: &RecordSet) -> Compaction {
+        Compaction {
+            versions: records.versions(partition, stored),
+            without_key: records.without_key(partition),
+            lost: RecordSet::default(),
+        }
+    }
+
+    /// Returns those of `records` that no later record has replaced. `removed` are the records that leaders have removed. The leader may
+    /// have compacted its `log` further while it was a follower.
+    pub(super) fn unreplaced(&self, records: &RecordSet, removed: &RecordSet, log: Option<&Log>) -> RecordSet {
+        let mut kept = records.without(removed);
+        if let Some(log) = log {
+            kept = kept.iter().filter(|position| !is_compacted_in(log, position.offset)).map(Into::into).collect();
+        }
+        [&self.without_key, &self.lost].into_iter().for_each(|unreplaced| kept.add_all(&records.intersection(unreplaced)));
+        kept
+    }
+
+    /// The unread latest records of the keys of which a group has `read` an earlier one. Compaction removes such a record only if it is a
+    /// tombstone, and a group that misses it keeps the deleted value for good.
+    pub(super) fn unread_updates(&self, read: &RecordSet) -> RecordSet {
+        let known_keys = self.versions.iter().filter(|versions| versions.iter().any(|version| read.has(*version)));
+        known_keys.filter_map(|versions| versions.last().copied()).filter(|last| !read.has(*last)).map(Into::into).collect()
+    }
+
+    /// The `acknowledged` records that are the latest of their key, and that `log` lacks after compaction. That is normal only for a
+    /// tombstone that has taken all earlier values with it. A follower that has missed a tombstone keeps such a value, and one that has
+    /// missed an abort marker lets the aborted record replace a committed one.
+    pub(super) fn lost_in(&self, log: &Log, replicas: &[&Log], acknowledged: RecordSet) -> RecordSet {
+        let (mut latest, mut with_earlier_value) = (acknowledged.without(&self.without_key), RecordSet::default());
+        for (last, earlier) in self.versions.iter().filter_map(|versions| versions.split_last()) {
+            earlier.iter().for_each(|version| latest.remove((*version).into()));
+            if earlier.iter().any(|version| version.offset >= log.start_offset() && !is_compacted_in(log, version.offset)) {
+                with_earlier_value.add(*last);
+            }
+        }
+        let has_value = |OffsetAndEpoch { epoch, offset }| {
+            let batches = replicas.iter().filter_map(|log| log.batches(offset, offset + 1).next());
+            let mut records = batches.filter(|batch| batch.leader_epoch == epoch).flat_map(|batch| batch.decode().unwrap_or_default());
+            records.any(|(at, record)| at == offset && record.value.is_some())
+        };
+        let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
+        missing.filter(|position| with_earlier_value.has(*position) || has_value(*position)).map(Into::into).collect()
+    }
+}
+
+/// Whether a log has no record at an offset that lies after its start.
+fn is_compacted_in(log: &Log, offset: i64) -> bool {
+    offset >= log.start_offset() && !log.batches(offset, offset + 1).flat_map(|batch| batch.iter()).any(|(at, _)| at == offset)
+}
