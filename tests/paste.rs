@@ -195,7 +195,7 @@ fn the_output_of_a_real_cluster_is_fully_understood() {
     };
     let paste = recorded("healthy");
     let text = assert_builds(&paste);
-    assert!(text.starts_with("cluster brokers=3 ids=101,102,103 racks=,b, "), "{text}");
+    assert!(text.starts_with("cluster brokers=3 ids=101,102,103 racks=,b, profile=4.1 "), "{text}");
     assert_eq!(paste.voters, [3001]);
     assert_builds(&recorded("one-stopped"));
     assert_builds(&recorded("two-stopped"));
@@ -519,4 +519,15 @@ fn a_voter_that_is_behind_is_stopped() {
         assert_eq!(Vec::from_iter(world.controllers.keys().copied().filter(|id| !world.is_up(NodeId(*id)))), stopped, "{quorum}");
         assert_eq!(remarks(&paste).iter().filter(|remark| remark.contains("simulated as stopped")).count(), stopped.len(), "{quorum}");
     }
+}
+
+#[test]
+fn the_import_says_if_another_controller_leads_the_quorum() {
+    // Why: it decides which rack's failure also takes the active controller, and only a combined leader is kept.
+    let has_remark = |leader: i32| {
+        let rack = "node.id=7\nprocess.roles=controller\nbroker.rack=a\n";
+        let text = format!("Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\nLeaderId: {leader}\nCurrentVoters: [7,8,9]\n{rack}");
+        read_without_errors(&text).remarks.contains(&ImportNote::OtherActiveController { id: leader })
+    };
+    assert_eq!([7, 9].map(has_remark), [false, true]);
 }

@@ -296,7 +296,7 @@ fn kraft_elects_uncleanly_by_itself_only_since_3_9() {
     // Why: the profile of 3.4 showed a loss where Kafka 3.4.1 has an outage, and hid that outage.
     for (profile, leader) in [("3.9-kraft", "3"), ("3.8-kraft", "none"), ("3.4-kraft", "none"), ("2.3-zk", "3")] {
         let scenario = format!(
-            "cluster brokers=3 profile={profile}\ntopic t replicas=2,3 unclean.leader.election.enable=True\n\
+            "cluster brokers=3 profile={profile}\ntopic t replicas=2,3 unclean.leader.election.enable=\" True\"\n\
              stop 3\nkill 2\nwait 15s\nstart 3\nwait 30s\ndescribe topic t\nelect unclean t-0\nwait 1s\ndescribe topic t\n"
         );
         let answers = runner::run(&scenario).answers;

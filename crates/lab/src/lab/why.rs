@@ -654,9 +654,7 @@ impl<'a> CauseSearch<'a> {
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => {
                 self.unreachable_cause(number, NodeId(*broker), node)
             }
-            Fact::Stopped => {
-                latest(&|fact| *fact == Fact::BrokerNodeExists { broker: node.0 }).filter(|(_, failure)| failure.at == entry.at)
-            }
+            Fact::Stopped => self.latest(number, |e| (e.at, e.node) == (entry.at, node) && matches!(e.fact, Fact::BrokerNodeExists { .. })),
             Fact::IsrProposed { from, to, .. } => {
                 let gone = from.iter().filter(|id| !to.contains(id)).map(|id| NodeId(*id));
                 return gone.filter_map(|follower| self.unreachable_cause(number, follower, node)).collect();
