@@ -716,6 +716,16 @@ fn a_remedy_asks_for_no_session_that_zookeeper_would_not_grant() {
 }
 
 #[test]
+fn a_gap_is_found_whatever_the_timeouts() {
+    // Why: with these, no duration ended between the expiry of one record and that of the next.
+    let scenario = "cluster brokers=2 profile=3.9-zk\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p delivery.timeout.ms=40000\n";
+    let spec = SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Stop], 1) };
+    assert_eq!(search(spec.clone()).outcome(), SearchOutcome::Broken);
+    let missed = search(SearchSpec { lasts: vec![FaultDuration::For(50 * SECOND)], ..spec }).outcome();
+    assert!(matches!(missed, SearchOutcome::NotTested(NotTestedReason::FailedRecord { .. })), "{missed:?}");
+}
+
+#[test]
 fn a_short_crash_ends_with_zookeeper_too() {
     // Why: the one start came while the old session lived, so the broker exited, and "for 10 s" was for good.
     let scenario = "cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2,3 min.insync.replicas=3\nproducer p\nwait 8s\n";

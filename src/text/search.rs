@@ -342,6 +342,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 멱등성을 끈 프로듀서가 배치를 재시도함. 트래픽이 더 많으면 나중 배치가 앞지를 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::FailedRecord { faults } => say(
+            lang,
+            "after “%0”, a producer gave up on a record. With more traffic, a later record can succeed and leave a gap",
+            "‘%0’ 뒤에 프로듀서가 레코드를 포기함. 트래픽이 더 많으면 나중 레코드만 성공해 빈틈이 생길 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::KeysIgnored { producer } => say(
             lang,
             "the partitioner of %0 ignores keys, so the records of one key can go to several partitions and arrive in any order",

@@ -79,6 +79,10 @@ pub enum NotTestedReason {
     UnorderedRetry {
         faults: Vec<String>,
     },
+    /// After these faults, a producer gave up on a record. With other traffic, a later record may succeed and leave a gap.
+    FailedRecord {
+        faults: Vec<String>,
+    },
     /// This producer spreads the records of a key over several partitions. The traffic of the search names its partitions.
     KeysIgnored {
         producer: String,
@@ -139,18 +143,12 @@ pub struct Evidence {
     /// How often consumers reset their position in a way that can break the promise, in the run without faults.
     #[serde(default)]
     initial_resets: u32,
-    /// The faults of the first run in which they did so more often.
-    #[serde(default)]
-    reset_faults: Option<Vec<String>>,
     /// How many acknowledged records were lost after a read in the run without faults.
     #[serde(default)]
     initial_losses: usize,
-    /// The faults of the first run that lost more of them, if a skipped record would break the promise.
+    /// What the first run showed that kept the promise only because of its timing or its traffic.
     #[serde(default)]
-    loss_faults: Option<Vec<String>>,
-    /// The faults of the first run with a retry that could have changed the order, if the promise is about that.
-    #[serde(default)]
-    retry_faults: Option<Vec<String>>,
+    near_miss: Option<NotTestedReason>,
     /// A producer whose partitioner ignores keys, and that wrote to a topic with several partitions.
     #[serde(default)]
     key_ignoring_producer: Option<String>,
@@ -210,25 +208,15 @@ impl Evidence {
     }
 
     pub(super) fn on_verdict(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
-        let faults = || run.injections.iter().map(|injection| injection.fault.to_string()).collect();
         if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && run.active.is_empty() {
-            self.undecided.get_or_insert_with(faults);
+            self.undecided.get_or_insert_with(|| fault_names(run));
         }
         if run.injections.is_empty() {
             return;
         }
         self.idle_lines.retain(|line| idle_lines(run).contains(line));
         self.has_election_race |= run.has_election_race();
-        let forbids_skips = matches!(verdict.promise, Promise::ReadAll | Promise::ReadWithin(_));
-        if run.risky_resets > self.initial_resets {
-            self.reset_faults.get_or_insert_with(faults);
-        }
-        if forbids_skips && count_lost_after_read(run) > self.initial_losses {
-            self.loss_faults.get_or_insert_with(faults);
-        }
-        if verdict.promise == Promise::KeyOrder && run.has_unordered_retry {
-            self.retry_faults.get_or_insert_with(faults);
-        }
+        self.near_miss = self.near_miss.take().or_else(|| self.near_miss_in(run, &verdict.promise));
         match SearchOutcome::of(verdict) {
             SearchOutcome::Kept => self.kept_runs += 1,
             SearchOutcome::NotTested(_) => self.open_runs += 1,
@@ -237,13 +225,29 @@ impl Evidence {
         self.missing_without_ack = self.missing_without_ack.max(verdict.missing_without_ack);
     }
 
+    /// What happened in `run` that would break `promise` with other timing or other traffic.
+    fn near_miss_in(&self, run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
+        let (faults, has_reset) = (fault_names(run), run.risky_resets > self.initial_resets);
+        match promise {
+            Promise::ReadOnce if has_reset => Some(NotTestedReason::ResetToEarliest { faults }),
+            Promise::ReadAll | Promise::ReadWithin(_) if has_reset => Some(NotTestedReason::ResetToLatest { faults }),
+            Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
+                Some(NotTestedReason::LostAfterRead { faults })
+            }
+            Promise::KeyOrder if run.has_unordered_retry => Some(NotTestedReason::UnorderedRetry { faults }),
+            // After a fault that lasts for good, no later record may succeed either.
+            Promise::KeyOrder if run.has_failed_record && (run.active.is_empty() || run.has_ack_after_failure) => {
+                Some(NotTestedReason::FailedRecord { faults })
+            }
+            _ => None,
+        }
+    }
+
     pub(super) fn merge(&mut self, other: Evidence) {
         self.idle_lines.retain(|line| other.idle_lines.contains(line));
         self.struck.extend(other.struck);
         self.undecided = self.undecided.take().or(other.undecided);
-        self.reset_faults = self.reset_faults.take().or(other.reset_faults);
-        self.loss_faults = self.loss_faults.take().or(other.loss_faults);
-        self.retry_faults = self.retry_faults.take().or(other.retry_faults);
+        self.near_miss = self.near_miss.take().or(other.near_miss);
         self.has_election_race |= other.has_election_race;
         self.kept_runs += other.kept_runs;
         self.open_runs += other.open_runs;
@@ -270,21 +274,15 @@ impl Evidence {
     }
 
     /// Why the faults of a finished search have not tested its promise, if that is so.
-    pub(super) fn fault_gap(&self, promise: &Promise) -> Option<NotTestedReason> {
+    pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
         if self.is_already_broken {
             Some(NotTestedReason::AlreadyBroken)
         } else if let Some(faults) = &self.undecided {
             Some(NotTestedReason::Undecided { faults: faults.clone() })
         } else if self.has_election_race {
             Some(NotTestedReason::ElectionRace)
-        } else if let Some(faults) = self.reset_faults.clone().filter(|_| *promise == Promise::ReadOnce) {
-            Some(NotTestedReason::ResetToEarliest { faults })
-        } else if let Some(faults) = &self.reset_faults {
-            Some(NotTestedReason::ResetToLatest { faults: faults.clone() })
-        } else if let Some(faults) = &self.loss_faults {
-            Some(NotTestedReason::LostAfterRead { faults: faults.clone() })
-        } else if let Some(faults) = &self.retry_faults {
-            Some(NotTestedReason::UnorderedRetry { faults: faults.clone() })
+        } else if self.near_miss.is_some() {
+            self.near_miss.clone()
         } else if self.has_untried_changes {
             Some(NotTestedReason::TooManyChanges)
         } else if let Some(line) = self.idle_lines.first() {
@@ -295,6 +293,10 @@ impl Evidence {
             (self.kept_runs == 0).then_some(NotTestedReason::NotExercised)
         }
     }
+}
+
+fn fault_names(run: &SearchRun) -> Vec<String> {
+    run.injections.iter().map(|injection| injection.fault.to_string()).collect()
 }
 
 /// Counts the records that were acknowledged, read and then lost.

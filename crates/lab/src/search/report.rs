@@ -194,7 +194,7 @@ impl SearchReport {
         let is_cut_short = self.question.random != UNLIMITED_RANDOM_RUNS && self.random.run < self.planned_random_runs();
         let reason = reason.or((!self.is_finished() || is_cut_short).then_some(NotTestedReason::Unfinished));
         let reason = reason.or((!self.covers_all_shards()).then_some(NotTestedReason::OtherShards));
-        reason.or_else(|| self.evidence.fault_gap(&self.question.promise)).map_or(SearchOutcome::Kept, SearchOutcome::NotTested)
+        reason.or_else(|| self.evidence.fault_gap()).map_or(SearchOutcome::Kept, SearchOutcome::NotTested)
     }
 
     /// Whether all cases with the allowed number of faults have been tried. Random runs may still follow.

@@ -89,6 +89,9 @@ impl Scope {
             let with_promise: BTreeSet<Micros> =
                 timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
             spec.lasts = durations::default_durations(&Vec::from_iter(with_promise));
+            if spec.promise == Promise::KeyOrder && traffic::transactional_producers(world).is_empty() {
+                durations::add_duration_for_gap(&trial.world, &mut spec.lasts);
+            }
             let must_end = !faults.is_empty() && !faults.iter().any(|fault| fault.can_be_permanent(world));
             spec.lasts.retain(|lasts| lasts.finite().is_some() || !must_end);
         }
