@@ -551,7 +551,9 @@ fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
         let lasts = vec![FaultDuration::For(50 * SECOND)];
         search(SearchSpec { promise: Promise::KeyOrder, lasts, ..spec(&scenario, &[FaultKind::CutOneWay], 1) }).outcome()
     };
-    let unordered = outcome("enable.idempotence=false");
+    assert_eq!(outcome("enable.idempotence=false"), SearchOutcome::Broken);
+    // The search gives no stream to a slow consumer.
+    let unordered = outcome("enable.idempotence=false\nconsumer c topics=t group=g process=600ms");
     assert!(matches!(unordered, SearchOutcome::NotTested(NotTestedReason::UnorderedRetry { .. })), "{unordered:?}");
     assert_eq!(outcome("enable.idempotence=false max.in.flight.requests.per.connection=1"), SearchOutcome::Kept);
 }
@@ -562,7 +564,9 @@ fn a_reset_to_the_earliest_offset_is_no_all_clear_for_read_once() {
     let scenario = "cluster brokers=4 racks=a,a,a,a\ntopic orders replicas=1,2,3,4 min.insync.replicas=2\nproducer p1\n\
         consumer c1 topics=orders group=g auto.offset.reset=earliest\nwait 8s\n";
     let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::For(15 * SECOND)]);
-    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) }).outcome();
+    let spec = SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) };
+    assert_eq!(search(spec.clone()).outcome(), SearchOutcome::Broken);
+    let outcome = search(SearchSpec { meanwhile: vec![Command::parse("produce p1 orders").expect("a command")], ..spec }).outcome();
     assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::ResetToEarliest { .. })), "{outcome:?}");
 }
 
@@ -653,7 +657,8 @@ fn a_remedy_names_the_pasted_internal_topic_that_needs_replicas() {
 
 #[test]
 fn a_reset_to_the_log_end_is_no_all_clear() {
-    // Why: the default traffic has ended when the group loses its offsets, so nothing is skipped. With steady traffic, records are.
+    // Why: the default traffic has ended when the group loses its offsets, so nothing is skipped. With steady traffic, records are. The
+    // search gives none to a slow consumer.
     let outcome = |reset: &str, traffic: &str, promise| {
         let scenario = format!(
             "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\n\
@@ -663,8 +668,9 @@ fn a_reset_to_the_log_end_is_no_all_clear() {
         search(SearchSpec { promise, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }).outcome()
     };
     assert_eq!(outcome("latest", "rate p t 2/s\n", Promise::ReadAll), SearchOutcome::Broken);
+    assert_eq!(outcome("latest", "", Promise::ReadAll), SearchOutcome::Broken);
     for promise in [Promise::ReadAll, Promise::ReadWithin(600 * SECOND)] {
-        let idle = outcome("latest", "", promise);
+        let idle = outcome("latest process=600ms", "", promise);
         assert!(matches!(idle, SearchOutcome::NotTested(NotTestedReason::ResetToLatest { .. })), "{idle:?}");
     }
     assert_eq!(outcome("earliest", "", Promise::ReadAll), SearchOutcome::Kept);
@@ -687,7 +693,8 @@ fn a_fault_is_tested_with_writes_that_follow_its_timeouts() {
         });
         assert_eq!(found_faults(&report), ["cut 1 3001"], "{producer}, {promise}");
         let found = report.found.expect("a run").scenario;
-        assert!(found.contains("-late") && !Player::open(&found).expect("a scenario").lab.review().has_passed(), "{found}");
+        let is_late = found.contains("-late") || found.contains("rate p1");
+        assert!(is_late && !Player::open(&found).expect("a scenario").lab.review().has_passed(), "{found}");
     }
 }
 
@@ -719,10 +726,20 @@ fn a_remedy_asks_for_no_session_that_zookeeper_would_not_grant() {
 fn a_gap_is_found_whatever_the_timeouts() {
     // Why: with these, no duration ended between the expiry of one record and that of the next.
     let scenario = "cluster brokers=2 profile=3.9-zk\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p delivery.timeout.ms=40000\n";
-    let spec = SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Stop], 1) };
-    assert_eq!(search(spec.clone()).outcome(), SearchOutcome::Broken);
-    let missed = search(SearchSpec { lasts: vec![FaultDuration::For(50 * SECOND)], ..spec }).outcome();
+    let outcome = |scenario: &str| search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Stop], 1) }).outcome();
+    assert_eq!(outcome(scenario), SearchOutcome::Broken);
+    let missed = outcome(&format!("{scenario}consumer c topics=t group=g process=600ms\n"));
     assert!(matches!(missed, SearchOutcome::NotTested(NotTestedReason::FailedRecord { .. })), "{missed:?}");
+}
+
+#[test]
+fn a_group_is_also_tested_after_its_first_commit() {
+    // Why: a share group that has stored nothing yet begins at the log's end after a crash, and so never got a record again.
+    let scenario = format!("{SAFE}share s topics=orders group=s\nwait 12s\n");
+    assert_eq!(
+        search(SearchSpec { promise: Promise::ReadOnce, ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome(),
+        SearchOutcome::Broken
+    );
 }
 
 #[test]

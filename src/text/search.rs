@@ -65,9 +65,15 @@ pub fn more_untried_topics_label(lang: Lang, count: usize) -> String {
 }
 
 /// Says how long after a fault the search repeats its traffic. Returns `None` if it never does.
-pub fn describe_late_writes(lang: Lang, delays: &[Micros]) -> Option<Rich> {
-    let delays = Vec::from_iter(delays.iter().map(|delay| format_duration_us(lang, *delay))).join(lang.pick(" or ", " 또는 "));
-    let (en, ko) = ("In further cases, they are sent again %0 after some faults.", "일부 장애에서는 %0 뒤에 한 번 더 보냅니다.");
+pub fn describe_late_writes(lang: Lang, report: &SearchReport) -> Option<Rich> {
+    let delays = Vec::from_iter(report.late_writes.iter().map(|delay| format_duration_us(lang, *delay))).join(lang.pick(" or ", " 또는 "));
+    let (en, ko) = match report.has_streams {
+        true => (
+            "In further cases, they are sent again %0 after a fault, or one record per second follows a single fault.",
+            "그 밖에 장애 %0 뒤에 한 번 더 보내거나, 장애 하나에 이어 1초마다 레코드를 하나씩 보냅니다.",
+        ),
+        false => ("In further cases, they are sent again %0 after some faults.", "일부 장애에서는 %0 뒤에 한 번 더 보냅니다."),
+    };
     (!delays.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&delays)]))
 }
 

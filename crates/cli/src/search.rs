@@ -458,7 +458,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     writeln!(out, "Faults: {}", or_none(report.faults.join(", ")))?;
     writeln!(out, "Each lasts: {}", describe_durations(Lang::En, &question.lasts))?;
     writeln!(out, "Traffic: {}", or_none(format_list(&question.meanwhile)))?;
-    describe_late_writes(Lang::En, &report.late_writes).iter().try_for_each(|late| writeln!(out, "  {}", late.text()))?;
+    describe_late_writes(Lang::En, report).iter().try_for_each(|late| writeln!(out, "  {}", late.text()))?;
     for level in &report.levels {
         let unfinished = if level.is_done { "" } else { " so far" };
         writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried_count(), level.tally.broken))?;

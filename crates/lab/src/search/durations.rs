@@ -41,16 +41,6 @@ pub(super) fn delivery_margin(world: &World) -> Micros {
     timeout * 3 / 4 / MILLISECOND * MILLISECOND
 }
 
-/// Adds a duration after which the first late record has expired and the later ones have not, unless `durations` has one.
-pub(super) fn add_duration_for_gap(world: &World, durations: &mut Vec<FaultDuration>) {
-    let (Some(written), margin) = (late_write_delays(world).first().copied(), delivery_margin(world)) else { return };
-    // The first record expires after four thirds of the margin, and the later ones after seven.
-    let window = written + margin * 3 / 2..=written + margin * 2;
-    if !durations.iter().filter_map(|lasts| lasts.finite()).any(|lasts| window.contains(&lasts)) {
-        durations.push(FaultDuration::For((window.start() + SECOND - 1) / SECOND * SECOND));
-    }
-}
-
 fn just_over(timeout: Micros) -> Micros {
     timeout + timeout / 10
 }

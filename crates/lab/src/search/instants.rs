@@ -8,6 +8,7 @@ use super::hash::hash;
 use super::outline::{self, WriteMessage};
 use super::run::SearchRun;
 use super::scope::Scope;
+use super::traffic::LateWrite;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::When;
 use crate::world::trace::TraceEntry;
@@ -25,8 +26,7 @@ pub(super) struct FaultAt {
     pub(super) fault: usize,
     /// Whether the instant is the end of an idle period. Its outline equals that of the period's start, but its timers differ.
     pub(super) ends_idle_period: bool,
-    /// How long after the fault the traffic is repeated.
-    pub(super) late_write: Option<Micros>,
+    pub(super) late_write: Option<LateWrite>,
 }
 
 /// Returns the key for sorting instants of a run chronologically.
@@ -113,8 +113,10 @@ impl InstantRecorder {
             at.sort_by_cached_key(|(when, _)| sort_key(*when));
             at.dedup_by_key(|(when, _)| *when);
             cases.extend(at.into_iter().map(|(when, ends_idle_period)| FaultAt { when, fault, ends_idle_period, late_write: None }));
-            let late_write = |when, delay: &Micros| FaultAt { when, fault, ends_idle_period: false, late_write: Some(*delay) };
-            cases.extend(at_rest.into_iter().flat_map(|when| scope.late_writes_after(of).iter().map(move |delay| late_write(when, delay))));
+            let streams = scope.streams.iter().copied().filter(|_| run.injections.is_empty());
+            for late_write in scope.late_writes_after(of).iter().copied().map(LateWrite::After).chain(streams) {
+                cases.extend(at_rest.map(|when| FaultAt { when, fault, ends_idle_period: false, late_write: Some(late_write) }));
+            }
         }
         cases
     }

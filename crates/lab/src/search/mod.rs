@@ -51,6 +51,7 @@ use scope::Scope;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
+use traffic::LateWrite;
 
 /// The reason why a search cannot start.
 #[derive(Clone, Debug, PartialEq)]
@@ -186,6 +187,7 @@ impl FaultSearch {
             shares: vec![share],
             faults: scope.faults.iter().map(ToString::to_string).collect(),
             late_writes: scope.faults.iter().map(|fault| scope.late_writes_after(fault)).max().unwrap_or_default().to_vec(),
+            has_streams: !scope.streams.is_empty(),
             left_out: scope.left_out.clone(),
             evidence,
             levels: vec![SearchLevel { faults: 0, cases: 1, tally: CaseTally::default(), is_done: false }],
@@ -328,6 +330,10 @@ impl FaultSearch {
         }
         let mut run = branch.run.clone();
         match next {
+            Move::Begin(_, case) if case.late_write.is_some_and(LateWrite::is_stream) && level > 1 => {
+                self.record_result(key, CaseTally::default());
+                return true;
+            }
             Move::Begin(_, case) if run.inject(&scope.faults[case.fault], scope.shortest_duration(), case.late_write) => {
                 self.report.evidence.struck.insert(case.fault);
             }
@@ -342,7 +348,8 @@ impl FaultSearch {
             Move::Prolong(index, longer) => run.prolong_fault(index, longer),
         }
         let (count, question) = (run.injections.len(), &self.report.question);
-        let instants = (count < question.faults).then(|| InstantRecorder::new(&scope, &run, question.every_step));
+        let has_stream = run.injections.iter().any(Injection::has_stream);
+        let instants = (count < question.faults && !has_stream).then(|| InstantRecorder::new(&scope, &run, question.every_step));
         let from = (count < level).then(|| run.clone());
         self.running = Some(ActiveRun { run, fork, instants, from });
         true

@@ -167,6 +167,9 @@ pub struct SearchReport {
     /// How long after a fault the traffic is repeated, in further cases.
     #[serde(default)]
     pub late_writes: Vec<Micros>,
+    /// Whether each single fault is also tried with a steady stream.
+    #[serde(default)]
+    pub has_streams: bool,
     pub left_out: LeftOut,
     pub evidence: Evidence,
     pub levels: Vec<SearchLevel>,

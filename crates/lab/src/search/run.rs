@@ -2,6 +2,7 @@
 //! promise is then checked.
 
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
+use super::traffic::LateWrite;
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use super::{durations, traffic};
 use crate::kafka::broker::{Broker, BrokerState};
@@ -33,15 +34,19 @@ pub(super) struct Injection {
     pub(super) when: When,
     pub(super) fault: Rc<CandidateFault>,
     pub(super) lasts: FaultDuration,
-    /// How long after the injection the traffic is repeated. Some faults harm only the writes that follow a timeout: a leader that is cut
-    /// off from the controller works as usual until it is fenced.
+    /// Some faults harm only the writes that follow a timeout: a leader that is cut off from the controller works as usual until it is
+    /// fenced.
     #[serde(default)]
-    pub(super) late_write: Option<Micros>,
+    pub(super) late_write: Option<LateWrite>,
 }
 
 impl Injection {
     pub(super) fn new(when: When, fault: Rc<CandidateFault>, lasts: FaultDuration) -> Injection {
         Injection { when, fault, lasts, late_write: None }
+    }
+
+    pub(super) fn has_stream(&self) -> bool {
+        self.late_write.is_some_and(LateWrite::is_stream)
     }
 
     pub(super) fn ends_at(&self) -> Option<Micros> {
@@ -257,7 +262,7 @@ impl SearchRun {
     }
 
     /// Starts a fault now. Returns `false` if that is not possible, such as killing a broker that is already down.
-    pub(super) fn inject(&mut self, fault: &Rc<CandidateFault>, lasts: FaultDuration, late_write: Option<Micros>) -> bool {
+    pub(super) fn inject(&mut self, fault: &Rc<CandidateFault>, lasts: FaultDuration, late_write: Option<LateWrite>) -> bool {
         let when = self.world.when();
         if self.active_faults().any(|active| active.fault == *fault) {
             return false;
@@ -271,7 +276,13 @@ impl SearchRun {
         }
         self.active.push(self.injections.len());
         self.injections.push(Injection { when, fault: fault.clone(), lasts, late_write });
-        late_write.into_iter().for_each(|delay| self.repeat_traffic(delay));
+        match late_write {
+            Some(LateWrite::After(delay)) => self.repeat_traffic(delay),
+            Some(LateWrite::Stream(index)) => {
+                traffic::late_streams(&self.world, &self.traffic, index).iter().for_each(|rate| _ = self.apply(rate))
+            }
+            None => {}
+        }
         true
     }
 

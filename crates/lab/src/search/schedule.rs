@@ -60,9 +60,11 @@ impl Schedule {
         self.injections.iter().any(|injection| injection.fault.rack.is_some())
     }
 
-    /// A key that sorts the mildest schedule first: by the number of faults, whether a rack fails, the kinds, and the durations.
+    /// A key that sorts the mildest schedule first: by the number of faults, whether a rack fails, the kinds, the durations, and whether
+    /// it needs a stream.
     pub(super) fn severity(&self) -> impl Ord + use<> {
-        (self.injections.len(), self.fails_a_rack(), self.kinds(), self.injections.iter().map(|injection| injection.lasts).max())
+        let longest = self.injections.iter().map(|injection| injection.lasts).max();
+        (self.injections.len(), self.fails_a_rack(), self.kinds(), longest, self.injections.iter().any(Injection::has_stream))
     }
 
     /// Runs the schedule up to its last fault. Returns `None` if the traffic is refused. A fault that is not possible is left out.

@@ -4,6 +4,7 @@ use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass};
 use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
 use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
+use super::traffic::LateWrite;
 use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{SearchError, durations, traffic};
 use crate::kafka::clients::producer::ProducerConfig;
@@ -31,6 +32,8 @@ pub(super) struct Scope {
     pub(super) timeouts: Vec<Micros>,
     /// How long after a fault the traffic can be repeated. Empty if it is more than sends and their transactions.
     late_writes: Vec<Micros>,
+    /// The streams that can follow a single fault. `nothing-lost` needs none: a record's fate depends only on the state that it meets.
+    pub(super) streams: Vec<LateWrite>,
     /// The partitions and nodes whose state decides when a fault is tried, and which cases are equal.
     pub(super) partitions: BTreeSet<TopicPartition>,
     pub(super) nodes: BTreeSet<NodeId>,
@@ -89,9 +92,6 @@ impl Scope {
             let with_promise: BTreeSet<Micros> =
                 timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
             spec.lasts = durations::default_durations(&Vec::from_iter(with_promise));
-            if spec.promise == Promise::KeyOrder && traffic::transactional_producers(world).is_empty() {
-                durations::add_duration_for_gap(&trial.world, &mut spec.lasts);
-            }
             let must_end = !faults.is_empty() && !faults.iter().any(|fault| fault.can_be_permanent(world));
             spec.lasts.retain(|lasts| lasts.finite().is_some() || !must_end);
         }
@@ -99,6 +99,8 @@ impl Scope {
         spec.lasts.dedup();
         let can_repeat = allows_repetition && !spec.meanwhile.is_empty() && spec.meanwhile.iter().all(traffic::is_repeatable);
         let late_writes = if can_repeat { durations::late_write_delays(&trial.world) } else { Vec::new() };
+        let needs_streams = can_repeat && spec.promise != Promise::NothingLost;
+        let streams = if needs_streams { traffic::possible_streams(&trial.world, &spec.meanwhile) } else { Vec::new() };
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
@@ -109,6 +111,7 @@ impl Scope {
             durations,
             timeouts,
             late_writes,
+            streams,
             partitions,
             nodes,
             base,

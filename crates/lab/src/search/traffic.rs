@@ -6,6 +6,7 @@ use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::{Command, Promise, Rate, SendSpec};
 use crate::world::{ProducerNode, World};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -23,8 +24,47 @@ const RECORDS_PER_PARTITION: Micros = 2;
 const RECORDS_PER_PARTITION_WITH_ACKS_1: Micros = 6;
 /// A producer writes to at most this many partitions, because each partition adds injection times to try.
 const MAX_PARTITIONS_PER_PRODUCER: usize = 6;
+/// The time between the records of a stream that follows a fault.
+const LATE_STREAM_INTERVAL: Micros = SECOND;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
 const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
+
+/// The writes that follow a fault, after the search's own traffic is over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum LateWrite {
+    /// The traffic comes again after this time.
+    After(Micros),
+    /// The [streams](late_streams) with this index begin.
+    Stream(usize),
+}
+
+impl LateWrite {
+    /// No further fault follows a stream, because each of its records would add instants to try.
+    pub(super) fn is_stream(self) -> bool {
+        matches!(self, LateWrite::Stream(_))
+    }
+}
+
+/// Returns a steady stream for each producer of `traffic`, to the one of its partitions with this index. A stream has no transactions.
+pub(super) fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command> {
+    let transactional = transactional_producers(world);
+    let stream = |(producer, partitions): (Rc<str>, Vec<TopicPartition>)| {
+        let TopicPartition { topic, partition } = partitions.get(index)?.clone();
+        let send = SendSpec { topic, partition: Some(partition), key: Some("a".into()), value: None, count: None };
+        Some(Command::Rate { producer, rate: Rate { count: 1, per: LATE_STREAM_INTERVAL }, send })
+    };
+    writes(traffic).into_iter().filter(|(producer, _)| !transactional.contains(producer)).filter_map(stream).collect()
+}
+
+/// Returns the late streams that can be tried with this traffic. There are none if they would only make a slow consumer fall behind.
+pub(super) fn possible_streams(world: &World, traffic: &[Command]) -> Vec<LateWrite> {
+    let slowest = world.consumers().filter_map(|(_, consumer)| consumer.process).max().unwrap_or_default();
+    let is_possible = |index: &usize| {
+        let count = late_streams(world, traffic, *index).len() as Micros;
+        count > 0 && slowest.saturating_mul(2 * count) <= LATE_STREAM_INTERVAL && !has_stream(world)
+    };
+    (0..).take_while(is_possible).map(LateWrite::Stream).collect()
+}
 
 /// Returns one `rate` command for each pair of a producer and a topic. Each producer sends `count` records per second, spread over the
 /// partitions of its topic.
@@ -121,6 +161,12 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
             traffic.commands.extend(later.map(|(step, number)| after(at(step), send(partition, &format!("record-{number}")))));
             traffic.commands.extend(is_transactional.then(|| after(at(count), Command::Commit { client: name() })));
         }
+    }
+    // A group without a commit may skip the records that it would otherwise read again.
+    if *promise == Promise::ReadOnce {
+        let intervals = world.consumers().map(|(_, consumer)| consumer.client.config().auto_commit_interval);
+        let delay = intervals.max().unwrap_or_default() + SECOND + transactions.unwrap_or(0) as Micros * TRANSACTION_INTERVAL;
+        traffic.commands.extend(Vec::from_iter(traffic.commands.iter().map(|command| repeated(command, delay, "again"))));
     }
     traffic
 }

@@ -304,7 +304,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
         [] => html! { ui.translate(Word::NobodySends) },
         all => all.iter().map(|(producer, to)| html! { <div>{ rich(&describe_search_traffic(ui.lang, producer, to)) }</div> }).collect(),
     };
-    let late_writes = describe_late_writes(ui.lang, &report.late_writes).map(|late| html! { <div>{ rich(&late) }</div> });
+    let late_writes = describe_late_writes(ui.lang, report).map(|late| html! { <div>{ rich(&late) }</div> });
     let others = FaultKind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind));
     html! {
         <>
