@@ -17,6 +17,7 @@ mod questions;
 mod scene;
 mod search;
 mod search_coverage;
+mod search_traffic;
 mod search_verdicts;
 mod space_time;
 #[allow(dead_code)] // the tests of `kafka-lab` use the rest

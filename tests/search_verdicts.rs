@@ -17,12 +17,12 @@ const SAFE: &str = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.re
 const UNCLEAN: &str = "cluster brokers=2\ntopic orders replicas=1,2 unclean.leader.election.enable=true\nproducer p1\nwait 8s\n";
 const ONE_REPLICA: &str = "cluster brokers=1\ntopic orders replicas=1\nproducer p1\nwait 8s\n";
 
-fn spec(scenario: &str, kinds: &[FaultKind], faults: usize) -> SearchSpec {
+pub(crate) fn spec(scenario: &str, kinds: &[FaultKind], faults: usize) -> SearchSpec {
     SearchSpec { kinds: kinds.to_vec(), faults, ..SearchSpec::new(scenario) }
 }
 
 /// Runs the search to its end, or until it finds the first broken promise.
-fn search(spec: SearchSpec) -> SearchReport {
+pub(crate) fn search(spec: SearchSpec) -> SearchReport {
     let mut search = FaultSearch::new(spec, Shard::ALL).expect("a search");
     while search.level().tally.broken == 0 && search.advance(100_000) {}
     search.finish();
@@ -730,16 +730,6 @@ fn a_gap_is_found_whatever_the_timeouts() {
     assert_eq!(outcome(scenario), SearchOutcome::Broken);
     let missed = outcome(&format!("{scenario}consumer c topics=t group=g process=600ms\n"));
     assert!(matches!(missed, SearchOutcome::NotTested(NotTestedReason::FailedRecord { .. })), "{missed:?}");
-}
-
-#[test]
-fn a_group_is_also_tested_after_its_first_commit() {
-    // Why: a share group that has stored nothing yet begins at the log's end after a crash, and so never got a record again.
-    let scenario = format!("{SAFE}share s topics=orders group=s\nwait 12s\n");
-    assert_eq!(
-        search(SearchSpec { promise: Promise::ReadOnce, ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome(),
-        SearchOutcome::Broken
-    );
 }
 
 #[test]

@@ -46,7 +46,7 @@ struct Reader {
 /// Everything about a partition that decides what the faults do to it. Partitions that are more easily hurt sort first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PartitionClass {
-    pub(super) is_offline: bool,
+    is_offline: bool,
     in_sync: usize,
     min_in_sync: i32,
     /// The size of the ISR below which the controller keeps an ELR. It depends on the topic's partition 0.
@@ -69,6 +69,11 @@ impl PartitionClass {
     /// Whether a fault affects a replica or a reader of the partition.
     pub(super) fn can_be_hurt(&self) -> bool {
         !self.faults.is_empty() || self.readers.iter().any(|reader| reader.can_fail)
+    }
+
+    /// Whether the partition lacks a leader or an in-sync replica, so that a write may fail without any further fault.
+    pub(super) fn is_degraded(&self) -> bool {
+        self.is_offline || self.in_sync < self.replicas.len()
     }
 
     pub(super) fn is_read(&self) -> bool {

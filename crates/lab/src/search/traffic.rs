@@ -120,13 +120,13 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
     let mut written = BTreeSet::new();
     let transactional = transactional_producers(world).into_iter().filter_map(|name| world.client(&name));
     let transactions =
-        transactional.map(|node| target_classes(world, classifier, node, topic).len().min(MAX_PARTITIONS_PER_PRODUCER)).max();
+        transactional.map(|node| target_classes(world, classifier, node, topic, promise).len().min(MAX_PARTITIONS_PER_PRODUCER)).max();
     for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
         let is_transactional = producer.client.config().transactional_id.is_some();
         // The transactional id is part of this, because it selects the coordinator.
         let settings: BTreeSet<_> = producer.configs.iter().filter(|(name, _)| &**name != "client.id").collect();
         let kind = (settings, classifier.fault_kinds(*node), classifier.is_singled_out(*node).then_some(*node));
-        let classes = target_classes(world, classifier, *node, topic).into_iter();
+        let classes = target_classes(world, classifier, *node, topic, promise).into_iter();
         let mut partitions: Vec<TopicPartition> =
             classes.filter(|(class, _)| written.insert((kind.clone(), class.clone()))).map(|(_, one)| one).collect();
         traffic.left_out.extend(partitions.drain(partitions.len().min(MAX_PARTITIONS_PER_PRODUCER)..));
@@ -204,6 +204,7 @@ fn target_classes(
     classifier: &Classifier,
     producer: NodeId,
     topic: Option<&str>,
+    promise: &Promise,
 ) -> BTreeMap<PartitionClass, TopicPartition> {
     let latest = world.ledger.recent_sends(producer).next_back().map(|sent| &sent.partition);
     let classes_of = |is_wanted: &dyn Fn(&Rc<str>) -> bool| {
@@ -231,10 +232,11 @@ fn target_classes(
         }
     }
     // Leave out the classes where a write would show nothing, unless there are no others.
-    for is_useful in [|class: &PartitionClass| !class.is_offline, PartitionClass::is_read, PartitionClass::can_be_hurt] {
-        if classes.keys().any(is_useful) {
-            classes.retain(|class, _| is_useful(class));
-        }
+    if promise.needs_readers() && classes.keys().any(PartitionClass::is_read) {
+        classes.retain(|class, _| class.is_read());
+    }
+    if classes.keys().any(PartitionClass::can_be_hurt) {
+        classes.retain(|class, _| class.can_be_hurt() || class.is_degraded());
     }
     classes
 }
