@@ -40,3 +40,10 @@ fn a_group_is_also_tested_after_its_first_commit() {
         assert_eq!(outcome(&format!("{cluster}{reader}"), Promise::ReadOnce, FaultKind::Kill, nodes), SearchOutcome::Broken, "{reader}");
     }
 }
+
+#[test]
+fn a_refused_retry_is_no_all_clear_for_stored_once() {
+    // Why: the producer then sends its other batches again with a new epoch. One more record before the fault gave three duplicates.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2 message.timestamp.before.max.ms=40000\nproducer p\n";
+    assert_ne!(outcome(scenario, Promise::StoredOnce, FaultKind::Cut, "brokers"), SearchOutcome::Kept);
+}

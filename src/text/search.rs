@@ -348,6 +348,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 멱등성을 끈 프로듀서가 배치를 재시도함. 트래픽이 더 많으면 나중 배치가 앞지를 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::UnrecognizedRetry { faults } => say(
+            lang,
+            "after “%0”, a producer retried without idempotence, or had a retry refused. With other traffic, it can store a record twice",
+            "‘%0’ 뒤에 프로듀서가 멱등성 없이 재시도했거나 재시도가 거부됨. 트래픽이 다르면 레코드가 두 번 저장될 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::FailedRecord { faults } => say(
             lang,
             "after “%0”, a producer gave up on a record. With more traffic, a later record can succeed and leave a gap",

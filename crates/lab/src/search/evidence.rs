@@ -79,6 +79,10 @@ pub enum NotTestedReason {
     UnorderedRetry {
         faults: Vec<String>,
     },
+    /// After these faults, a producer could send a stored batch again without idempotence, or with a new epoch.
+    UnrecognizedRetry {
+        faults: Vec<String>,
+    },
     /// After these faults, a producer gave up on a record. With other traffic, a later record may succeed and leave a gap.
     FailedRecord {
         faults: Vec<String>,
@@ -234,9 +238,10 @@ impl Evidence {
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
-            Promise::KeyOrder if run.has_unordered_retry => Some(NotTestedReason::UnorderedRetry { faults }),
+            Promise::StoredOnce if run.retries.can_duplicate => Some(NotTestedReason::UnrecognizedRetry { faults }),
+            Promise::KeyOrder if run.retries.can_reorder => Some(NotTestedReason::UnorderedRetry { faults }),
             // After a fault that lasts for good, no later record may succeed either.
-            Promise::KeyOrder if run.has_failed_record && (run.active.is_empty() || run.has_ack_after_failure) => {
+            Promise::KeyOrder if run.retries.has_failure && (run.active.is_empty() || run.retries.has_ack_after_failure) => {
                 Some(NotTestedReason::FailedRecord { faults })
             }
             _ => None,

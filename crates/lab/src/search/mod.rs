@@ -23,6 +23,7 @@ mod phases;
 mod random;
 pub mod remedy;
 pub mod report;
+mod retries;
 mod run;
 pub mod schedule;
 mod scope;

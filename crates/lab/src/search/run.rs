@@ -2,6 +2,7 @@
 //! promise is then checked.
 
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
+use super::retries::Retries;
 use super::traffic::LateWrite;
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use super::{durations, traffic};
@@ -85,11 +86,7 @@ pub(super) struct SearchRun {
     /// The `auto.offset.reset` that breaks the promise if a consumer applies it at the wrong moment, and how often one has applied it.
     risky_reset: Option<OffsetReset>,
     pub(super) risky_resets: u32,
-    /// Whether a producer has retried a batch although its settings let a later batch overtake it.
-    pub(super) has_unordered_retry: bool,
-    /// Whether a producer without transactions has given up on a record, and whether a record was acknowledged after that.
-    pub(super) has_failed_record: bool,
-    pub(super) has_ack_after_failure: bool,
+    pub(super) retries: Retries,
     /// All faults so far, in the order of their injection.
     pub(super) injections: Vec<Injection>,
     /// The indices of the injections that have not ended.
@@ -146,9 +143,7 @@ impl SearchRun {
                 _ => None,
             },
             risky_resets: 0,
-            has_unordered_retry: false,
-            has_failed_record: false,
-            has_ack_after_failure: false,
+            retries: Retries::default(),
             injections: Vec::new(),
             active: Vec::new(),
             prolonged: BTreeSet::new(),
@@ -208,7 +203,7 @@ impl SearchRun {
         self.account.on_facts(&self.world, &facts);
         for entry in &facts {
             self.risky_resets += u32::from(self.is_risky_reset(entry));
-            self.has_ack_after_failure |= self.has_failed_record && matches!(entry.fact, Fact::RecordAcknowledged { .. });
+            self.retries.on_fact(&self.world, entry);
             match &entry.fact {
                 Fact::OffsetsCommitted { group, offsets, .. } if self.follows_readers => {
                     for (partition, offset) in offsets {
@@ -220,15 +215,7 @@ impl SearchRun {
                     self.on_change();
                 }
                 Fact::RecordAcknowledged { sent_at, .. } if entry.at - sent_at > PROMPT_DURATION => self.on_change(),
-                Fact::RecordFailed { .. } => {
-                    self.has_failed_record |=
-                        self.world.producer(entry.node).is_some_and(|of| of.client.config().transactional_id.is_none());
-                    self.on_change();
-                }
-                Fact::BatchRetried { .. } => {
-                    let config = self.world.producer(entry.node).map(|producer| producer.client.config());
-                    self.has_unordered_retry |= config.is_some_and(|config| !config.idempotence && config.max_in_flight > 1);
-                }
+                Fact::RecordFailed { .. } => self.on_change(),
                 fact if is_partition_change(fact) => self.on_change(),
                 _ => {}
             }
