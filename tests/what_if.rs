@@ -413,3 +413,15 @@ fn a_broker_comes_back_from_a_short_crash_with_zookeeper_too() {
     let lab = run_scenario("cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2,3\nproducer p\nrate p t 1/s\nwait 3s\n");
     assert!(outcome(&lab, BrokerFailure { mode: FailureMode::Crash, duration: Some(10 * SECOND) }, &[1]).healed);
 }
+
+#[test]
+fn an_idle_partition_that_falls_below_its_minimum_isr_is_named() {
+    // Why: it refuses writes as an offline one does, but the row showed a few milliseconds and no doubt.
+    let doubt = |minimum: i32| {
+        let lab = run_scenario(&format!(
+            "cluster brokers=3\ntopic t replicas=1,2,3\ntopic idle replicas=1,2 min.insync.replicas={minimum}\nproducer p\nrate p t 1/s\nwait 3s\n"
+        ));
+        describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[2])).map(|doubt| doubt.text())
+    };
+    assert_eq!([1, 2].map(doubt), [None, Some("Not tested: writes to idle-0, which has no traffic here.".to_owned())]);
+}

@@ -55,6 +55,7 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
 /// Says why a table row may show too little harm. Returns `None` if there is no such reason.
 pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> {
     let is_unwritten = |tally: &ClientStats| tally.longest_ack_wait.is_none();
+    let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr);
     if outcome.has_election_race {
         Some(say(
             lang,
@@ -76,8 +77,7 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.",
             &[],
         ))
-    } else if let Some(idle) = outcome.report.offline.iter().find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten))
-    {
+    } else if let Some(idle) = unwritable.find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten)) {
         let (en, ko) = ("Not tested: writes to %0, which has no traffic here.", "확인하지 못함: 여기서는 트래픽이 없는 %0에 쓰기.");
         Some(say(lang, en, ko, &[Arg::Code(idle)]))
     } else {

@@ -5,11 +5,13 @@ use super::durations;
 use super::run::causes_election_race;
 use super::traffic::{has_stream, stream_commands, streaming_producers, user_topics};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
-use crate::kafka::record::TopicPartition;
+use crate::kafka::fact::Fact;
+use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::command::{Command, NodeName};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// A cluster with at least this many brokers counts as large. In a large cluster, a pair of brokers is examined only if they share a
@@ -114,6 +116,8 @@ pub struct FailureImpact {
     pub is_unfinished: bool,
     /// The partitions that the failure would have damaged in every in-sync replica, but that had no acknowledged record.
     pub untested: Vec<TopicPartition>,
+    /// The partitions whose ISR became too small for writes with `acks=all`.
+    pub below_min_isr: BTreeSet<TopicPartition>,
     /// Whether most controllers lose their disks and come back. Whether the metadata survives is then a matter of chance.
     pub has_election_race: bool,
 }
@@ -190,23 +194,17 @@ pub struct Fork {
     controllers_left_down: usize,
     initial_trouble: Trouble,
     untested: Vec<TopicPartition>,
+    below_min_isr: BTreeSet<TopicPartition>,
     has_election_race: bool,
-}
-
-/// Drains the world's new facts and passes them to `account`.
-fn drain_facts_into(account: &mut ClientAccounting, world: &mut World) {
-    let facts = world.drain_facts();
-    account.on_facts(world, &facts);
 }
 
 impl Fork {
     pub fn new(base: &World, failure: BrokerFailure, nodes: &[i32]) -> Fork {
-        let (mut world, mut account) = (base.clone(), ClientAccounting::begin(base));
+        let (mut world, account) = (base.clone(), ClientAccounting::begin(base));
         for command in failure.commands(base, nodes) {
             let given = world.apply(&command);
             debug_assert!(given.is_ok(), "{command}: {given:?}");
         }
-        drain_facts_into(&mut account, &mut world);
         let settles_at = failure
             .duration
             .map(|lasts| base.now + failure.start_delay(base, lasts) + durations::settling_time(base).min(MAX_SETTLING_TIME));
@@ -224,7 +222,7 @@ impl Fork {
         let has_election_race = failure.mode == FailureMode::DiskLoss
             && failure.duration.is_some()
             && causes_election_race(base, nodes.iter().copied().map(NodeId));
-        Fork {
+        let mut fork = Fork {
             world,
             account,
             settles_at,
@@ -234,7 +232,25 @@ impl Fork {
             controllers_left_down,
             initial_trouble,
             untested,
+            below_min_isr: BTreeSet::new(),
             has_election_race,
+        };
+        fork.collect_facts();
+        fork
+    }
+
+    /// Drains the world's new facts and passes them to the account.
+    fn collect_facts(&mut self) {
+        let facts = self.world.drain_facts();
+        self.account.on_facts(&self.world, &facts);
+        for entry in facts {
+            if let Fact::IsrChanged { partition, from, to } = entry.fact
+                && !is_internal(&partition.topic)
+                && let Some(state) = self.world.metadata().and_then(|image| image.partition(&partition))
+                && to.len() < self.world.required_isr_size(&partition.topic, state.replicas.len()).min(from.len())
+            {
+                self.below_min_isr.insert(partition);
+            }
         }
     }
 
@@ -252,11 +268,12 @@ impl Fork {
                     let is_unfinished = !healed && (self.settles_at.is_some() || self.has_removed_members());
                     let report = self.account.report(&self.world);
                     let (untested, has_election_race) = (self.untested.clone(), self.has_election_race);
-                    return Some(FailureImpact { report, healed, is_unfinished, untested, has_election_race });
+                    let below_min_isr = self.below_min_isr.clone();
+                    return Some(FailureImpact { report, healed, is_unfinished, untested, below_min_isr, has_election_race });
                 }
                 continue;
             }
-            drain_facts_into(&mut self.account, &mut self.world);
+            self.collect_facts();
         }
         None
     }
