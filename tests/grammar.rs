@@ -105,6 +105,7 @@ const CANONICAL: &[&str] = &[
     "slow 1 p1 latency=200ms jitter=500us loss=1/10",
     "fail 101 orders-3",
     "expire app-*",
+    "reseed 7",
     "cut leader:orders-0 followers:orders-*-1",
     "isolate follower:t-0,coordinator:g,transaction-coordinator:x,controller:active",
     "outside 0 killed app",

@@ -47,3 +47,10 @@ fn a_refused_retry_is_no_all_clear_for_stored_once() {
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2 message.timestamp.before.max.ms=40000\nproducer p\n";
     assert_ne!(outcome(scenario, Promise::StoredOnce, FaultKind::Cut, "brokers"), SearchOutcome::Kept);
 }
+
+#[test]
+fn a_wait_is_repeated_with_other_random_numbers() {
+    // Why: only luck found the run in which the producer gives up connecting just before the leader is fenced, and so tries it again.
+    let scenario = "cluster brokers=3 controllers=3 seed=2\ntopic o replicas=3,1,2\nproducer p1 request.timeout.ms=5000\nwait 20s\n";
+    assert_eq!(outcome(scenario, Promise::WriteWithin(25 * SECOND), FaultKind::Isolate, "3"), SearchOutcome::Broken);
+}

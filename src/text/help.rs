@@ -157,6 +157,10 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
             "Lets time pass: for a duration, until an event occurs, or until every `on` line is done. In a file, `@9.5 kill broker-1` runs that command 9.5 s after the start, even if earlier commands are still waiting.",
             "정한 시간 동안, 어떤 일이 일어날 때까지, 또는 모든 `on` 줄이 끝날 때까지 시간이 흐르게 합니다. 파일에서 `@9.5 kill broker-1`처럼 쓰면 앞 명령의 결과를 기다리지 않고 시작 후 9.5초에 실행합니다.",
         ),
+        Command::Reseed(_) => (
+            "Continues with other random numbers for latencies, back-offs and choices among brokers.",
+            "지연 시간, 백오프, 브로커 선택에 쓰는 난수를 바꿔서 계속합니다.",
+        ),
         Command::Promise(_) => ("States a condition that the run must meet.", "실행이 지켜야 할 조건을 정합니다."),
         Command::Describe(_) => (
             "Shows the current state of a topic, a log, a group, the brokers, the quorum or the records.",

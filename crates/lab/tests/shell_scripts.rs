@@ -97,7 +97,7 @@ fn a_combined_node_is_exported_under_the_id_of_its_broker() {
 // When you add a command to the scenario language, add an example of the command to the `tried` list below.
 #[test]
 fn every_command_has_a_block() {
-    let silent = ["world", "wait", "await", "read", "producer", "outside"];
+    let silent = ["world", "wait", "await", "read", "producer", "outside", "reseed"];
     let tried = [
         "cluster brokers=3 ids=7,8,9 racks=a,b,c",
         "broker 4 rack=a",

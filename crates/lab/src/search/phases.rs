@@ -5,7 +5,7 @@ use super::fault::FaultDuration;
 use super::schedule::Schedule;
 use super::scope::Scope;
 use crate::sim::{MILLISECOND, Micros};
-use crate::world::command::When;
+use crate::world::command::{Command, When};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of times within one period at which a run is tried.
@@ -23,7 +23,7 @@ pub(super) struct PhaseTrials {
 }
 
 impl PhaseTrials {
-    /// Returns the schedule with a delay at which it breaks the promise, if there is one. Without a delay, its longest wait is `wait`.
+    /// Returns the schedule with a delay and random numbers with which it breaks the promise, if there is one. Without a delay, its longest wait is `wait`.
     pub(super) fn find_delay(&mut self, scope: &Scope, schedule: Schedule, wait: Micros) -> Option<Schedule> {
         // The slowest check runs every half of `replica.lag.time.max.ms`, and no check is slower than the timeout that it serves.
         let period = scope.base.world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max()?.min(wait);
@@ -31,11 +31,15 @@ impl PhaseTrials {
         let faults = schedule.injections.iter().map(|injection| (injection.fault.to_string(), injection.lasts));
         let known = self.repeated.entry(faults.collect()).or_default();
         // At another time, a second outage can follow the first: a rebalance then waits for the ISR of its coordinator's partition.
-        if 2 * wait + period <= scope.promise.time_limit()? || wait <= *known + 2 * step {
+        // A second attempt to connect takes twice as long as the first.
+        if 3 * wait + period <= scope.promise.time_limit()? || wait <= *known + 2 * step {
             return None;
         }
         *known = wait;
-        let mut delayed = (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, ..schedule.clone() });
+        // A client's timeout for connecting has jitter, and so it may try the failed broker once more before that is fenced.
+        let with_seed = |count: Micros| [Command::Reseed(count as u64)].into_iter().chain(schedule.meanwhile.clone()).collect();
+        let mut delayed =
+            (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, meanwhile: with_seed(count), ..schedule.clone() });
         delayed.find(|schedule| schedule.breaks(scope))
     }
 

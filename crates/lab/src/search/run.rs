@@ -17,6 +17,7 @@ use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use crate::world::apply::Refusal;
+use crate::world::cluster::ZK_BROKER_LOAD_DELAY;
 use crate::world::command::{Command, Promise, RequestSelector, When};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use crate::world::trace::TraceEntry;
@@ -322,7 +323,7 @@ impl SearchRun {
     }
 
     /// If `command` starts a broker that is still shutting down, or whose session ZooKeeper still holds, returns a command that starts it
-    /// once that is over. A service manager would repeat the start until then.
+    /// as early as that can succeed. A service manager would repeat the start until then.
     fn postponed_start(&self, command: &Command) -> Option<Command> {
         let Command::Start { node, .. } = command else { return None };
         let id: i32 = node.to_string().parse().ok()?;
@@ -332,7 +333,7 @@ impl SearchRun {
         }
         let sessions = self.world.zookeeper.iter().flat_map(|zookeeper| &zookeeper.sessions);
         let expires_at = sessions.filter(|session| session.client.0 == id).map(|session| session.expires_at).max()?;
-        let delay = (expires_at - self.world.now) / MILLISECOND * MILLISECOND;
+        let delay = ((expires_at - ZK_BROKER_LOAD_DELAY - self.world.now) / MILLISECOND + 1) * MILLISECOND;
         (delay > 0 && !self.world.is_up(NodeId(id))).then(|| Command::After { delay, command: Rc::new(command.clone()) })
     }
 

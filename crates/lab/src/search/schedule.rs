@@ -127,7 +127,8 @@ impl Schedule {
     pub(super) fn simpler(&self, scope: &Scope) -> Vec<Schedule> {
         let mut simpler = Vec::new();
         simpler.extend((0..self.injections.len()).map(|at| self.changed(|schedule| _ = schedule.injections.remove(at))));
-        let sends = (0..self.meanwhile.len()).filter(|at| send_of(&self.meanwhile[*at]).is_some());
+        let is_optional = |command: &Command| send_of(command).is_some() || matches!(command, Command::Reseed(_));
+        let sends = (0..self.meanwhile.len()).filter(|at| is_optional(&self.meanwhile[*at]));
         simpler.extend(sends.map(|at| self.changed(|schedule| _ = schedule.meanwhile.remove(at))));
         for (at, injection) in self.injections.iter().enumerate() {
             let shorter = scope.durations.iter().filter(|lasts| **lasts < injection.lasts);

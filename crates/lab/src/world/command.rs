@@ -543,6 +543,8 @@ pub enum Command {
     Promise(Promise),
     /// Applies an input from an external client.
     Outside(Outside),
+    /// Gives the network and the running nodes other random numbers from now on.
+    Reseed(u64),
 }
 
 impl fmt::Display for Promise {
@@ -712,6 +714,7 @@ impl fmt::Display for Command {
                 write_option(f, "nth", &Some(nth).filter(|nth| **nth > 1))
             }
             Command::Wait { duration } => write!(f, "wait {}", DisplayDuration(*duration)),
+            Command::Reseed(number) => write!(f, "reseed {number}"),
             Command::WaitOn(None) => f.write_str("wait on"),
             Command::WaitOn(Some(occurrence)) => write!(f, "wait on {occurrence}"),
             Command::Describe(what) => what.fmt(f),

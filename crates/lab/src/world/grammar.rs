@@ -106,6 +106,7 @@ pub const COMMANDS: &[(&str, &[&str])] = &[
     ),
     ("delay", &["request 2s p1 broker-1", "response 500ms c1 broker-1"]),
     ("lose", &["response p1 broker-1", "request p1 broker-1 nth=2"]),
+    ("reseed", &["7"]),
     ("wait", &["12s", "on LeaderElected orders-0", "on"]),
     ("describe", &["topic orders", "log orders-0", "group g", "brokers", "quorum", "records", "records all"]),
     (
@@ -773,6 +774,7 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
         }
         "on" => on::parse_on(line)?,
         "delay" | "lose" => on::parse_request_fault(word, request, line)?,
+        "reseed" => Command::Reseed(line.next(ExpectedSyntax::Number(0, i64::MAX))?.number(0, i64::MAX)? as u64),
         "wait" => match line.next_if(|word| word.text == "on") {
             Some(_) => Command::WaitOn(on::parse_wait_trigger(line)?),
             None => Command::Wait { duration: line.next(ExpectedSyntax::Duration)?.duration()? },

@@ -308,7 +308,7 @@ impl World {
         self.cluster.idle_to(at);
     }
 
-    /// Reseeds the randomness of message latencies, so that the run continues with different timing.
+    /// Reseeds the randomness of message latencies and of the running nodes, so that the run continues with different timing.
     pub(crate) fn reseed(&mut self, number: u64) {
         self.cluster.reseed(number);
     }

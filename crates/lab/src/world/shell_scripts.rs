@@ -145,7 +145,7 @@ impl ShellScripts {
     fn write(&mut self, command: &Command) -> Option<ExportNote> {
         Some(match command {
             Command::Wait { .. } | Command::WaitOn(_) | Command::Await { .. } | Command::Read { .. } => return None,
-            Command::World(_) | Command::Outside(_) => return None,
+            Command::World(_) | Command::Outside(_) | Command::Reseed(_) => return None,
             Command::Producer { producer, configs } => {
                 self.producers.retain(|(name, _)| name != producer);
                 self.producers.push((producer.clone(), configs.clone()));

@@ -510,7 +510,10 @@ impl<Q, A> Network<Q, A> {
         let Some(c) = self.connections.get_mut(&id) else { return };
         c.state = ConnectionPhase::Opening;
         let failures = self.failures.get(&c.key()).map_or(0, |(n, _)| *n);
-        let set_up = (SETUP_TIMEOUT << failures.min(2)).min(MAX_SETUP_TIMEOUT);
+        // The jitter of ±20 % decides whether a client gives up before a broker is fenced (`ClusterConnectionStates`). It is drawn from a
+        // copy, so that it does not shift the latencies of all later messages.
+        let term = (SETUP_TIMEOUT << failures.min(2)).min(MAX_SETUP_TIMEOUT);
+        let set_up = (term * 4 / 5 + rng.clone().up_to(term * 2 / 5)).min(MAX_SETUP_TIMEOUT);
         self.wire.schedule.push((now + set_up, NetworkEvent::SetupTimeout(id)));
         self.wire.send(now, rng, c, ConnectionEnd::Client, FlightBody::Open);
     }

@@ -303,6 +303,10 @@ impl Cluster {
                 }
                 Ok(None)
             }
+            Command::Reseed(number) => {
+                self.reseed(*number);
+                Ok(None)
+            }
             Command::Wait { duration } => Ok(Some(PendingCommand::Wait { until: self.now + *duration })),
             Command::Fault { fault, call: Some(call) } => self.inject_in_flight(*fault, call).map(|()| None),
             // `World` handles these commands itself.

@@ -45,6 +45,7 @@ pub use fault::MessageFaultCommands;
 use metadata_loss::CommittedMetadata;
 use node::NodeKind;
 pub use outside::{OutsideFailure, OutsideNode, OutsideReply, OutsideWrite, OutsideWriteResult};
+pub(crate) use process::ZK_BROKER_LOAD_DELAY;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -224,6 +225,9 @@ impl Cluster {
 
     pub(super) fn reseed(&mut self, number: u64) {
         self.network_rng = Rng::stream(self.seed ^ number, "other network");
+        for (_, process) in self.processes.iter_mut() {
+            process.rng = Rng::stream(self.network_rng.next_u64(), "process");
+        }
     }
 
     /// Looks up a client's node id by the client's name.

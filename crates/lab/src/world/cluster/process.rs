@@ -21,7 +21,7 @@ pub(super) const BROKER_START_TIMEOUT: Micros = 20 * SECOND;
 const CONTROLLER_START_DELAY: Micros = 5 * SECOND;
 /// How long a restarted broker loads before it registers with ZooKeeper. Five seconds after an election, the controller moves leadership
 /// back to preferred replicas. This delay keeps a quickly restarted broker from registering before that move.
-const ZK_BROKER_LOAD_DELAY: Micros = 3 * SECOND;
+pub(crate) const ZK_BROKER_LOAD_DELAY: Micros = 3 * SECOND;
 
 impl Cluster {
     /// The node that stands for a node's process: the broker if `node` is the controller of a combined node, and otherwise `node` itself.
