@@ -286,7 +286,9 @@ impl Producer {
             self.identity.close_gap(&partition, base_sequence, records, &mut self.accumulator);
         }
         self.on_batch_failure(error, out);
-        self.complete_with_error(now, id, batch_exception(error), renumber && self.transactions.is_none(), out);
+        // An earlier batch that used up its retries has left a gap, which only a new epoch closes (`TransactionManager.handleFailedBatch`).
+        let has_gap = renumber || error == ErrorCode::OutOfOrderSequenceNumber;
+        self.complete_with_error(now, id, batch_exception(error), has_gap && self.transactions.is_none(), out);
     }
 
     /// Drops a batch of a transaction that has failed or is aborted.
