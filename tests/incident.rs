@@ -382,11 +382,11 @@ fn a_leader_with_a_new_disk_has_lost_its_records() {
     let register =
         |process, disk| register_broker_record(1, process).replace("\"rack\"", &format!("\"logDirs\":[{}],\"rack\"", directory(disk)));
     let partition = PARTITION.replace("\"isr\":[1,2]", &format!("\"directories\":[{},{}],\"isr\":[1]", directory('Q'), directory('w')));
-    let risk_after_return_with = |disk| {
+    let risk_after_return_with = |disk, partition: &str| {
         let incident = dump(&[
             (0, &register('Q', 'Q')),
             (0, TOPIC),
-            (0, &partition),
+            (0, partition),
             (60, &fence_broker_record(1, 'Q', 1)),
             (60, &partition_change_record(r#""leader":-1"#)),
             (90, &register('g', disk)),
@@ -394,8 +394,10 @@ fn a_leader_with_a_new_disk_has_lost_its_records() {
         ]);
         IncidentReport::new(&incident.expect("a log")).elections[0].risk
     };
-    assert_eq!(risk_after_return_with('g'), ElectionRisk::NewDisk);
-    assert_eq!(risk_after_return_with('Q'), ElectionRisk::Crashed);
+    for partition in [partition, PARTITION.replace("\"isr\":[1,2]", "\"isr\":[1]")] {
+        assert_eq!(risk_after_return_with('g', &partition), ElectionRisk::NewDisk);
+        assert_eq!(risk_after_return_with('Q', &partition), ElectionRisk::Crashed);
+    }
 }
 
 #[test]

@@ -346,11 +346,16 @@ fn went_offline(past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -
 
 /// Whether the broker no longer has the log directory that held its replica when the partition went offline.
 fn has_lost_directory(incident: &Incident, broker: i32, past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -> bool {
-    let held_in =
-        went_offline(past, moment).and_then(|(_, state)| state.directories.get(state.replicas.iter().position(|id| *id == broker)?));
-    let (Some(directory), Some(now)) = (held_in, incident.broker(broker, moment + 1)) else { return false };
-    let mut registrations = incident.brokers.get(&broker).into_iter().flat_map(StateHistory::iter).filter_map(|(_, state)| state.as_ref());
-    !now.directories.contains(directory) && registrations.any(|earlier| earlier.directories.contains(directory))
+    let (Some((offline, state)), Some(now)) = (went_offline(past, moment), incident.broker(broker, moment + 1)) else { return false };
+    let registrations = || incident.brokers.get(&broker).into_iter().flat_map(StateHistory::iter).filter_map(|(_, state)| state.as_ref());
+    let held_in = state.replicas.iter().position(|id| *id == broker).and_then(|at| state.directories.get(at));
+    // A partition from before Kafka 3.7 may name no directory. Its replica is gone if all directories are.
+    match held_in.filter(|directory| registrations().any(|earlier| earlier.directories.contains(directory))) {
+        Some(directory) => !now.directories.contains(directory),
+        None => incident.broker(broker, offline).is_some_and(|then| {
+            !then.directories.is_empty() && !now.directories.is_empty() && !then.directories.iter().any(|one| now.directories.contains(one))
+        }),
+    }
 }
 
 /// Whether the broker has restarted without a controlled shutdown since the partition went offline.
