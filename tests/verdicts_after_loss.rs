@@ -116,3 +116,11 @@ fn a_commit_counts_once_whenever_the_group_coordinator_dies() {
         assert_eq!(assert_verdict(&scenario, "effect-once", (Kept, None)), 1, "{delay}");
     }
 }
+
+#[test]
+fn a_record_before_the_window_of_by_duration_is_not_late() {
+    // Why: the consumer gets no position in such a partition, as on Kafka 4.4.0, and the old record was counted as waiting for it.
+    let scenario = "cluster brokers=1 · topic o partitions=2 · producer p · produce p o partition=1 value=old · wait 60s \
+        · produce p o partition=0 value=new · consumer c topics=o group=g auto.offset.reset=by_duration:PT30S · wait 60s";
+    assert_verdict(scenario, "read-within 30s", (NotTested, Some(Finding::PendingReads)));
+}

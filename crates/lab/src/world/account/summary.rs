@@ -4,6 +4,7 @@ use super::finding::{Finding, WorstCase};
 use super::reads::{ReaderProgress, is_independent};
 use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWait, Coverage, Note, ReportedClient};
 use super::{ClientAccounting, PartitionAccount, Tallies};
+use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::group::state::GroupState;
@@ -140,7 +141,14 @@ impl ClientAccounting {
                     let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
                     tallies.findings.add(Finding::PendingReads, 1, Some(case));
                 }
-                let Some(since) = waits_since else { continue };
+                // A consumer without a position may be meant to leave out the records from before its start.
+                let unplaced = node.and_then(|node| world.consumer(node)).filter(|_| reader.next.is_none() && reader.committed == 0);
+                let reset = unplaced.map(|consumer| consumer.client.config().auto_offset_reset);
+                let wait = match matches!(reset, Some(OffsetReset::Latest | OffsetReset::ByDuration(_))) {
+                    true => waits_since.zip(of.history.first_stored_after(reader.since)).map(|(since, (at, new))| (at, since.max(new.at))),
+                    false => waits_since.map(|since| (offset, since)),
+                };
+                let Some((offset, since)) = wait else { continue };
                 let now = ended_at.unwrap_or(now).min(now).max(since);
                 tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());
                 if let Some(stored) = of.history.stored_by(offset).filter(|_| is_independent) {
