@@ -54,3 +54,10 @@ fn a_wait_is_repeated_with_other_random_numbers() {
     let scenario = "cluster brokers=3 controllers=3 seed=2\ntopic o replicas=3,1,2\nproducer p1 request.timeout.ms=5000\nwait 20s\n";
     assert_eq!(outcome(scenario, Promise::WriteWithin(25 * SECOND), FaultKind::Isolate, "3"), SearchOutcome::Broken);
 }
+
+#[test]
+fn a_paused_producer_is_named_and_gets_no_traffic() {
+    // Why: the search refused to start, and blamed an option that the user had not given.
+    let report = search(spec(&format!("{TWO_PAIRS}producer q\npause q\n"), &[FaultKind::Kill], 1));
+    assert_eq!(report.left_out.stopped_producers, ["q"]);
+}

@@ -400,7 +400,7 @@ impl FaultSearch {
             }
             (SearchOutcome::Kept, Some(wait)) => {
                 let schedule = schedule(self);
-                self.phase_trials.find_delay(&self.scope, schedule, wait)
+                phases::find_jitter(&self.scope, &schedule, wait).or_else(|| self.phase_trials.find_delay(&self.scope, schedule, wait))
             }
             _ => None,
         };

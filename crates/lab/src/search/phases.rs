@@ -1,15 +1,20 @@
 //! Repeats a run at later times if its verdict depends on timers. How long an outage lasts depends on where it falls between two periodic
 //! checks, such as heartbeats, and who wins an election depends on random timeouts.
 
-use super::fault::FaultDuration;
+use super::fault::{FaultDuration, FaultKind};
 use super::schedule::Schedule;
 use super::scope::Scope;
-use crate::sim::{MILLISECOND, Micros};
+use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::command::{Command, When};
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 /// The number of times within one period at which a run is tried.
 const TIMES_PER_PERIOD: Micros = 30;
+/// The shortest timeout of an attempt to connect: `socket.connection.setup.timeout.ms` less its jitter.
+const MIN_CONNECT_TIMEOUT: Micros = 8 * SECOND;
+/// How often a run in which a client may have met that timeout is repeated. Neighbouring cases add their own repetitions.
+const JITTER_TRIALS: u64 = 2;
 /// Controllers with empty disks win about one election in twenty against the one that still has the metadata.
 const ELECTION_TRIALS: usize = 200;
 const ELECTION_TRIAL_INTERVAL: Micros = 10 * MILLISECOND;
@@ -59,4 +64,22 @@ impl PhaseTrials {
         });
         variants.find(|variant| variant.breaks(scope))
     }
+}
+
+/// Returns the schedule of a single fault with other random numbers from the fault on, if it then breaks the promise. Its longest wait is
+/// `wait`. A client that can't connect gives up after a random time, and what it finds then can also make a transaction fail.
+pub(super) fn find_jitter(scope: &Scope, schedule: &Schedule, wait: Micros) -> Option<Schedule> {
+    let [injection] = &schedule.injections[..] else { return None };
+    let answers_connections = matches!(injection.fault.kind, FaultKind::Slow | FaultKind::Stop | FaultKind::Pause | FaultKind::Kill);
+    if answers_connections || wait < MIN_CONNECT_TIMEOUT || scope.promise.time_limit().is_none() {
+        return None;
+    }
+    let delay = ((injection.when.at - schedule.begin) / MILLISECOND + 1) * MILLISECOND;
+    let first = (delay + injection.lasts.finite().unwrap_or(0)) as u64 / MILLISECOND as u64 * JITTER_TRIALS;
+    let with_seed = |number| {
+        let mut variant = schedule.clone();
+        variant.meanwhile.push(Command::After { delay, command: Rc::new(Command::Reseed(number)) });
+        variant
+    };
+    (first..first + JITTER_TRIALS).map(with_seed).find(|variant| variant.breaks(scope))
 }

@@ -85,7 +85,7 @@ impl Scope {
             brokers: nodes.iter().filter(|node| !matters(node)).count(),
             topics: traffic::idle_topics(&trial.world, &spec.meanwhile),
             partitions: unwritten.iter().map(ToString::to_string).collect(),
-            stopped_producers: world.producers().filter(|(node, _)| !world.is_up(**node)).map(|(_, of)| of.name.to_string()).collect(),
+            stopped_producers: world.producers().filter(|(node, _)| !world.is_running(node.0)).map(|(_, of)| of.name.to_string()).collect(),
         };
         let timeouts = durations::timeouts(&trial.world);
         if spec.lasts.is_empty() {

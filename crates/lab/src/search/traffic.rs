@@ -121,7 +121,7 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
     let transactional = transactional_producers(world).into_iter().filter_map(|name| world.client(&name));
     let transactions =
         transactional.map(|node| target_classes(world, classifier, node, topic, promise).len().min(MAX_PARTITIONS_PER_PRODUCER)).max();
-    for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
+    for (node, producer) in world.producers().filter(|(node, _)| world.is_running(node.0)) {
         let is_transactional = producer.client.config().transactional_id.is_some();
         // The transactional id is part of this, because it selects the coordinator.
         let settings: BTreeSet<_> = producer.configs.iter().filter(|(name, _)| &**name != "client.id").collect();

@@ -39,7 +39,7 @@ impl Cluster {
         self.brokers.keys().copied().filter(move |id| registered.is_none_or(|image| image.brokers.contains_key(id)))
     }
 
-    /// Whether a broker or a controller is up and not paused.
+    /// Whether a node is up and not paused.
     pub(crate) fn is_running(&self, id: i32) -> bool {
         self.is_up(NodeId(id)) && !self.is_paused(NodeId(id))
     }
