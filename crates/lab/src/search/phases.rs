@@ -28,7 +28,8 @@ pub(super) struct PhaseTrials {
 }
 
 impl PhaseTrials {
-    /// Returns the schedule with a delay and random numbers with which it breaks the promise, if there is one. Without a delay, its longest wait is `wait`.
+    /// Returns the schedule with a delay and random numbers with which it breaks the promise, if there is one. Without a delay, its
+    /// longest wait is `wait`.
     pub(super) fn find_delay(&mut self, scope: &Scope, schedule: Schedule, wait: Micros) -> Option<Schedule> {
         // The slowest check runs every half of `replica.lag.time.max.ms`, and no check is slower than the timeout that it serves.
         let period = scope.base.world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max()?.min(wait);
