@@ -31,7 +31,7 @@ impl Retries {
             Fact::RecordFailed { error, .. } => {
                 let Some(config) = config() else { return };
                 self.has_failure = true;
-                // After a refusal, the producer sends the batches in flight again with a new epoch (`TransactionManager.handleFailedBatch`).
+                // After a refusal, the batches in flight are sent again with a new epoch (`TransactionManager.handleFailedBatch`).
                 self.can_duplicate |= config.idempotence && self.has_retry && *error != Exception::TimedOut;
             }
             Fact::RecordAcknowledged { .. } => self.has_ack_after_failure |= self.has_failure,

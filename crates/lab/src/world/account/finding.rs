@@ -69,7 +69,7 @@ pub enum Finding {
     EqualContents,
     /// The contents of an external client's records were not recorded.
     UnknownContents,
-    /// The same in a compacted partition whose leader has changed. The new leader may have missed a tombstone or an abort marker.
+    /// A compacted partition has records whose keys were not recorded, and a new leader, which may have missed a tombstone or a marker.
     UnknownKeys,
     /// Requests failed, and the records do not show whether a retry changed their order.
     UncertainOrder,

@@ -141,7 +141,7 @@ impl ClientAccounting {
                     let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
                     tallies.findings.add(Finding::PendingReads, 1, Some(case));
                 }
-                // A consumer without a position may be meant to leave out the records from before its start.
+                // With `latest` or `by_duration`, the first position may lie after records that were stored before the consumer started.
                 let unplaced = node.and_then(|node| world.consumer(node)).filter(|_| reader.next.is_none() && reader.committed == 0);
                 let reset = unplaced.map(|consumer| consumer.client.config().auto_offset_reset);
                 let wait = match matches!(reset, Some(OffsetReset::Latest | OffsetReset::ByDuration(_))) {
