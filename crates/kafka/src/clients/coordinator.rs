@@ -1,6 +1,6 @@
 //! Finds the coordinator of a client's group (`CoordinatorRequestManager`).
 
-use super::metadata::{ClientConfig, ClientMetadata, backoff};
+use super::metadata::{ClientConfig, ClientMetadata};
 use crate::effect::{CallId, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::protocol::Request;
@@ -59,7 +59,7 @@ impl CoordinatorLookup {
                 Some(Ok(NodeId(*broker)))
             }
             failed => {
-                self.retry_at = now + backoff(config.retry_backoff, config.retry_backoff_max, self.attempts, out.rng);
+                self.retry_at = now + out.rng.backoff(config.retry_backoff, config.retry_backoff_max, self.attempts);
                 self.attempts += 1;
                 match failed {
                     Some(GroupResponse::FindCoordinator { error, .. }) if !error.is_retriable() => Some(Err(*error)),

@@ -50,13 +50,6 @@ impl ClientConfig {
     }
 }
 
-/// Returns `base`·2^`attempts` with ±20 % jitter, capped at `max` (ExponentialBackoff).
-pub(crate) fn backoff(base: Micros, max: Micros, attempts: u32, rng: &mut Rng) -> Micros {
-    let term = base.saturating_mul(1 << attempts.min(30)).min(max);
-    let spread = term / 5;
-    (term - spread + rng.up_to(2 * spread)).min(max)
-}
-
 /// A topic's entry in the client's metadata cache.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct CachedTopic {
@@ -385,14 +378,14 @@ impl ClientMetadata {
                 let same = before.0 == self.brokers && before.1 == self.topics;
                 self.equivalent_responses = if same { self.equivalent_responses + 1 } else { 0 };
                 let wait =
-                    backoff(self.config.retry_backoff, self.config.retry_backoff_max, self.equivalent_responses.saturating_sub(1), out.rng);
+                    out.rng.backoff(self.config.retry_backoff, self.config.retry_backoff_max, self.equivalent_responses.saturating_sub(1));
                 self.retry_at = if self.tracked_topics_changed { 0 } else { now + wait };
                 self.version += 1;
                 MetadataEvent::Updated
             }
             _ => {
                 self.update_requested = true;
-                let wait = backoff(self.config.retry_backoff, self.config.retry_backoff_max, self.attempts, out.rng);
+                let wait = out.rng.backoff(self.config.retry_backoff, self.config.retry_backoff_max, self.attempts);
                 self.attempts += 1;
                 self.retry_at = now + wait;
                 MetadataEvent::Failed

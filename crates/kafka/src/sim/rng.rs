@@ -44,6 +44,13 @@ impl Rng {
         if span <= 0 { 0 } else { self.below(span as u64 + 1) as i64 }
     }
 
+    /// Returns the duration `base`·2^`attempts` with ±20 % jitter, capped at `max` (Kafka's `ExponentialBackoff`).
+    pub(crate) fn backoff(&mut self, base: i64, max: i64, attempts: u32) -> i64 {
+        let term = base.saturating_mul(1 << attempts.min(30)).min(max);
+        let spread = term / 5;
+        (term - spread + self.up_to(2 * spread)).min(max)
+    }
+
     /// A random duration in `0..=span`, skewed towards short ones: the median is about `span / 14`.
     pub fn skewed_up_to(&mut self, span: i64) -> i64 {
         (0..3).fold(span, |span, _| self.up_to(span))

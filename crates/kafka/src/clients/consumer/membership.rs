@@ -4,7 +4,6 @@ use super::assignor::{self, Assignor, Subscriber, sticky};
 use super::consumer_protocol::ConsumerProtocol;
 use super::{Consumer, ConsumerSubscription, FetchState, PartitionPosition};
 use crate::clients::coordinator::CoordinatorLookup;
-use crate::clients::metadata::backoff;
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
@@ -649,7 +648,7 @@ impl Consumer {
             | E::RequestTimedOut => {
                 head.attempts += 1;
                 let (base, max) = (self.config.client.retry_backoff, self.config.client.retry_backoff_max);
-                head.retry_at = now + backoff(base, max, head.attempts - 1, out.rng);
+                head.retry_at = now + out.rng.backoff(base, max, head.attempts - 1);
                 if purpose == CommitPurpose::Auto {
                     // Drop this commit. The next auto-commit replaces it with newer positions.
                     m.commit_at = head.retry_at;
@@ -730,7 +729,7 @@ impl Consumer {
         };
         if error != E::None {
             let (base, max) = (self.config.client.retry_backoff, self.config.client.retry_backoff_max);
-            m.fetch_offsets_at = now + backoff(base, max, m.fetch_attempts, out.rng);
+            m.fetch_offsets_at = now + out.rng.backoff(base, max, m.fetch_attempts);
             m.fetch_attempts += 1;
             let since = *m.fetch_offsets_since.get_or_insert(now);
             if m.consumer_protocol.is_some() && now - since >= self.config.api_timeout {

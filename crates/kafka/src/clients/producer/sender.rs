@@ -3,7 +3,6 @@
 use super::accumulator::{Accumulator, BatchId};
 use super::transaction::TransactionManager;
 use super::{InFlightProduce, Producer};
-use crate::clients::metadata::backoff;
 use crate::effect::{Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
@@ -76,7 +75,7 @@ impl Producer {
             }
             _ => {
                 let client = &self.config.client;
-                self.identity.retry_at = now + backoff(client.retry_backoff, client.retry_backoff_max, self.identity.attempts, out.rng);
+                self.identity.retry_at = now + out.rng.backoff(client.retry_backoff, client.retry_backoff_max, self.identity.attempts);
                 self.identity.attempts += 1;
             }
         }
@@ -257,7 +256,7 @@ impl Producer {
                 }
                 out.fact(Fact::BatchRetried { partition: partition.clone(), records: records as i32, error });
                 let client = &self.config.client;
-                let wait = backoff(client.retry_backoff, client.retry_backoff_max, attempts, out.rng);
+                let wait = out.rng.backoff(client.retry_backoff, client.retry_backoff_max, attempts);
                 if let Some(batch) = self.accumulator.get_mut(id) {
                     batch.attempts += 1;
                     batch.retry_at = now + wait;

@@ -512,8 +512,7 @@ impl<Q, A> Network<Q, A> {
         let failures = self.failures.get(&c.key()).map_or(0, |(n, _)| *n);
         // The jitter of ±20 % decides whether a client gives up before a broker is fenced (`ClusterConnectionStates`). It is drawn from a
         // copy, so that it does not shift the latencies of all later messages.
-        let term = (SETUP_TIMEOUT << failures.min(2)).min(MAX_SETUP_TIMEOUT);
-        let set_up = (term * 4 / 5 + rng.clone().up_to(term * 2 / 5)).min(MAX_SETUP_TIMEOUT);
+        let set_up = rng.clone().backoff(SETUP_TIMEOUT, MAX_SETUP_TIMEOUT, failures);
         self.wire.schedule.push((now + set_up, NetworkEvent::SetupTimeout(id)));
         self.wire.send(now, rng, c, ConnectionEnd::Client, FlightBody::Open);
     }
