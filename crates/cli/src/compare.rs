@@ -97,16 +97,16 @@ fn alternatives(lab: &Lab, scenario: &str, out: &mut impl Write) -> io::Result<u
     Ok(EXIT_SUCCESS)
 }
 
-/// Warns of the changes that only seem to help, because a twin's commands come at the times of the original run.
+/// Warns of the changes that only seem harmless, because a twin's commands come at the times of the original run.
 fn print_harm_in_scenario<'a>(
     scenario: &str,
     compared: impl IntoIterator<Item = (&'a Change, &'a Comparison)>,
     out: &mut impl Write,
 ) -> io::Result<()> {
     let mut heading =
-        Some("\nBut if the change is written into the scenario, where each command waits for the previous one, there is still harm:");
-    for (change, Comparison { metrics: [original, twin], .. }) in compared {
-        let changed = original.has_harm_beyond(twin).then(|| Player::open(&change.apply_to_scenario(scenario)?).ok()).flatten();
+        Some("\nBut if the change is written into the scenario, where each command waits for the previous one, there is harm:");
+    for (change, Comparison { metrics: [_, twin], .. }) in compared {
+        let changed = change.apply_to_scenario(scenario).and_then(|changed| Player::open(&changed).ok());
         let Some(metrics) = changed.map(|player| *RunDigest::from_run(&player.lab).metrics()) else { continue };
         if metrics.has_harm_beyond(twin) {
             heading.take().map_or(Ok(()), |heading| writeln!(out, "{heading}"))?;

@@ -44,7 +44,7 @@ fn compare_warns_of_a_change_that_helps_only_by_its_timing() {
     // Why: a ZooKeeper cluster starts more slowly, so the twin's faults came before its write. That looked like a cure.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2\nproducer p acks=1\ncut 1 2\nproduce p t value=a\nkill 1\nwait 30s\nheal\nstart 1\nwait 30s\n";
     let (_, said) = run("compare", scenario);
-    let (_, warnings) = said.split_once("there is still harm:").unwrap();
+    let (_, warnings) = said.split_once("there is harm:").unwrap();
     assert!(warnings.contains("profile=3.9-zk: acknowledged 1, lost after ack 1"), "{said}");
     assert!(!warnings.contains("without cut 1 2"), "{said}");
 }
