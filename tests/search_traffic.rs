@@ -1,11 +1,13 @@
 //! Tests that the search's own traffic reaches every partition, and every state of a group, in which a promise can break.
 
-use crate::search_verdicts::{search, spec};
+use crate::search_verdicts::{remedies, remedy, search, spec};
 use kafka_playground::search::evidence::SearchOutcome;
-use kafka_playground::search::fault::{FaultKind, NodeSelector};
+use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::command::Promise;
+use kafka_playground::text::Lang;
+use kafka_playground::text::search::{describe_late_writes, describe_no_violation, describe_remedy_cost, describe_remedy_result};
+use kafka_playground::world::command::{Command, Promise};
 
 const TWO_PAIRS: &str = "cluster brokers=4\ntopic t replicas=1,2/3,4\nproducer p\nwait 1s\n";
 
@@ -60,4 +62,61 @@ fn a_paused_producer_is_named_and_gets_no_traffic() {
     // Why: the search refused to start, and blamed an option that the user had not given.
     let report = search(spec(&format!("{TWO_PAIRS}producer q\npause q\n"), &[FaultKind::Kill], 1));
     assert_eq!(report.left_out.stopped_producers, ["q"]);
+}
+
+#[test]
+fn a_partition_that_stays_without_a_leader_is_no_all_clear() {
+    // Why: no fault can lose a record that was never acknowledged, so the other partition alone would give "No loss found".
+    let report = search(spec(&format!("{TWO_PAIRS}kill 3\nkill 4\nwait 15s\n"), &[FaultKind::Kill], 1));
+    assert!(describe_no_violation(Lang::En, &report).contains("no record was acknowledged in t-1"), "{:?}", report.outcome());
+}
+
+#[test]
+fn later_writes_are_claimed_only_if_they_were_tried() {
+    // Why: they were listed although a transaction that never ends had left no room for them.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p transactional.id=p\nproducer q\n";
+    let late_writes = |lines: &[&str]| {
+        let meanwhile = lines.iter().map(|line| Command::parse(line).expect("a command")).collect();
+        let search_spec = SearchSpec { promise: Promise::StoredOnce, meanwhile, ..spec(scenario, &[FaultKind::Kill], 0) };
+        describe_late_writes(Lang::En, &search(search_spec))
+    };
+    assert!(late_writes(&["send q t partition=0 value=a"]).is_some());
+    assert!(late_writes(&["send q t partition=0 value=a", "begin p"]).is_none());
+}
+
+#[test]
+fn a_wait_that_the_scenario_causes_is_not_blamed_on_a_fault() {
+    // Why: the run without faults ended before the limit, so the restart of an unrelated broker seemed to break the promise.
+    let cluster = "cluster brokers=3\ntopic a replicas=1,2,3\ntopic b replicas=3\nproducer p\nproduce p a value=1\n";
+    let consumers = "consumer c topics=a group=g\nconsumer d topics=a group=h\nwait 8s\nkill d\n";
+    for (lines, promise) in [("kill 3\nwait 20s\n", Promise::OnlineWithin(120 * SECOND)), (consumers, Promise::ReadWithin(120 * SECOND))] {
+        let report = search(SearchSpec { promise, ..spec(&format!("{cluster}{lines}"), &[FaultKind::Stop], 1) });
+        assert_eq!(report.found.map(|found| found.steps), Some(Vec::new()), "{lines}");
+    }
+}
+
+#[test]
+fn an_all_clear_for_a_time_limit_gives_the_longest_wait() {
+    // Why: the times of the faults are a sample, so an operator needs to see how close the search came to the limit.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nwait 8s\n";
+    let within = |seconds| {
+        let lasts = vec![FaultDuration::For(15 * SECOND)];
+        search(SearchSpec { promise: Promise::OnlineWithin(seconds * SECOND), lasts, ..spec(scenario, &[FaultKind::Kill], 1) })
+    };
+    let kept = within(60);
+    assert!((8 * SECOND..12 * SECOND).contains(&kept.evidence.longest_wait), "a session lasts 9 s: {}", kept.evidence.longest_wait);
+    assert!(describe_no_violation(Lang::En, &kept).contains("The longest wait was"));
+    let all = remedies(&within(8));
+    let shorter_session = remedy(&all, "broker.session.timeout.ms=4000 broker.heartbeat.interval.ms=1000");
+    assert!(describe_remedy_result(Lang::En, shorter_session).contains("The longest wait was 4"), "{shorter_session:?}");
+}
+
+#[test]
+fn the_cost_of_a_remedy_includes_the_records_that_fail() {
+    // Why: without retries, a higher minimum ISR does not only delay writes.
+    let scenario = "cluster brokers=2\ntopic t replicas=1,2\nproducer p retries=0\nwait 8s\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::PowerLoss], 2) }));
+    assert!(describe_remedy_cost(Lang::En, remedy(&all, "min.insync.replicas=2")).contains("gives up on up to"));
+    assert!(!describe_remedy_cost(Lang::En, remedy(&all, "flush.messages=1")).contains("gives up"));
 }

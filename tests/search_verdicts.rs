@@ -37,13 +37,13 @@ fn headline(spec: SearchSpec) -> String {
     describe_no_violation(Lang::En, &search(spec))
 }
 
-fn remedies(report: &SearchReport) -> Vec<RemedyResult> {
+pub(crate) fn remedies(report: &SearchReport) -> Vec<RemedyResult> {
     let mut trials = RemedyTrials::new(report, Shard::ALL).expect("a search");
     while trials.advance(100_000) {}
     trials.results()
 }
 
-fn remedy<'a>(all: &'a [RemedyResult], setting: &str) -> &'a RemedyResult {
+pub(crate) fn remedy<'a>(all: &'a [RemedyResult], setting: &str) -> &'a RemedyResult {
     all.iter().find(|result| result.setting == setting).unwrap_or_else(|| panic!("{setting} is not among {all:#?}"))
 }
 

@@ -124,3 +124,39 @@ fn a_record_before_the_window_of_by_duration_is_not_late() {
         · produce p o partition=0 value=new · consumer c topics=o group=g auto.offset.reset=by_duration:PT30S · wait 60s";
     assert_verdict(scenario, "read-within 30s", (NotTested, Some(Finding::PendingReads)));
 }
+
+#[test]
+fn a_new_leader_of_a_compacted_partition_with_unknown_keys_is_in_doubt() {
+    // Why: without the keys, a tombstone that the new leader has missed would go unnoticed.
+    let mut server = TestServer::with("cluster brokers=3 seed=5 log.cleaner.backoff.ms=1000");
+    server.apply_line("config orders cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01");
+    server.apply_line("producer p");
+    server.run(SECOND);
+    server.connect(1, "app", 1);
+    server.request(1, 1, produce(-1, &[&format!("large={}", "x".repeat(600))]));
+    for _ in 0..5 {
+        server.apply_line("send p orders partition=0 key=a value=x");
+        server.run(5 * SECOND);
+    }
+    let doubts = |server: &TestServer| server.open_recording().review().report.findings.count(Finding::UnknownKeys);
+    assert_eq!(doubts(&server), 0);
+    server.apply_line("stop 1");
+    server.run(5 * SECOND);
+    assert_eq!(doubts(&server), 1);
+    assert!(!server.open_recording().review().has_passed());
+}
+
+#[test]
+fn a_report_names_the_partitions_that_end_without_a_leader() {
+    // Why: "All promises kept" did not mention that the only copy of the records is on a broker that is down.
+    let scenario = "cluster brokers=2 · topic t replicas=1 · producer p · produce p t value=a · kill 1 · wait 20s";
+    assert_says(&run(scenario), &["All promises kept", "At the end, clients could not reach a leader of t-0."]);
+}
+
+#[test]
+fn the_longest_wait_of_a_kept_promise_includes_commits() {
+    // Why: the search repeats a run at other times only if this wait is near the limit.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=p · promise write-within 10s \
+        · begin p · produce p t value=a · on EndTxn delay response 3s · commit p";
+    assert_says(&run(scenario), &["1 record acknowledged, each within 3"]);
+}

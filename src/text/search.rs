@@ -256,7 +256,16 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
             ". 단, 데이터를 파괴하는 전원 꺼짐과 디스크 유실은 시험하지 않음",
         ),
     };
-    format!("{found}{left_out}{}", if report.depends_on_timing() { format!(". {}", early_acks_warning(lang)) } else { String::new() })
+    let warning = timing_warning(lang, report.depends_on_timing(), report.evidence.longest_wait);
+    format!("{found}{left_out}{}", warning.map(|warning| format!(". {warning}")).unwrap_or_default())
+}
+
+/// Says how other timing could break a promise that a search has kept. `longest_wait` is 0 unless the promise is about a time.
+fn timing_warning(lang: Lang, has_early_acks: bool, longest_wait: Micros) -> Option<String> {
+    let (en, ko) =
+        ("The longest wait was %0; with other timing, it can be longer", "가장 긴 대기 시간은 %0이며, 타이밍이 다르면 더 길어질 수 있음");
+    let wait = (longest_wait > 0).then(|| say(lang, en, ko, &[Arg::Text(&format_duration_us(lang, longest_wait))]).text());
+    has_early_acks.then(|| early_acks_warning(lang).to_owned()).or(wait)
 }
 
 /// Warns that finding no loss with acks=1 says little.
@@ -484,7 +493,8 @@ pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
         (Some(SearchOutcome::Broken), _) => ("A new search breaks the promise with %1.", "재탐색에서는 %1에 조건이 깨집니다."),
         (Some(SearchOutcome::NotTested(_)), _) => ("A new search tests nothing: %2.", "재탐색으로는 시험되지 않습니다: %2."),
     };
-    let warning = if tried.depends_on_timing { format!(" {}.", early_acks_warning(lang)) } else { String::new() };
+    let longest_wait = if tried.search == Some(SearchOutcome::Kept) { tried.longest_wait } else { 0 };
+    let warning = timing_warning(lang, tried.depends_on_timing, longest_wait).map(|warning| format!(" {warning}.")).unwrap_or_default();
     format!("{replay} {}{warning}", say(lang, en, ko, &[Arg::Text(&cases), Arg::Text(&faults), Arg::Text(&reason)]).text())
 }
 
@@ -509,7 +519,13 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
         ),
         _ => ("Cost: a producer gets no ack for up to %0.", "대가: ack를 받지 못하는 최대 시간이 %0."),
     };
-    say(lang, en, ko, &[Arg::Text(&longer.join("; ")), Arg::Text(&tried.waits.len())]).text()
+    let waits = say(lang, en, ko, &[Arg::Text(&longer.join("; ")), Arg::Text(&tried.waits.len())]);
+    let (en, ko) = (
+        "At one record per second, a producer gives up on up to %0 more record|s.",
+        "1초에 레코드를 하나씩 보내면, 프로듀서가 포기하는 레코드가 최대 %0개 늘어납니다.",
+    );
+    let failed = tried.waits.iter().map(|waits| waits.more_failed).max().filter(|count| *count > 0);
+    Rich::join_sentences([waits].into_iter().chain(failed.map(|count| say(lang, en, ko, &[Arg::Text(&count)])))).text()
 }
 
 /// Warns that the verdict doesn't cover writes to these topics.

@@ -297,9 +297,11 @@ fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Writ
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
     writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, [lost.len(), count.runs]), describe_records_per_run(Lang::En, &count))?;
-    let idle = search::traffic::idle_topics(odds.base(), &[]);
+    let idle_topics = search::traffic::idle_topics(odds.base(), &[]).into_iter().map(|topic| format!("writes to {topic}"));
+    let idle_producers = odds.base().producers().filter(|(node, producer)| producer.rate.is_none() || !odds.base().is_up(**node));
+    let idle = Vec::from_iter(idle_topics.chain(idle_producers.map(|(_, of)| format!("writes of {}, which sends no stream", of.name))));
     if !idle.is_empty() {
-        writeln!(out, "Not tried: writes to {}.", idle.join(", "))?;
+        writeln!(out, "Not tried: {}.", idle.join("; "))?;
     }
     let Some((_, first)) = lost.first() else {
         if odds.base().producers().any(|(_, producer)| producer.rate.is_some() && producer.client.config().acks == 1) {

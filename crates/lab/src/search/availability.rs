@@ -3,7 +3,7 @@
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
-use super::traffic;
+use super::traffic::{self, after};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::{Command, Rate, SendSpec, When};
 use serde::{Deserialize, Serialize};
@@ -38,6 +38,8 @@ pub struct AckWaits {
     pub situation: Situation,
     pub without: Micros,
     pub with: Micros,
+    /// How many more records the producer gives up with the remedy than without it.
+    pub more_failed: u64,
 }
 
 impl AckWaits {
@@ -47,8 +49,16 @@ impl AckWaits {
     }
 }
 
-/// The longest wait for an ack of one producer that writes to one topic, in each situation that can occur.
-pub(super) type Measurement = Vec<(Situation, Micros)>;
+/// What a producer experienced in one situation.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Observation {
+    situation: Situation,
+    longest_wait: Micros,
+    failed: u64,
+}
+
+/// The observations of one producer that writes to one topic, in each situation that can occur.
+pub(super) type Measurement = Vec<Observation>;
 
 /// Measures the first few producers and topics of `traffic`. `found` gives the faults.
 pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -> Vec<Measurement> {
@@ -61,8 +71,9 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -
             Situation::FollowerDown | Situation::LeaderDown => vec![outage(base, send, situation == Situation::LeaderDown, found.begin)?],
         };
         let report = Schedule { meanwhile: steady_writes(traffic, producer, send), injections, ..found.clone() }.run(base)?.report();
-        let own = report.clients.iter().filter(|client| client.name == *producer);
-        Some((situation, own.filter_map(|client| Some(client.tally.longest_ack_wait.as_ref()?.duration())).max().unwrap_or(0)))
+        let own = || report.clients.iter().filter(|client| client.name == *producer).map(|client| &client.tally);
+        let longest_wait = own().filter_map(|tally| Some(tally.longest_ack_wait.as_ref()?.duration())).max().unwrap_or(0);
+        Some(Observation { situation, longest_wait, failed: own().map(|tally| tally.given_up).sum() })
     };
     let measure = |(producer, send)| Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, send)).collect();
     writes.take(MAX_MEASURED_WRITERS).map(measure).collect()
@@ -72,10 +83,15 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -
 /// partition may have no follower that could fail, so that situation is compared with the one without a fault.
 pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckWaits> {
     let pair = |situation, (without, with): (&Measurement, &Measurement)| {
-        let find = |waits: &Measurement| waits.iter().find(|(other, _)| *other == situation).copied();
-        Some(AckWaits { situation, without: find(without).or(without.first().copied()).map_or(0, |(_, wait)| wait), with: find(with)?.1 })
+        let find = |measurement: &Measurement| measurement.iter().find(|of| of.situation == situation).copied();
+        let (wait, failed) = find(without).or(without.first().copied()).map_or((0, 0), |of| (of.longest_wait, of.failed));
+        let with = find(with)?;
+        Some(AckWaits { situation, without: wait, with: with.longest_wait, more_failed: with.failed.saturating_sub(failed) })
     };
-    let worst = |situation| without.iter().zip(with).filter_map(|both| pair(situation, both)).max_by_key(|of| of.with - of.without);
+    let worst = |situation| {
+        let pairs = || without.iter().zip(with).filter_map(|both| pair(situation, both));
+        Some(AckWaits { more_failed: pairs().map(|of| of.more_failed).max()?, ..pairs().max_by_key(|of| of.with - of.without)? })
+    };
     Situation::ALL.into_iter().filter_map(worst).collect()
 }
 
@@ -92,7 +108,6 @@ fn outage(base: &SearchRun, send: &SendSpec, is_leader: bool, at: Micros) -> Opt
 fn steady_writes(traffic: &[Command], producer: &Rc<str>, send: &SendSpec) -> Vec<Command> {
     let mut commands = traffic.to_vec();
     let (producer, send) = (|| producer.clone(), || SendSpec { count: None, ..send.clone() });
-    let after = |delay, command| Command::After { delay, command: Rc::new(command) };
     if traffic.contains(&Command::Begin { producer: producer() }) {
         // A stream cannot begin and commit transactions.
         for delay in (1..OUTAGE_DURATION / WRITE_INTERVAL).map(|count| count * WRITE_INTERVAL) {

@@ -4,6 +4,7 @@ use super::run::SearchRun;
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::record::is_internal;
 use crate::lab::runner::ScenarioResult;
+use crate::sim::Micros;
 use crate::world::account::ClientStats;
 use crate::world::command::{Command, Promise};
 use crate::world::promise::{Outcome, PromiseVerdict};
@@ -139,6 +140,9 @@ pub struct Evidence {
     kept_runs: u64,
     /// The number of those that neither kept nor broke it, for example because a fault prevented every write.
     pub open_runs: u64,
+    /// For a promise about a time, the longest wait in any run that kept it.
+    #[serde(default)]
+    pub longest_wait: Micros,
     /// The faults of the first run that left the promise in doubt although all of them had ended.
     undecided: Option<Vec<String>>,
     /// Whether a run had a race between controllers with and without the metadata.
@@ -215,6 +219,7 @@ impl Evidence {
         if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && run.active.is_empty() {
             self.undecided.get_or_insert_with(|| fault_names(run));
         }
+        self.longest_wait = self.longest_wait.max(verdict.longest_wait());
         if run.injections.is_empty() {
             return;
         }
@@ -254,6 +259,7 @@ impl Evidence {
         self.undecided = self.undecided.take().or(other.undecided);
         self.near_miss = self.near_miss.take().or(other.near_miss);
         self.has_election_race |= other.has_election_race;
+        self.longest_wait = self.longest_wait.max(other.longest_wait);
         self.kept_runs += other.kept_runs;
         self.open_runs += other.open_runs;
         self.missing_without_ack = self.missing_without_ack.max(other.missing_without_ack);

@@ -35,7 +35,7 @@ pub mod what_if;
 use crate::lab::runner;
 use crate::sim::EPOCH;
 use crate::world::World;
-use crate::world::account::{ClientAccounting, Finding, WorstCase};
+use crate::world::account::{ClientAccounting, Finding};
 use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
@@ -187,8 +187,8 @@ impl FaultSearch {
             question,
             shares: vec![share],
             faults: scope.faults.iter().map(ToString::to_string).collect(),
-            late_writes: scope.faults.iter().map(|fault| scope.late_writes_after(fault)).max().unwrap_or_default().to_vec(),
-            has_streams: !scope.streams.is_empty(),
+            late_writes: BTreeSet::new(),
+            has_streams: false,
             left_out: scope.left_out.clone(),
             evidence,
             levels: vec![SearchLevel { faults: 0, cases: 1, tally: CaseTally::default(), is_done: false }],
@@ -318,7 +318,7 @@ impl FaultSearch {
             }
         };
         // Two runs can reach the same state although only one of them has broken the promise on the way.
-        let is_broken = !matches!(next, Move::Begin(..)) && is_broken(&scope, &branch.run);
+        let is_broken = !matches!(next, Move::Begin(..)) && branch.run.is_broken();
         let count = branch.run.injections.len();
         let key = hash((count, move_key, is_broken, outline::outline(&scope, &branch.run)));
         let fork = Fork { key, is_case: matches!(next, Move::Begin(..)) && count + 1 == level };
@@ -389,18 +389,14 @@ impl FaultSearch {
 
     /// Evaluates the promise for a run that is over, and keeps the run's schedule if it is the mildest that breaks the promise.
     fn judge(&mut self, run: &SearchRun, schedule: impl FnOnce(&FaultSearch) -> Schedule) -> bool {
-        let verdict = run.verdict(&self.scope.promise);
+        let verdict = run.verdict();
         self.report.evidence.on_verdict(run, &verdict);
-        let wait = verdict.worst.as_ref().map(WorstCase::duration).filter(|_| self.best.is_none() && !run.injections.is_empty());
-        let broken = match (SearchOutcome::of(&verdict), wait) {
-            (SearchOutcome::Broken, _) => Some(schedule(self)),
-            (SearchOutcome::Kept, _) if self.best.is_none() && run.has_election_race() => {
+        let broken = match verdict.outcome {
+            Outcome::Broken => Some(schedule(self)),
+            Outcome::Kept if self.best.is_none() && phases::may_depend_on_timers(run, &verdict) => {
                 let schedule = schedule(self);
-                self.phase_trials.find_lost_election(&self.scope, &schedule)
-            }
-            (SearchOutcome::Kept, Some(wait)) => {
-                let schedule = schedule(self);
-                phases::find_jitter(&self.scope, &schedule, wait).or_else(|| self.phase_trials.find_delay(&self.scope, schedule, wait))
+                let variants = self.phase_trials.variants(&self.scope, run, &verdict, &schedule);
+                variants.into_iter().find(|variant| self.judge_variant(variant))
             }
             _ => None,
         };
@@ -409,11 +405,25 @@ impl FaultSearch {
         is_broken
     }
 
+    /// Runs a variant of a run that kept the promise. Returns whether the variant breaks it.
+    fn judge_variant(&mut self, variant: &Schedule) -> bool {
+        let Some(run) = variant.run(&self.scope.base) else { return false };
+        let verdict = run.verdict();
+        self.report.evidence.on_verdict(&run, &verdict);
+        verdict.outcome == Outcome::Broken
+    }
+
     fn on_run_without_faults(&mut self, ActiveRun { run, instants, .. }: &ActiveRun) {
         self.report.evidence.on_run_without_faults(&self.scope.trial);
         self.first_faults = instants.iter().flat_map(|instants| instants.cases(&self.scope, run)).collect();
         let square = |case: &FaultAt| FirstFaultCase { fault: case.fault, at: case.when.at - EPOCH, tally: None };
         self.report.squares = self.first_faults.iter().map(square).collect();
+        for late_write in self.first_faults.iter().filter_map(|case| case.late_write) {
+            match late_write {
+                LateWrite::After(delay) => _ = self.report.late_writes.insert(delay),
+                LateWrite::Stream(_) => self.report.has_streams = true,
+            }
+        }
         let broken = u64::from(self.judge(run, |search| search.schedule_of(Vec::new())));
         self.add_to_level(CaseTally { run: 1, same: 0, broken, next: self.shard.range(self.first_faults.len()).len() as u64 });
         self.finish_level();
@@ -530,10 +540,6 @@ impl FaultSearch {
         let milder = Some(milder).filter(|milder| *milder != found).and_then(|milder| milder.to_reported_run(question, &scope.base));
         (self.report.found, self.report.milder) = (found.to_reported_run(question, &scope.base), milder);
     }
-}
-
-fn is_broken(scope: &Scope, run: &SearchRun) -> bool {
-    SearchOutcome::of(&run.verdict(&scope.promise)) == SearchOutcome::Broken
 }
 
 /// Parses a `promise` line.

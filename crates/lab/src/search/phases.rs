@@ -2,12 +2,14 @@
 //! checks, such as heartbeats, and who wins an election depends on random timeouts.
 
 use super::fault::{FaultDuration, FaultKind};
+use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
+use super::traffic::after;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::command::{Command, When};
+use crate::world::promise::PromiseVerdict;
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 
 /// The number of times within one period at which a run is tried.
 const TIMES_PER_PERIOD: Micros = 30;
@@ -27,60 +29,72 @@ pub(super) struct PhaseTrials {
     elections: BTreeSet<Vec<String>>,
 }
 
+/// Whether a run that kept its promise can have [variants](PhaseTrials::variants).
+pub(super) fn may_depend_on_timers(run: &SearchRun, verdict: &PromiseVerdict) -> bool {
+    run.has_election_race() || (verdict.longest_wait() > 0 && !run.injections.is_empty())
+}
+
 impl PhaseTrials {
-    /// Returns the schedule with a delay and random numbers with which it breaks the promise, if there is one. Without a delay, its
-    /// longest wait is `wait`.
-    pub(super) fn find_delay(&mut self, scope: &Scope, schedule: Schedule, wait: Micros) -> Option<Schedule> {
+    /// Returns the variants of a run that are worth trying although the run kept its promise. `schedule` is that of the run.
+    pub(super) fn variants(&mut self, scope: &Scope, run: &SearchRun, verdict: &PromiseVerdict, schedule: &Schedule) -> Vec<Schedule> {
+        if run.has_election_race() {
+            return self.other_elections(scope, schedule);
+        }
+        let wait = verdict.longest_wait();
+        [other_connect_timeouts(schedule, wait), self.later_times(scope, schedule, wait)].concat()
+    }
+
+    /// Returns the schedule at later times and with other random numbers, if its longest `wait` may then exceed the promised time.
+    fn later_times(&mut self, scope: &Scope, schedule: &Schedule, wait: Micros) -> Vec<Schedule> {
         // The slowest check runs every half of `replica.lag.time.max.ms`, and no check is slower than the timeout that it serves.
-        let period = scope.base.world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max()?.min(wait);
+        let period = scope.base.world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max().unwrap_or(0).min(wait);
         let step = period / TIMES_PER_PERIOD;
         let faults = schedule.injections.iter().map(|injection| (injection.fault.to_string(), injection.lasts));
         let known = self.repeated.entry(faults.collect()).or_default();
         // At another time, a second outage can follow the first: a rebalance then waits for the ISR of its coordinator's partition.
         // A second attempt to connect takes twice as long as the first.
-        if 3 * wait + period <= scope.promise.time_limit()? || wait <= *known + 2 * step {
-            return None;
+        if scope.promise.time_limit().is_none_or(|limit| 3 * wait + period <= limit) || wait <= *known + 2 * step {
+            return Vec::new();
         }
         *known = wait;
         // A client's timeout for connecting has jitter, and so it may try the failed broker once more before that is fenced.
-        let with_seed = |count: Micros| [Command::Reseed(count as u64)].into_iter().chain(schedule.meanwhile.clone()).collect();
-        let mut delayed =
-            (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, meanwhile: with_seed(count), ..schedule.clone() });
-        delayed.find(|schedule| schedule.breaks(scope))
+        (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, ..reseeded(schedule, 0, count as u64) }).collect()
     }
 
-    /// Returns a variant of the schedule in which the election of a controller breaks the promise, if there is one. The faults of the
-    /// variants come later, and last each of the scope's durations in turn.
-    pub(super) fn find_lost_election(&mut self, scope: &Scope, schedule: &Schedule) -> Option<Schedule> {
+    /// Returns variants in which the controllers may elect another leader. Their faults come later, and last each of the scope's durations
+    /// in turn.
+    fn other_elections(&mut self, scope: &Scope, schedule: &Schedule) -> Vec<Schedule> {
         if !self.elections.insert(schedule.injections.iter().map(|injection| injection.fault.to_string()).collect()) {
-            return None;
+            return Vec::new();
         }
         let durations = scope.durations.iter().filter(|lasts| lasts.finite().is_some()).cycle();
-        let mut variants = (1..).zip(durations).take(ELECTION_TRIALS).map(|(count, lasts)| {
+        let variants = (1..).zip(durations).take(ELECTION_TRIALS).map(|(count, lasts)| {
             let mut variant = schedule.clone();
             for injection in &mut variant.injections {
                 (injection.when, injection.lasts) = (When { at: injection.when.at + count * ELECTION_TRIAL_INTERVAL, steps: None }, *lasts);
             }
             variant
         });
-        variants.find(|variant| variant.breaks(scope))
+        variants.collect()
     }
 }
 
-/// Returns the schedule of a single fault with other random numbers from the fault on, if it then breaks the promise. Its longest wait is
-/// `wait`. A client that can't connect gives up after a random time, and what it finds then can also make a transaction fail.
-pub(super) fn find_jitter(scope: &Scope, schedule: &Schedule, wait: Micros) -> Option<Schedule> {
-    let [injection] = &schedule.injections[..] else { return None };
+/// Returns the schedule of a single fault with other random numbers from the fault on, if a client may have given up connecting during the
+/// longest `wait`. It does so after a random time, and what it finds then can also make a transaction fail.
+fn other_connect_timeouts(schedule: &Schedule, wait: Micros) -> Vec<Schedule> {
+    let [injection] = &schedule.injections[..] else { return Vec::new() };
     let answers_connections = matches!(injection.fault.kind, FaultKind::Slow | FaultKind::Stop | FaultKind::Pause | FaultKind::Kill);
-    if answers_connections || wait < MIN_CONNECT_TIMEOUT || scope.promise.time_limit().is_none() {
-        return None;
+    if answers_connections || wait < MIN_CONNECT_TIMEOUT {
+        return Vec::new();
     }
     let delay = ((injection.when.at - schedule.begin) / MILLISECOND + 1) * MILLISECOND;
     let first = (delay + injection.lasts.finite().unwrap_or(0)) as u64 / MILLISECOND as u64 * JITTER_TRIALS;
-    let with_seed = |number| {
-        let mut variant = schedule.clone();
-        variant.meanwhile.push(Command::After { delay, command: Rc::new(Command::Reseed(number)) });
-        variant
-    };
-    (first..first + JITTER_TRIALS).map(with_seed).find(|variant| variant.breaks(scope))
+    (first..first + JITTER_TRIALS).map(|number| reseeded(schedule, delay, number)).collect()
+}
+
+/// Returns the schedule with other random numbers from `delay` after the start of its traffic.
+fn reseeded(schedule: &Schedule, delay: Micros, number: u64) -> Schedule {
+    let mut variant = schedule.clone();
+    variant.meanwhile.insert(0, after(delay, Command::Reseed(number)));
+    variant
 }

@@ -6,6 +6,7 @@ use super::schedule::ReportedRun;
 use crate::sim::Micros;
 use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// A number of random runs so large that the search continues until the user stops it.
 pub const UNLIMITED_RANDOM_RUNS: usize = u32::MAX as usize;
@@ -166,7 +167,7 @@ pub struct SearchReport {
     pub faults: Vec<String>,
     /// How long after a fault the traffic is repeated, in further cases.
     #[serde(default)]
-    pub late_writes: Vec<Micros>,
+    pub late_writes: BTreeSet<Micros>,
     /// Whether each single fault is also tried with a steady stream.
     #[serde(default)]
     pub has_streams: bool,

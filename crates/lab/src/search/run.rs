@@ -15,7 +15,7 @@ use crate::kafka::protocol::Request;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
+use crate::world::account::{ClientAccounting, ClientImpactReport, Finding, ReportedClient};
 use crate::world::apply::Refusal;
 use crate::world::cluster::ZK_BROKER_LOAD_DELAY;
 use crate::world::command::{Command, Promise, RequestSelector, When};
@@ -76,13 +76,12 @@ pub(super) struct ClientMilestones {
 #[derive(Clone, Debug)]
 pub(super) struct SearchRun {
     pub(super) world: World,
+    promise: Rc<Promise>,
     account: ClientAccounting,
     /// How many of the records that the promise is checked for were there before the search began.
     checked_before: u64,
     /// Whether consumers can affect the verdict.
     pub(super) follows_readers: bool,
-    checks_order: bool,
-    checks_duplicates: bool,
     pub(super) milestones: ClientMilestones,
     /// The `auto.offset.reset` that breaks the promise if a consumer applies it at the wrong moment, and how often one has applied it.
     risky_reset: Option<OffsetReset>,
@@ -132,11 +131,10 @@ impl SearchRun {
         let consumers = world.consumers().filter(|_| follows_readers).map(|(_, consumer)| consumer.client.config());
         let min_duration = consumers.map(|config| config.auto_commit_interval.max(config.heartbeat_interval)).max().unwrap_or_default();
         SearchRun {
+            promise: Rc::new(promise.clone()),
             account: ClientAccounting::begin(&world),
             checked_before: 0,
             follows_readers,
-            checks_order: *promise == Promise::KeyOrder,
-            checks_duplicates: *promise == Promise::StoredOnce,
             milestones: ClientMilestones::default(),
             risky_reset: match promise {
                 Promise::ReadAll | Promise::ReadWithin(_) => Some(OffsetReset::Latest),
@@ -255,7 +253,7 @@ impl SearchRun {
         if self.active_faults().any(|active| active.fault == *fault) {
             return false;
         }
-        if self.checks_duplicates && fault.kind >= FaultKind::Kill {
+        if *self.promise == Promise::StoredOnce && fault.kind >= FaultKind::Kill {
             self.lose_unsent_acks(&fault.nodes);
         }
         // A rack also fails if some of its nodes are down already.
@@ -289,7 +287,7 @@ impl SearchRun {
     /// Repeats the traffic after `delay`. For `key-order`, only its first records come then, and all of it later: a gap takes a batch that
     /// expires and a later one that does not. A second batch that is still unsent would take in the later records, and expire with them.
     fn repeat_traffic(&mut self, delay: Micros) {
-        let is_split = self.checks_order && traffic::transactional_producers(&self.world).is_empty();
+        let is_split = *self.promise == Promise::KeyOrder && traffic::transactional_producers(&self.world).is_empty();
         let all = || self.traffic.iter().filter(|command| traffic::is_repeatable(command));
         let first = all().filter(|command| is_split && !matches!(command, Command::After { .. }));
         let first = first.map(|command| traffic::repeated(command, delay, "single"));
@@ -442,7 +440,14 @@ impl SearchRun {
         let has_recovered = is_healthy && is_answered && !has_unread;
         self.is_settling |= has_recovered;
         let is_settled = |time| self.world.now >= self.changed_at + time && self.world.reassigning_partitions().next().is_none();
-        (has_recovered && self.initial_settling_time.is_none_or(is_settled)) || since_calm >= timeout
+        (has_recovered && self.initial_settling_time.is_none_or(is_settled) && !self.has_wait_without_fault()) || since_calm >= timeout
+    }
+
+    /// Whether the scenario has left a wait behind that will exceed the promised time. If the run ended before that, any fault that makes
+    /// it longer would get the blame.
+    fn has_wait_without_fault(&self) -> bool {
+        let is_wait = |doubt| matches!(doubt, Finding::StillOffline | Finding::PendingWrites | Finding::PendingReads);
+        self.injections.is_empty() && self.promise.time_limit().is_some() && self.verdict().finding.is_some_and(is_wait)
     }
 
     /// Whether a running consumer, or a group with one, has records to read.
@@ -487,8 +492,12 @@ impl SearchRun {
         self.account.report(&self.world)
     }
 
-    pub(super) fn verdict(&self, promise: &Promise) -> PromiseVerdict {
-        let verdict = promise.evaluate(&self.report(), &self.world);
+    pub(super) fn is_broken(&self) -> bool {
+        self.verdict().outcome == Outcome::Broken
+    }
+
+    pub(super) fn verdict(&self) -> PromiseVerdict {
+        let verdict = self.promise.evaluate(&self.report(), &self.world);
         let is_idle = verdict.outcome == Outcome::Kept && verdict.records <= self.checked_before;
         PromiseVerdict { outcome: if is_idle { Outcome::NotTested } else { verdict.outcome }, ..verdict }
     }

@@ -92,7 +92,7 @@ impl Schedule {
 
     /// Whether the run of this schedule breaks the scope's promise.
     pub(super) fn breaks(&self, scope: &Scope) -> bool {
-        self.run(&scope.base).is_some_and(|run| super::is_broken(scope, &run))
+        self.run(&scope.base).is_some_and(|run| run.is_broken())
     }
 
     /// Replaces the schedule by one of its `variants` for as long as one of them still `breaks` the promise.

@@ -131,7 +131,6 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
             classes.filter(|(class, _)| written.insert((kind.clone(), class.clone()))).map(|(_, one)| one).collect();
         traffic.left_out.extend(partitions.drain(partitions.len().min(MAX_PARTITIONS_PER_PRODUCER)..));
         let name = || producer.name.clone();
-        let after = |delay, command| if delay == 0 { command } else { Command::After { delay, command: Rc::new(command) } };
         let send = |partition: &TopicPartition, value: &str| {
             // A compacted topic refuses records without a key.
             let key = world.is_compacted(&partition.topic).then(|| Rc::<str>::from("a"));
@@ -169,6 +168,11 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         traffic.commands.extend(Vec::from_iter(traffic.commands.iter().map(|command| repeated(command, delay, "again"))));
     }
     traffic
+}
+
+/// Returns a command that applies `command` after `delay`, or the command itself if there is no delay.
+pub(super) fn after(delay: Micros, command: Command) -> Command {
+    if delay == 0 { command } else { Command::After { delay, command: Rc::new(command) } }
 }
 
 /// Returns a command that repeats a [repeatable](is_repeatable) one `delay` later. The value of a record gets the `suffix`.

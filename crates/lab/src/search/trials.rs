@@ -11,7 +11,7 @@ use super::schedule::{ReportedRun, Schedule};
 use super::scope::Scope;
 use super::traffic::send_of;
 use super::{FaultSearch, SearchError};
-use crate::sim::NodeId;
+use crate::sim::{Micros, NodeId};
 use crate::world::command::Promise;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -40,6 +40,8 @@ pub struct RemedyResult {
     pub cases: u64,
     /// See [`SearchReport::depends_on_timing`].
     pub depends_on_timing: bool,
+    /// For a promise about a time, the longest wait in the runs of the repeated search that kept it.
+    pub longest_wait: Micros,
     pub waits: Vec<AckWaits>,
 }
 
@@ -120,6 +122,7 @@ impl RemedyTrials {
             None => level.faults.saturating_sub(usize::from(!is_broken && !level.is_done)),
         };
         result.depends_on_timing = !is_broken && report.depends_on_timing();
+        result.longest_wait = report.evidence.longest_wait;
         result.search = (is_broken || !goes_on).then(|| report.outcome());
         true
     }
@@ -141,7 +144,7 @@ impl RemedyTrials {
         }
         let found = self.found.for_scope(&search.scope, |command| remedy.apply_to(command));
         let Scope { base, promise, .. } = &*search.scope;
-        let outcome = |run: &SearchRun| SearchOutcome::of(&run.verdict(promise));
+        let outcome = |run: &SearchRun| SearchOutcome::of(&run.verdict());
         let run = found.run(base)?;
         let mut replay = outcome(&run);
         // If the harmed record was written before the search began, the found run has no traffic left, and nothing would be counted.
@@ -164,6 +167,7 @@ impl RemedyTrials {
             faults: 0,
             cases: 0,
             depends_on_timing: false,
+            longest_wait: 0,
             waits: availability::compare(&self.waits_without, &availability::measure(base, &search.report().question.meanwhile, &found)),
         };
         Some((result, search))

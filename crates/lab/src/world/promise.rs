@@ -47,6 +47,11 @@ impl PromiseVerdict {
         self.again.as_ref().map(|again| again.at).or_else(|| self.worst.as_ref().map(WorstCase::at))
     }
 
+    /// For a kept promise about a time, the longest wait. Otherwise 0.
+    pub(crate) fn longest_wait(&self) -> Micros {
+        self.worst.as_ref().filter(|_| self.outcome == Outcome::Kept).map_or(0, WorstCase::duration)
+    }
+
     /// The number of the fact that shows the worst case.
     pub fn worst_case_fact(&self) -> Option<u64> {
         self.again.as_ref().map(|again| again.fact).or_else(|| self.worst.as_ref()?.fact)
@@ -78,13 +83,15 @@ impl Promise {
             (None, doubt) => (Outcome::NotTested, doubt),
         };
         let shown = finding.map(|finding| if finding == Finding::HiddenWait { Finding::Offline } else { finding });
+        // Without a finding, the only harms with a case are waits within the limit.
+        let longest_wait = || harms.iter().filter_map(|harm| findings.worst(*harm)).max_by_key(|wait| wait.duration());
         let mut verdict = PromiseVerdict {
             promise: self.clone(),
             outcome,
             finding,
             records: finding
                 .map_or(checked, |finding| if finding == Finding::Lost { report.lost_count() } else { findings.count(finding) }),
-            worst: shown.or(self.wait_limit().map(|(wait, _)| wait)).and_then(|finding| findings.worst(finding)).cloned(),
+            worst: shown.map_or_else(longest_wait, |finding| findings.worst(finding)).cloned(),
             again: report.largest_reread.clone().filter(|_| finding == Some(Finding::ReadTwice)),
             missing_without_ack: if *self == Promise::NothingLost { findings.count(Finding::MissingWithoutAck) } else { 0 },
             uncommitted_reads: if *self == Promise::NothingReadLost { report.coverage.uncommitted_reads } else { 0 },

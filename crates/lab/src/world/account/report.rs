@@ -179,6 +179,8 @@ pub enum Note {
     OnlyDisconnected(Rc<str>),
     /// An external client sent the same request this many times in a row.
     RepeatedRequest { client: Rc<str>, api: Api, count: u64 },
+    /// Clients could not reach a leader of these partitions at the end.
+    Offline(Vec<TopicPartition>),
     /// The reassignment of these partitions had not finished.
     Reassigning(Vec<TopicPartition>),
     /// These configurations were set, and the simulation ignores them.

@@ -92,6 +92,7 @@ impl ClientAccounting {
             until: now,
             clients: clients.collect(),
             partitions: partitions.into_iter().collect(),
+            notes: self.notes(world, &offline),
             offline,
             expired: self.expired.clone(),
             has_silent_failure: self.has_silent_failure,
@@ -100,7 +101,6 @@ impl ClientAccounting {
             lost,
             largest_reread,
             faults: self.faults.clone(),
-            notes: self.notes(world),
             errors: self.error_counts(world),
             acks,
             reads,
@@ -202,12 +202,13 @@ impl ClientAccounting {
         self.unsimulated.iter().map(ToString::to_string).collect()
     }
 
-    fn notes(&self, world: &World) -> Vec<Note> {
+    fn notes(&self, world: &World, offline: &[TopicPartition]) -> Vec<Note> {
         let mut notes: Vec<Note> = self.killed.intersection(&self.outside).map(|node| Note::OnlyDisconnected(world.name(*node))).collect();
         for (_, client) in world.outside_clients() {
             let repeats = client.repeats.iter().filter(|repeat| repeat.max_count >= MIN_REPORTED_REPEATS);
             notes.extend(repeats.map(|of| Note::RepeatedRequest { client: client.name.clone(), api: of.api, count: of.max_count }));
         }
+        notes.extend((!offline.is_empty()).then(|| Note::Offline(offline.to_vec())));
         let moving: Vec<_> = world.reassigning_partitions().collect();
         notes.extend((!moving.is_empty()).then_some(Note::Reassigning(moving)));
         notes.extend((!self.unsimulated.is_empty()).then(|| Note::NotSimulated(self.unsimulated_configs())));
