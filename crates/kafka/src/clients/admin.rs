@@ -188,8 +188,8 @@ impl AdminClient {
                 self.broker_index += usize::from(self.sends_to_controller);
                 self.retry(now, id, out);
             }
-            Ok(Response::Error(error)) => self.finish(id, Some(error.into())),
-            Ok(Response::Refused(refused)) => self.finish(id, Some(refused.error.into())),
+            Ok(Response::Error(error)) => self.finish(id, Some(error.to_exception())),
+            Ok(Response::Refused(refused)) => self.finish(id, Some(refused.error.to_exception())),
             _ => {
                 self.controller = None;
                 self.broker_index += 1;

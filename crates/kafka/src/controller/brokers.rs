@@ -51,11 +51,15 @@ impl Controller {
             // An unregistered broker may still be in an ELR. Its previous epoch is no longer stored, so its shutdown counts as unclean.
             _ => {
                 let clean = known.is_some_and(|(_, stored)| stored == request.previous_epoch);
-                if clean || !self.settings.elr_enabled {
-                    self.change_partitions(|p, rules, active| partition_change::broker_fenced(p, broker, rules, active));
-                } else {
-                    self.change_partitions(|p, rules, active| partition_change::broker_shut_down_uncleanly(p, broker, rules, active));
+                let event = match clean || !self.settings.elr_enabled {
+                    true => partition_change::broker_fenced,
+                    false => partition_change::broker_shut_down_uncleanly,
+                };
+                if let Err(error) = self.check_partition_changes(|p, rules, active| event(p, broker, rules, active)) {
+                    self.defer_fact(Fact::RegistrationRefused { broker, error });
+                    return Err(error);
                 }
+                self.change_partitions(|p, rules, active| event(p, broker, rules, active));
             }
         }
         let (rack, directories) = (request.rack.clone(), request.directories.clone());
@@ -70,6 +74,7 @@ impl Controller {
         if !self.image.brokers.contains_key(&broker) {
             return Err((ErrorCode::BrokerIdNotRegistered, format!("Broker ID {broker} is not currently registered")).into());
         }
+        self.check_partition_changes(|p, rules, active| partition_change::broker_unregistered(p, broker, rules, active))?;
         self.change_partitions(|p, rules, active| partition_change::broker_unregistered(p, broker, rules, active));
         self.write(MetadataRecord::UnregisterBroker { broker });
         self.contacts.remove(&broker);
@@ -107,6 +112,9 @@ impl Controller {
             ControlState::ControlledShutdown if !leads() && self.all_brokers_saw_shutdown(broker.id) => ControlState::ShutdownNow,
             same => same,
         };
+        if (state, next) == (ControlState::Fenced, ControlState::Unfenced) {
+            self.check_partition_changes(|p, rules, active| partition_change::broker_unfenced(p, broker.id, rules, active))?;
+        }
         let contact = self.contacts.entry(broker.id).or_insert(BrokerContact {
             epoch: broker.epoch,
             last_at: now,

@@ -54,6 +54,20 @@ impl Controller {
         }
     }
 
+    /// Fails if an event would elect a last known leader that is no longer a replica. See [`check_new_leader`].
+    pub(super) fn check_partition_changes(
+        &self,
+        event: impl Fn(&PartitionRegistration, &ElectionRules, &dyn Fn(i32) -> bool) -> Option<PartitionChange>,
+    ) -> Result<(), ErrorCode> {
+        for (topic, t) in &self.image.topics {
+            for registration in t.partitions.iter().filter(|of| of.last_known_elr.iter().any(|id| !of.replicas.contains(id))) {
+                let change = event(registration, &self.election_rules(topic), &|id| self.image.may_lead(id, registration));
+                change.map_or(Ok(()), |change| check_new_leader(registration, &change))?;
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn alter_partitions(&mut self, broker: BrokerEpoch, changes: &[AlterPartitionItem]) -> Result<Response, ErrorCode> {
         if self.image.brokers.get(&broker.id).is_none_or(|b| b.epoch != broker.epoch) {
             return Err(ErrorCode::StaleBrokerEpoch);
@@ -175,8 +189,18 @@ impl Controller {
             }
         };
         if let Some(change) = change {
+            check_new_leader(registration, &change)?;
             self.change_partition(partition, change);
         }
         Ok(())
+    }
+}
+
+/// A former replica can remain in the ELR, or be the last known leader. When it is to be elected, Kafka fails to look up its directory
+/// (`LeaderAcceptor.test`), and the whole request has no effect.
+fn check_new_leader(partition: &PartitionRegistration, change: &PartitionChange) -> Result<(), ErrorCode> {
+    match change.leader {
+        Some(leader) if leader != NO_LEADER && !partition.replicas.contains(&leader) => Err(ErrorCode::UnknownServerError),
+        _ => Ok(()),
     }
 }

@@ -1,6 +1,6 @@
 //! Partition reassignment in KRaft mode: start, completion and cancellation.
 
-use super::partition_change::{ElectionRules, PartitionChangeBuilder};
+use super::partition_change::{Election, ElectionRules, PartitionChangeBuilder};
 use crate::errors::ErrorCode;
 use crate::metadata::registration::{PartitionChange, PartitionRegistration};
 
@@ -49,6 +49,8 @@ pub fn start(
     adding.sort();
     adding.dedup();
     let mut builder = PartitionChangeBuilder::new(partition, rules, active);
+    // Unlike a cancellation, it does not heed `unclean.leader.election.enable` (`ReplicationControlManager.changePartitionReassignment`).
+    builder.election = Election::Online;
     builder.target_replicas = target.iter().chain(&removing).copied().collect();
     if !removing.is_empty() {
         builder.target_removing = removing;

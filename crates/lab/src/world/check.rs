@@ -93,7 +93,8 @@ struct PartitionCheckState {
     /// All committed batches. They end at `committed_to`, the highest high watermark that any leader has reached.
     committed: Vec<Rc<RecordBatch>>,
     committed_to: i64,
-    /// Whether committed records may be lost, because of an unclean election or `min.insync.replicas` below 2.
+    /// Whether committed records may be lost, because of an unclean election, `min.insync.replicas` below 2, or a former replica in
+    /// the ELR.
     may_lose: bool,
     /// The highest offset up to which a replica has compacted its log. Each does so by itself, so their logs can differ before it.
     compacted_to: i64,
@@ -346,6 +347,8 @@ impl PartitionCheckState {
             return Err((Invariant::EpochMonotone, found));
         }
         (self.leader_epoch, self.partition_epoch) = (r.leader_epoch, r.partition_epoch);
+        // Kafka leaves a replica in the ELR when a reassignment removes it, although it deletes its log.
+        self.may_lose |= r.elr.iter().any(|id| !r.replicas.contains(id));
         let leads = r.leader == NO_LEADER || r.isr.contains(&r.leader);
         let assigned = r.isr.iter().all(|id| r.replicas.contains(id));
         let apart = r.isr.iter().all(|id| !r.elr.contains(id));
