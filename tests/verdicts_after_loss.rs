@@ -160,3 +160,19 @@ fn the_longest_wait_of_a_kept_promise_includes_commits() {
         · begin p · produce p t value=a · on EndTxn delay response 3s · commit p";
     assert_says(&run(scenario), &["1 record acknowledged, each within 3"]);
 }
+
+#[test]
+fn a_failed_record_that_another_client_sends_again_leaves_the_order_in_doubt() {
+    // Why: the log read 0, 2, 1, and the order was kept, because the last record counted only for the client that stored it.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    server.connect(2, "retry", 1);
+    for (call, (connection, record)) in (1..).zip([(1, "k=0"), (1, "k=1"), (1, "k=2"), (2, "k=1")]) {
+        if call == 2 {
+            server.apply_line("on Produce orders error NOT_ENOUGH_REPLICAS");
+        }
+        server.request(connection, call, produce(-1, &[record]));
+        server.run(SECOND);
+    }
+    assert_says(&server.open_recording(), &["NOT TESTED  Records with the same key stay in order"]);
+}

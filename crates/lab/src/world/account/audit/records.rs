@@ -133,7 +133,7 @@ impl Records {
         }
         // A client that retries after it has lost all connections keeps the timestamps.
         let is_new_process = last_exit > known.first.when.fact && known.first.max_timestamp_ms != send.max_timestamp_ms;
-        known.has_changed_producer = is_new_process || !known.first.origin.may_be(send.origin);
+        known.has_changed_producer = is_new_process || known.first.sender != send.sender || !known.first.origin.may_be(send.origin);
         known.latest = send;
     }
 
@@ -206,7 +206,8 @@ impl Records {
             self.sends += 1;
             record.sequence = self.sends;
         }
-        let history = self.keys.entry((copy.sender, record.key, copy.partition)).or_default();
+        // A failed record keeps its place among those of its first producer, also if another client sends it again.
+        let history = self.keys.entry((record.first.sender, record.key, copy.partition)).or_default();
         history.is_suspect |= history.appends.last().is_some_and(|(_, sequence, _)| *sequence > record.sequence);
         history.appends.push((identity, record.sequence, record.copies.len()));
         record.copies.push(copy);
