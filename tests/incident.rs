@@ -414,7 +414,7 @@ fn the_records_at_risk_begin_when_the_new_leader_left_the_isr() {
         (40, &partition_change_record(r#""isr":[2],"leader":2"#)),
     ]);
     let risk = IncidentReport::new(&incident.expect("a log")).elections[0].risk;
-    assert!(matches!(risk, ElectionRisk::Unclean { from: 1_700_000_010_000, to: 1_700_000_020_000, .. }), "{risk:?}");
+    assert!(matches!(risk, ElectionRisk::Unclean { from: Some(1_700_000_010_000), to: 1_700_000_020_000, .. }), "{risk:?}");
 }
 
 #[test]
@@ -432,6 +432,18 @@ fn an_election_from_the_elr_can_lose_records_without_acks_all() {
         ]);
         Vec::from_iter(IncidentReport::new(&incident.expect("a log")).elections.iter().map(|election| election.risk))
     };
-    assert_eq!(elections(2), [ElectionRisk::FromElr { from: 1_700_000_010_000, to: 1_700_000_020_000 }]);
+    assert_eq!(elections(2), [ElectionRisk::FromElr { from: Some(1_700_000_010_000), to: 1_700_000_020_000 }]);
     assert_eq!(elections(1), []);
+}
+
+#[test]
+fn reassignments_are_reported_as_real_kafka_carried_them_out() {
+    // Why: a completed one was called an unclean election, and the losses after cancelled ones were missed. The log is that of
+    // `tests/kafka/ours/broker-reassign-elections.txt`.
+    let incident = read(vec![file(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/runs/reassign-elections.log"))]);
+    let said = report_text(&incident);
+    assert!(said.contains("## 3 partitions may have lost acknowledged records"), "{said}");
+    for line in ["**again-0**: All earlier records", "**offline-0**: All earlier records", "**undone-0**: Records acknowledged from"] {
+        assert!(said.contains(line), "{line} is not in {said}");
+    }
 }

@@ -4,6 +4,7 @@ mod attribution;
 mod captions;
 mod grammar;
 mod incident;
+mod incident_random;
 mod inside;
 mod inside_groups;
 mod large_application;

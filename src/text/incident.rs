@@ -319,37 +319,12 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
     };
     for election in elections {
         let ids = &election.partitions;
-        match election.risk {
-            ElectionRisk::Unclean { from, to, all } => {
+        match describe_risk(lang, incident, election) {
+            Some(says) => {
                 lost.extend(ids);
-                let says = unclean(lang, incident, election, (from, to), all);
                 lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
             }
-            ElectionRisk::FromElr { from, to } => {
-                lost.extend(ids);
-                let says = say(
-                    lang,
-                    "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync then, and was elected from the ELR. It has all records with `acks=all`.",
-                    "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 ELR에서 리더로 선출되었습니다. `acks=all` 레코드는 모두 가지고 있습니다.",
-                    &[
-                        Arg::Name(&format_time_of_day(from)),
-                        Arg::Name(&format_time_of_day(to)),
-                        Arg::Name(&format!("broker-{}", election.leader)),
-                    ],
-                );
-                lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
-            }
-            ElectionRisk::NewDisk => {
-                lost.extend(ids);
-                let says = say(
-                    lang,
-                    "All earlier records may be gone: %0 came back with a new log directory, and became the leader.",
-                    "이전 레코드가 모두 유실됐을 수 있습니다. %0|이 새 로그 디렉터리로 돌아와 리더가 되었습니다.",
-                    &[Arg::Name(&format!("broker-{}", election.leader))],
-                );
-                lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
-            }
-            ElectionRisk::Crashed => safe.extend(ids),
+            None => safe.extend(ids),
         }
     }
     // A partition whose last leader came back normally loses nothing, so a single line covers all such partitions.
@@ -372,9 +347,51 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
     section
 }
 
+/// Describes which records an election may have lost. Returns `None` if only a power loss can have lost any.
+fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> Option<Rich> {
+    let leader = format!("broker-{}", election.leader);
+    let of_leader = |en, ko| say(lang, en, ko, &[Arg::Name(&leader)]);
+    Some(match election.risk {
+        ElectionRisk::Unclean { from, to, all, has_crashed } => {
+            let (en, ko) = (
+                "%0 had also restarted, so earlier records can be gone too if its host lost power.",
+                "%0|은 재시작도 했으므로, 호스트의 전원이 나갔다면 그 전의 레코드도 유실됐을 수 있습니다.",
+            );
+            Rich::join_sentences(
+                [unclean(lang, incident, election, (from, to), all)]
+                    .into_iter()
+                    .chain((has_crashed && from.is_some()).then(|| of_leader(en, ko))),
+            )
+        }
+        ElectionRisk::FromElr { from, to } => say(
+            lang,
+            "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync then, and was elected from the ELR. It has all records with `acks=all`.",
+            "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 ELR에서 리더로 선출되었습니다. `acks=all` 레코드는 모두 가지고 있습니다.",
+            &[Arg::Name(&format_risk_start(lang, from)), Arg::Name(&format_time_of_day(to)), Arg::Name(&leader)],
+        ),
+        ElectionRisk::NewDisk => of_leader(
+            "All earlier records may be gone: %0 came back with a new log directory, and became the leader.",
+            "이전 레코드가 모두 유실됐을 수 있습니다. %0|이 새 로그 디렉터리로 돌아와 리더가 되었습니다.",
+        ),
+        ElectionRisk::NewDiskWithoutLeader => of_leader(
+            "All earlier records may be gone: %0, the last leader, no longer has their log directory, and no other replica is in sync.",
+            "이전 레코드가 모두 유실됐을 수 있습니다. 마지막 리더 %0에 레코드가 있던 로그 디렉터리가 없고, 동기화된 다른 복제본도 없습니다.",
+        ),
+        ElectionRisk::NewReplica => of_leader(
+            "All earlier records may be gone: a reassignment added %0, and it became the leader before it had caught up.",
+            "이전 레코드가 모두 유실됐을 수 있습니다. 재할당으로 추가된 %0|이 따라잡기 전에 리더가 되었습니다.",
+        ),
+        ElectionRisk::Crashed => return None,
+    })
+}
+
+fn format_risk_start(lang: Lang, from: Option<i64>) -> String {
+    from.map_or_else(|| lang.pick("an unknown time before this log", "이 로그 이전의 알 수 없는 시점").to_owned(), format_time_of_day)
+}
+
 /// Describes which records an unclean election may have lost, and what triggered it.
-fn unclean(lang: Lang, incident: &Incident, election: &RiskyElection, (from, to): (i64, i64), all: bool) -> Rich {
-    let (from, to, leader) = (format_time_of_day(from), format_time_of_day(to), format!("broker-{}", election.leader));
+fn unclean(lang: Lang, incident: &Incident, election: &RiskyElection, (from, to): (Option<i64>, i64), all: bool) -> Rich {
+    let (from, to, leader) = (format_risk_start(lang, from), format_time_of_day(to), format!("broker-{}", election.leader));
     let (en, ko) = if all {
         (
             "Records acknowledged from %0 to %1 may be gone: %2 was out of sync then, and became the leader. With `acks=1`, records from just before are at risk too.",

@@ -1,9 +1,9 @@
 //! Summarizes the metadata log as a list of events. Changes in quick succession form one event, which records what happened to each broker
 //! and how many partitions were affected.
 
+use super::election::{ReplicaStatus, new_leader_status};
 use super::past::{ChangeSubject, Incident, StateHistory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
-use crate::kafka::metadata::registration::NO_LEADER;
 
 /// Changes that are closer together than this interval belong to the same event.
 const EVENT_GAP_MS: i64 = 1_000;
@@ -124,12 +124,10 @@ impl IncidentEvent {
                     return;
                 };
                 if before.leader != after.leader {
-                    let was_in_sync = before.isr.contains(&after.leader) || before.elr.contains(&after.leader);
-                    let is_last_known = before.last_known_elr == [after.leader];
-                    match after.leader {
-                        NO_LEADER => counts.lost_leader += 1,
-                        _ if was_in_sync || is_last_known => counts.elected += 1,
-                        _ => counts.unclean += 1,
+                    match new_leader_status(past, moment) {
+                        None => counts.lost_leader += 1,
+                        Some(ReplicaStatus::OutOfSync) => counts.unclean += 1,
+                        Some(_) => counts.elected += 1,
                     }
                 }
                 counts.shrunk += usize::from(before.isr.iter().any(|id| !after.isr.contains(id)));

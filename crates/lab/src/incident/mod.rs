@@ -1,10 +1,11 @@
 //! Reconstructs a real cluster's history from its metadata log: the state of brokers and partitions at every offset, the outages, and their
 //! causes.
 //!
-//! `source`, `wire`, `dump` and `record` parse the files, `reader` orders them, and `past` stores every state. `report` finds outages and
-//! risky elections, and `why` finds their causes.
+//! `source`, `wire`, `dump` and `record` parse the files, `reader` orders them, and `past` stores every state. `report` finds outages,
+//! `election` finds risky elections, and `why` finds their causes.
 
 mod dump;
+mod election;
 pub mod events;
 pub mod past;
 pub mod reader;

@@ -1,6 +1,8 @@
 //! Finds the problems in a cluster's history: elections that may have lost records, offline partitions, partitions below min ISR, and
 //! absent brokers.
 
+pub use super::election::{ElectionRisk, RiskyElection};
+use super::election::{find_risky_elections, group_elections};
 use super::past::{Incident, StateHistory, is_active};
 use super::record::Resource;
 use crate::kafka::metadata::BrokerRegistration;
@@ -32,31 +34,6 @@ impl IncidentPeriod {
 pub struct Outage {
     pub partitions: Vec<IndexedPartition>,
     pub span: IncidentPeriod,
-}
-
-/// How an election may have lost acknowledged records.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ElectionRisk {
-    /// The new leader was out of sync, so records acknowledged between `from` and `to` may be lost. `all` is true if `acks=all` records may
-    /// be among them. Such records are accepted only while `min.insync.replicas` is met.
-    Unclean { from: i64, to: i64, all: bool },
-    /// The new leader was an eligible leader replica (KIP-966). It has all `acks=all` records, but not the others that the previous leader
-    /// acknowledged between `from` and `to`.
-    FromElr { from: i64, to: i64 },
-    /// The last leader was re-elected after a crash. It has all records unless its host lost unflushed data.
-    Crashed,
-    /// The leader came back without the log directory that had held its replica, so all earlier records may be lost (KIP-858).
-    NewDisk,
-}
-
-/// An election that may have lost acknowledged records.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RiskyElection {
-    pub partitions: Vec<IndexedPartition>,
-    pub moment: usize,
-    pub time: i64,
-    pub leader: i32,
-    pub risk: ElectionRisk,
 }
 
 /// Why a broker became inactive.
@@ -141,6 +118,11 @@ impl MinIsr<'_> {
         value(self.topic).or_else(|| value(self.default))
     }
 
+    /// The indices of the metadata changes that set the value.
+    pub(super) fn changes(&self) -> impl Iterator<Item = usize> {
+        [self.topic, self.default].into_iter().flatten().flat_map(StateHistory::iter).map(|(moment, _)| moment)
+    }
+
     /// Whether the ISR satisfies `min.insync.replicas`, which is capped at the number of replicas (Partition.effectiveMinIsr).
     pub(crate) fn is_met(&self, state: &PartitionRegistration, moments: usize) -> bool {
         state.isr.len() >= self.after(moments).unwrap_or(1).min(state.replicas.len())
@@ -155,8 +137,7 @@ impl IncidentReport {
         for (index, topic) in (0..).zip(&incident.topics) {
             let min_isr = MinIsr::new(incident, topic.name.clone());
             report.assumes_min_isr |= min_isr.after(topic.removed.unwrap_or(incident.moments.len())).is_none();
-            let configured: Vec<usize> =
-                [min_isr.topic, min_isr.default].into_iter().flatten().flat_map(StateHistory::iter).map(|(m, _)| m).collect();
+            let configured: Vec<usize> = min_isr.changes().collect();
             for (partition, past) in &topic.partitions {
                 let id = (index, *partition);
                 let end = topic.removed;
@@ -187,7 +168,7 @@ impl IncidentReport {
                     min_isr.after(span.began.map_or(incident.initial_moments, |began| began + 1)).is_some()
                 };
                 report.may_be_under_min_isr |= !alone[before..].iter().all(is_known);
-                find_risky_elections(incident, id, past, &min_isr, &mut report.elections);
+                report.elections.extend(find_risky_elections(incident, id, past, &min_isr));
             }
         }
         report.offline = group_outages(offline);
@@ -278,112 +259,6 @@ fn group_outages(mut found: Vec<(IncidentPeriod, IndexedPartition)>) -> Vec<Outa
     }
     outages.sort_by_cached_key(|outage| (-outage.span.duration_ms(), outage.span.from));
     outages
-}
-
-fn find_risky_elections(
-    incident: &Incident,
-    id: IndexedPartition,
-    past: &StateHistory<Rc<PartitionRegistration>>,
-    min_isr: &MinIsr,
-    found: &mut Vec<RiskyElection>,
-) {
-    let mut before: Option<&PartitionRegistration> = None;
-    for (moment, state) in past.iter() {
-        let time = incident.moments[moment].time;
-        if let Some(before) = before.filter(|before| before.leader_epoch != state.leader_epoch && moment >= incident.initial_moments)
-            && let Some(risk) = risk(incident, past, before, (moment, state), min_isr)
-        {
-            found.push(RiskyElection { partitions: vec![id], moment, time, leader: state.leader, risk });
-        }
-        before = Some(state);
-    }
-}
-
-fn risk(
-    incident: &Incident,
-    past: &StateHistory<Rc<PartitionRegistration>>,
-    before: &PartitionRegistration,
-    (moment, state): (usize, &PartitionRegistration),
-    min_isr: &MinIsr,
-) -> Option<ElectionRisk> {
-    let leader = state.leader;
-    if leader != NO_LEADER && has_lost_directory(incident, leader, past, moment) {
-        return Some(ElectionRisk::NewDisk);
-    }
-    if leader == NO_LEADER {
-        return None;
-    }
-    if before.isr.contains(&leader) {
-        // Without eligible leader replicas, the last ISR member stays in the ISR even if it crashes.
-        return (before.leader == NO_LEADER && has_crashed(incident, leader, past, moment)).then_some(ElectionRisk::Crashed);
-    }
-    let is_eligible = before.elr.contains(&leader);
-    if !is_eligible && before.isr.is_empty() && before.last_known_elr == [leader] {
-        return Some(ElectionRisk::Crashed);
-    }
-    let earlier = || past.iter().rev().skip_while(|(other, _)| *other >= moment);
-    let time = |moment: usize| incident.moments.get(moment).map_or(0, |moment| moment.time);
-    // The states since the new leader left the ISR, or since the start of the log if it was already out of sync.
-    let without: Vec<(usize, &Rc<PartitionRegistration>)> = earlier().take_while(|(_, state)| !state.isr.contains(&leader)).collect();
-    let from = without.last().map_or(incident.times.0, |(left, _)| time(*left).max(incident.times.0));
-    let led = without.iter().position(|(_, state)| state.leader != NO_LEADER);
-    let to = match led {
-        Some(0) => time(moment),
-        Some(led) => time(without[led - 1].0),
-        None => from,
-    };
-    if is_eligible {
-        return (from < to).then_some(ElectionRisk::FromElr { from, to });
-    }
-    let all = without.iter().any(|(moment, state)| state.leader != NO_LEADER && min_isr.is_met(state, moment + 1));
-    Some(ElectionRisk::Unclean { from, to, all })
-}
-
-/// The change that took the partition offline, if it has had no leader from then until `moment`.
-fn went_offline(past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -> Option<(usize, &Rc<PartitionRegistration>)> {
-    past.iter().rev().skip_while(|(other, _)| *other >= moment).take_while(|(_, state)| state.leader == NO_LEADER).last()
-}
-
-/// Whether the broker no longer has the log directory that held its replica when the partition went offline.
-fn has_lost_directory(incident: &Incident, broker: i32, past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -> bool {
-    let (Some((offline, state)), Some(now)) = (went_offline(past, moment), incident.broker(broker, moment + 1)) else { return false };
-    let registrations = || incident.brokers.get(&broker).into_iter().flat_map(StateHistory::iter).filter_map(|(_, state)| state.as_ref());
-    let held_in = state.replicas.iter().position(|id| *id == broker).and_then(|at| state.directories.get(at));
-    // A partition from before Kafka 3.7 may name no directory. Its replica is gone if all directories are.
-    match held_in.filter(|directory| registrations().any(|earlier| earlier.directories.contains(directory))) {
-        Some(directory) => !now.directories.contains(directory),
-        None => incident.broker(broker, offline).is_some_and(|then| {
-            !then.directories.is_empty() && !now.directories.is_empty() && !then.directories.iter().any(|one| now.directories.contains(one))
-        }),
-    }
-}
-
-/// Whether the broker has restarted without a controlled shutdown since the partition went offline.
-fn has_crashed(incident: &Incident, broker: i32, past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -> bool {
-    let Some((offline, _)) = went_offline(past, moment) else { return false };
-    let (then, now) = (incident.broker(broker, offline), incident.broker(broker, moment + 1));
-    then.zip(now).is_some_and(|(then, now)| then.incarnation != now.incarnation && !then.in_controlled_shutdown)
-}
-
-/// Merges elections with the same time, leader and risk. The worst risk comes first.
-fn group_elections(mut found: Vec<RiskyElection>) -> Vec<RiskyElection> {
-    let rank = |election: &RiskyElection| match election.risk {
-        ElectionRisk::NewDisk => (0, false, 0, 0),
-        ElectionRisk::Unclean { from, to, all } => (1, !all, from, to),
-        ElectionRisk::FromElr { from, to } => (2, false, from, to),
-        ElectionRisk::Crashed => (3, false, 0, 0),
-    };
-    found.sort_by_cached_key(|election| (rank(election), election.time, election.leader, election.partitions[0]));
-    let mut elections: Vec<RiskyElection> = Vec::new();
-    for election in found {
-        match elections.last_mut() {
-            Some(last) if (last.time, last.leader, last.risk) == (election.time, election.leader, election.risk) => {
-                last.partitions.extend(election.partitions);
-            }
-            _ => elections.push(election),
-        }
-    }
-    elections
 }
 
 fn find_absences(incident: &Incident, broker: i32, past: &StateHistory<Option<BrokerRegistration>>, found: &mut Vec<Absence>) {

@@ -1,6 +1,7 @@
 //! Explains a partition's state by listing the changes since the partition was last fully in sync. Each change comes with its cause, as far
 //! as the log reveals it.
 
+use super::election::{ReplicaStatus, new_leader_status};
 use super::past::{ChangeSubject, Incident, is_active};
 use super::record::Resource;
 use super::report::{AbsenceReason, IndexedPartition, classify_fencing};
@@ -135,12 +136,12 @@ fn cause(
         };
     }
     if has_new_leader {
-        let was_in_sync = before.isr.contains(&after.leader) || before.elr.contains(&after.leader);
-        return match was_in_sync {
-            false if similar_partition_stayed_offline(incident, id, moment) => ChangeCause::Ordered,
-            false => ChangeCause::Unclean,
-            true if after.replicas.first() == Some(&after.leader) => ChangeCause::Preferred,
-            true => ChangeCause::Other,
+        let status = incident.partition(id.0, id.1).and_then(|past| new_leader_status(past, moment));
+        return match status {
+            Some(ReplicaStatus::OutOfSync) if similar_partition_stayed_offline(incident, id, moment) => ChangeCause::Ordered,
+            Some(ReplicaStatus::OutOfSync) => ChangeCause::Unclean,
+            _ if after.replicas.first() == Some(&after.leader) => ChangeCause::Preferred,
+            _ => ChangeCause::Other,
         };
     }
     if after.isr.len() < before.isr.len() {
