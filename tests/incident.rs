@@ -1,10 +1,11 @@
 //! Tests reading the metadata logs of real clusters: the state after every offset must match that of the cluster's controller.
 //! [`tests/kafka/incidents`](kafka/incidents) describes how the logs were recorded. `INCIDENT_DIR` selects another folder.
 
+use kafka_playground::incident::election::ElectionRisk;
 use kafka_playground::incident::past::MissingRange;
-use kafka_playground::incident::report::{AbsenceReason, ElectionRisk, IncidentReport, IndexedPartition};
+use kafka_playground::incident::report::{AbsenceReason, IncidentReport};
 use kafka_playground::incident::why::{self, ChangeCause};
-use kafka_playground::incident::{DamageKind, Incident, InputFile, ReadLogError, reader, simulate};
+use kafka_playground::incident::{DamageKind, Incident, IndexedPartition, InputFile, ReadLogError, reader, simulate};
 use kafka_playground::lab::runner;
 use kafka_playground::text::{Lang, format_time_of_day, incident as text};
 use std::path::{Path, PathBuf};

@@ -2,7 +2,8 @@
 
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
-use kafka_playground::incident::report::{ElectionRisk, IncidentReport};
+use kafka_playground::incident::election::ElectionRisk;
+use kafka_playground::incident::report::IncidentReport;
 use kafka_playground::incident::{InputFile, reader};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::metadata::{ConfigResource, MetadataImage};

@@ -6,14 +6,13 @@ use super::{
     Arg, Lang, Rich, broker_names, fill_template, format_date, format_duration_ms, format_list, format_time_of_day,
     format_time_of_day_short,
 };
+use crate::incident::election::{ElectionRisk, RiskyElection};
 use crate::incident::events::{BrokerEvent, IncidentEvent, events};
 use crate::incident::replica::ClusterHealth;
-use crate::incident::report::{
-    AbsenceReason, ControllerFailover, ElectionRisk, IncidentPeriod, IncidentReport, IndexedPartition, Outage, RiskyElection,
-};
+use crate::incident::report::{AbsenceReason, ControllerFailover, IncidentPeriod, IncidentReport, Outage};
 use crate::incident::simulate::IncidentSimulation;
 use crate::incident::why::{ChangeCause, ExplainedChange, explain_change};
-use crate::incident::{DamageKind, FileDamage, Incident, ReadLogError};
+use crate::incident::{DamageKind, FileDamage, Incident, IndexedPartition, ReadLogError};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::world::describe;

@@ -1,11 +1,10 @@
 //! `kafka-playground incident`: reads a metadata log from disk and prints an incident report or the cluster state at an offset.
 
 use crate::print_result;
-use kafka_playground::incident::report::{
-    Absence, ControllerFailover, ElectionRisk, IncidentPeriod, IncidentReport, IndexedPartition, Outage, RiskyElection,
-};
+use kafka_playground::incident::election::{ElectionRisk, RiskyElection};
+use kafka_playground::incident::report::{Absence, ControllerFailover, IncidentPeriod, IncidentReport, Outage};
 use kafka_playground::incident::source::METADATA_LOG_DIR;
-use kafka_playground::incident::{FileDamage, Incident, InputFile, reader};
+use kafka_playground::incident::{FileDamage, Incident, IndexedPartition, InputFile, reader};
 use kafka_playground::text::{Lang, incident as text};
 use serde_json::json;
 use std::io::{self, Read, Write};

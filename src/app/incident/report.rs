@@ -6,7 +6,7 @@ use crate::app::act::{Act, IncidentAct};
 use crate::app::timeline::format_percent;
 use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
 use crate::app::ui::{Ui, icon, is_checked, rich, terms};
-use kafka_playground::incident::report::IndexedPartition;
+use kafka_playground::incident::IndexedPartition;
 use kafka_playground::incident::why::{ExplainedChange, explain_partition_state};
 use kafka_playground::text::incident::{self as text, HarmCategory, IncidentLine, IncidentSection};
 use kafka_playground::text::{Term, Word, format_duration_ms, format_time_of_day, in_out};

@@ -1,7 +1,7 @@
 //! Finds the elections that may have lost acknowledged records, from what the new leader had missed or lost.
 
-use super::past::{Incident, StateHistory};
-use super::report::{IndexedPartition, MinIsr};
+use super::min_isr::MinIsr;
+use super::past::{Incident, IndexedPartition, StateHistory};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::rc::Rc;

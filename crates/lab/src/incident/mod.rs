@@ -5,8 +5,9 @@
 //! `election` finds risky elections, and `why` finds their causes.
 
 mod dump;
-mod election;
+pub mod election;
 pub mod events;
+mod min_isr;
 pub mod past;
 pub mod reader;
 pub(crate) mod record;
@@ -17,6 +18,6 @@ pub mod source;
 pub mod why;
 mod wire;
 
-pub use past::{ChangeSubject, Incident, MetadataChange};
+pub use past::{ChangeSubject, Incident, IndexedPartition, MetadataChange};
 pub use reader::{MetadataLogReader, ReadLogError};
 pub use source::{DamageKind, FileDamage, InputFile};

@@ -9,6 +9,9 @@ use crate::world::describe::{broker_lines, topic_lines};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+/// A topic's index and a partition number.
+pub type IndexedPartition = (u32, i32);
+
 /// The successive states of one object. Each state is stored with the index of the metadata change ("moment") that produced it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateHistory<T>(Vec<(u32, T)>);

@@ -1,8 +1,8 @@
 //! Derives replica roles and cluster health over time. The page draws these for an incident, which has metadata but no topic records.
 
-use super::past::{ChangeSubject, Incident, TopicHistory};
+use super::min_isr::{MIN_ISR, MinIsr};
+use super::past::{ChangeSubject, Incident, IndexedPartition, TopicHistory};
 use super::record::Resource;
-use super::report::{IndexedPartition, MIN_ISR, MinIsr};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 
 /// The role of a replica in its partition.

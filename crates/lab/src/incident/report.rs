@@ -1,16 +1,12 @@
 //! Finds the problems in a cluster's history: elections that may have lost records, offline partitions, partitions below min ISR, and
 //! absent brokers.
 
-pub use super::election::{ElectionRisk, RiskyElection};
-use super::election::{find_risky_elections, group_elections};
-use super::past::{Incident, StateHistory, is_active};
-use super::record::Resource;
+use super::election::{ElectionRisk, RiskyElection, find_risky_elections, group_elections};
+use super::min_isr::MinIsr;
+use super::past::{Incident, IndexedPartition, StateHistory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::rc::Rc;
-
-/// A topic's index and a partition number.
-pub type IndexedPartition = (u32, i32);
 
 /// A period during which a condition held. `from` and `to` are milliseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -96,37 +92,6 @@ pub struct IncidentReport {
     pub controller_failovers: Vec<ControllerFailover>,
     /// Whether Kafka's default `min.insync.replicas` is assumed for some topic, because the log does not record the value.
     pub assumes_min_isr: bool,
-}
-
-/// `min.insync.replicas` of a topic over time.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct MinIsr<'a> {
-    topic: Option<&'a StateHistory<Option<Rc<str>>>>,
-    default: Option<&'a StateHistory<Option<Rc<str>>>>,
-}
-
-pub(super) const MIN_ISR: &str = "min.insync.replicas";
-
-impl MinIsr<'_> {
-    pub(crate) fn new(incident: &Incident, topic: Rc<str>) -> MinIsr<'_> {
-        let of = |resource| incident.config(resource, MIN_ISR);
-        MinIsr { topic: of(Resource::Topic(topic)), default: of(Resource::Broker(None)) }
-    }
-
-    fn after(&self, moments: usize) -> Option<usize> {
-        let value = |past: Option<&StateHistory<Option<Rc<str>>>>| past?.after(moments)?.as_ref()?.parse().ok();
-        value(self.topic).or_else(|| value(self.default))
-    }
-
-    /// The indices of the metadata changes that set the value.
-    pub(super) fn changes(&self) -> impl Iterator<Item = usize> {
-        [self.topic, self.default].into_iter().flatten().flat_map(StateHistory::iter).map(|(moment, _)| moment)
-    }
-
-    /// Whether the ISR satisfies `min.insync.replicas`, which is capped at the number of replicas (Partition.effectiveMinIsr).
-    pub(crate) fn is_met(&self, state: &PartitionRegistration, moments: usize) -> bool {
-        state.isr.len() >= self.after(moments).unwrap_or(1).min(state.replicas.len())
-    }
 }
 
 impl IncidentReport {

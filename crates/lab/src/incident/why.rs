@@ -2,9 +2,9 @@
 //! as the log reveals it.
 
 use super::election::{ReplicaStatus, new_leader_status};
-use super::past::{ChangeSubject, Incident, is_active};
+use super::past::{ChangeSubject, Incident, IndexedPartition, is_active};
 use super::record::Resource;
-use super::report::{AbsenceReason, IndexedPartition, classify_fencing};
+use super::report::{AbsenceReason, classify_fencing};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 
 /// Why a partition changed. Where the log cannot distinguish two causes, one variant covers both.
