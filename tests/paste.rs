@@ -531,3 +531,30 @@ fn the_import_says_if_another_controller_leads_the_quorum() {
     };
     assert_eq!([7, 9].map(has_remark), [false, true]);
 }
+
+#[test]
+fn a_topic_does_not_get_the_setting_of_the_one_broker_that_described_it() {
+    // Why: a real cluster listed broker 1's minimum ISR for a topic on other brokers, and the search then found no loss.
+    let broker = |id, value| {
+        let source = if value == 1 { "DEFAULT_CONFIG" } else { "STATIC_BROKER_CONFIG" };
+        format!(
+            "All configs for broker {id} are:\n  min.insync.replicas={value} sensitive=false synonyms={{{source}:min.insync.replicas={value}}}\n"
+        )
+    };
+    let import = |shown: u32, more: &str| {
+        let topic = format!(
+            "Topic: t\tPartitionCount: 1\tReplicationFactor: 2\tConfigs: min.insync.replicas={shown}\n\
+             \tTopic: t\tPartition: 0\tLeader: 2\tReplicas: 2,3\tIsr: 2,3\n"
+        );
+        let paste = read_without_errors(&[topic, broker(1, 2), broker(2, 1), broker(3, 1), more.into()].concat());
+        let is_guessed = paste.remarks.contains(&ImportNote::MaybeInherited { name: "min.insync.replicas".into() });
+        (!paste.topics[0].configs.is_empty(), is_guessed)
+    };
+    assert_eq!(import(2, ""), (false, true));
+    assert_eq!(import(1, ""), (true, true));
+    assert_eq!(import(3, ""), (true, false));
+    let section = "Dynamic configs for topic t are:\n";
+    assert_eq!(import(2, section), (false, false));
+    let own = "  min.insync.replicas=2 sensitive=false synonyms={DYNAMIC_TOPIC_CONFIG:min.insync.replicas=2}\n";
+    assert_eq!(import(2, &format!("{section}{own}")), (true, false));
+}

@@ -177,6 +177,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "%0: 브로커마다 값이 달라 각자의 값을 적용. 컨트롤러에는 `cluster` 행의 값을 적용",
             &[Arg::Code(name)],
         ),
+        ImportNote::MaybeInherited { name } => say(
+            lang,
+            "%0 of a topic may only be inherited from one broker, so the less safe case is assumed. Add `kafka-configs.sh --describe --entity-type topics`",
+            "%0: 토픽이 브로커 하나에서 물려받은 값일 수 있어 덜 안전한 쪽으로 가정. `kafka-configs.sh --describe --entity-type topics` 출력을 추가하세요",
+            &[Arg::Code(name)],
+        ),
         ImportNote::AssumedConfigs { brokers } => say(
             lang,
             "Some settings are not shown for %0, so those of the other brokers are assumed",

@@ -149,6 +149,9 @@ pub enum ImportNote {
     Profile(Profile),
     /// The brokers have different values for this configuration. Those without the most common value are restarted with their own.
     Differs { name: String },
+    /// The text does not say whether the topics that show this configuration have set it, or inherit it from one of the brokers, which
+    /// differ. The less safe case is assumed.
+    MaybeInherited { name: String },
     /// The text shows some configurations only for other brokers. These brokers get the same values.
     AssumedConfigs { brokers: Vec<i32> },
     /// The topic has no partitions, so it is left out.
@@ -190,6 +193,8 @@ pub struct PastedCluster {
     pub(crate) shown_configs: Vec<ShownConfig>,
     /// The names of all broker configurations in the text, also of those that are not simulated.
     pub(crate) config_names: BTreeSet<Rc<str>>,
+    /// The names of each topic's own configurations, if the text has its section of `kafka-configs.sh --describe`.
+    pub(crate) topic_overrides: BTreeMap<Rc<str>, BTreeSet<Rc<str>>>,
     /// The configurations that most brokers have.
     pub configs: Configs,
     /// The configurations in which each broker differs from those.
@@ -476,6 +481,8 @@ impl PastedCluster {
             *section = self.section(&words)?;
             // Until 2.4, a topic's configurations were printed on the same line.
             if let (Section::Topic(topic), false) = (&*section, configs == ":") {
+                let names = configs.trim().split(',').filter_map(|pair| Some(pair.split_once('=')?.0.into()));
+                self.topic_overrides.insert(topic.clone(), names.collect());
                 let (at, topic) = (first.at + title.len() + " are".len(), self.topic(topic));
                 self.topic_configs(topic, line, Part { at, text: configs })?;
             }
@@ -717,6 +724,7 @@ impl PastedCluster {
             "topic" => {
                 let name = name.text.trim_matches('\'');
                 self.topic(name);
+                self.topic_overrides.entry(name.into()).or_default();
                 Section::Topic(name.into())
             }
             _ => Section::Other,
@@ -752,9 +760,10 @@ impl PastedCluster {
         self.add_partition_remarks();
         self.stop_lagging_voters();
         self.add_quorum_remarks();
-        // The page shows only the first remarks, and a stopped node changes every result.
+        // The page shows only the first remarks, and a stopped node or a guessed setting changes every result.
         self.remarks.sort_by_cached_key(|remark| {
-            !matches!(remark, ImportNote::Profile(_) | ImportNote::Stopped { .. } | ImportNote::VoterBehind { .. })
+            use ImportNote::{MaybeInherited, Profile, Stopped, VoterBehind};
+            !matches!(remark, Profile(_) | Stopped { .. } | VoterBehind { .. } | MaybeInherited { .. })
         });
     }
 }

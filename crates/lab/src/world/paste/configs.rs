@@ -51,6 +51,7 @@ impl PastedCluster {
             Section::Other => return Ok(LineStatus::LeftOut),
             Section::None | Section::Replication | Section::Nodes { .. } => return Err(piece.error(PasteExpected::Section, None)),
             Section::Topic(topic) if is_set => {
+                self.topic_overrides.entry(topic.clone()).or_default().extend((source == "DYNAMIC_TOPIC_CONFIG").then(|| name.into()));
                 let topic = self.topic(topic);
                 self.topic_config(topic, piece, name, value)?;
             }
@@ -140,6 +141,9 @@ impl PastedCluster {
             if *common != *default || changed.contains(name) {
                 self.configs.push((name.into(), common.clone()));
             }
+            if values.values().any(|value| *value != common) {
+                self.remove_inherited_values(name, &Vec::from_iter(values.values().cloned()));
+            }
             for (id, value) in values.into_iter().filter(|(_, value)| *value != common) {
                 self.own_configs.entry(id).or_default().push((name.into(), value));
                 self.remark(ImportNote::Differs { name: name.to_owned() });
@@ -154,8 +158,37 @@ impl PastedCluster {
         }
     }
 
+    /// Removes from the topics what they may only inherit from the broker configuration `synonym`, which has the differing `values`.
+    /// `kafka-topics.sh --describe` also lists what a topic inherits from the broker that happens to answer.
+    fn remove_inherited_values(&mut self, synonym: &str, values: &[Rc<str>]) {
+        let Some(name) = config::keys(Scope::Topic).find(|key| key.synonym == Some(synonym)).map(|key| key.name) else { return };
+        let mut is_guessed = false;
+        for topic in &mut self.topics {
+            let Some(at) = topic.configs.iter().position(|(other, value)| **other == *name && values.contains(value)) else { continue };
+            let is_own = self.topic_overrides.get(&topic.name).map(|names| names.contains(name));
+            is_guessed |= is_own.is_none();
+            if !is_own.unwrap_or_else(|| values.iter().all(|other| safety(name, &topic.configs[at].1) <= safety(name, other))) {
+                topic.configs.remove(at);
+            }
+        }
+        if is_guessed {
+            self.remark(ImportNote::MaybeInherited { name: name.to_owned() });
+        }
+    }
+
     pub(super) fn is_supported_topic_config(&self, name: &str) -> bool {
         config::lookup(Scope::Topic, name).is_none_or(|key| self.profile().supports_config(key))
+    }
+}
+
+/// Ranks the values of a topic configuration by how well they protect records. All values of other configurations rank equally.
+fn safety(name: &str, value: &str) -> i64 {
+    let number = value.parse::<i64>().ok().filter(|number| *number >= 0).unwrap_or(i64::MAX);
+    match name {
+        "min.insync.replicas" | "retention.ms" | "retention.bytes" | "delete.retention.ms" => number,
+        "flush.messages" | "flush.ms" => -number,
+        "unclean.leader.election.enable" => i64::from(value.eq_ignore_ascii_case("false")),
+        _ => 0,
     }
 }
 
