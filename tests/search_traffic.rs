@@ -120,3 +120,12 @@ fn the_cost_of_a_remedy_includes_the_records_that_fail() {
     assert!(describe_remedy_cost(Lang::En, remedy(&all, "min.insync.replicas=2")).contains("gives up on up to"));
     assert!(!describe_remedy_cost(Lang::En, remedy(&all, "flush.messages=1")).contains("gives up"));
 }
+
+#[test]
+fn a_remedy_that_adds_brokers_changes_only_what_it_names() {
+    // Why: a third broker also gave the transaction log a third replica, and the replicas of the user's topic got the credit.
+    let scenario = "cluster brokers=2\ntopic t replicas=1,2\nproducer p transactional.id=x\nwait 10s\n";
+    let all = remedies(&search(SearchSpec { promise: Promise::WriteWithin(30 * SECOND), ..spec(scenario, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(false));
+    assert_eq!(remedy(&all, "transaction.state.log.replication.factor=3 replication.factor=3 brokers=3").helps(), Some(true));
+}

@@ -3,6 +3,7 @@
 use super::partitions::controller_role;
 use super::partitions::user_topics;
 use super::schedule::Schedule;
+use crate::kafka::config;
 use crate::kafka::protocol::Placement;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::change::Change;
@@ -51,30 +52,45 @@ impl Remedy {
 /// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `world` is the
 /// scenario's end. Each variant applies its setting to every command that accepts the setting.
 pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: &Schedule) -> Vec<Remedy> {
-    let Ok(script) = Script::parse(scenario) else { return Vec::new() };
+    let Ok(script) = Script::parse(scenario).map(with_explicit_defaults) else { return Vec::new() };
     let settings = if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
     let hits_controller = world.zookeeper.is_none() && failed().any(|node| controller_role(world, *node).is_some());
     let quorum = hits_controller.then(|| with_safer_quorum(&script, world, found.fails_a_rack())).flatten();
-    let internal = INTERNAL_TOPICS.iter().filter_map(|(topic, name)| {
-        let count = replication_factor(world, topic).filter(|count| *count < USUAL_REPLICATION_FACTOR).map(|_| USUAL_REPLICATION_FACTOR)?;
+    let internal = weak_internal_topics(world).filter_map(|(topic, name)| {
+        let count = USUAL_REPLICATION_FACTOR;
         // The configuration applies only when the topic is created, so it has no effect on a pasted one.
         if !is_declared(&script, topic) {
             return Some(with_settings(&script, with_enough_brokers(world, name, count)));
         }
-        let remedy = with_replicas(&script, world, count, |other| other == *topic)?;
+        let remedy = with_replicas(&script, world, count, |other| other == topic)?;
         Some(Remedy { setting: format!("{topic}: {}", remedy.setting), ..remedy })
     });
+    let more_replicas = with_more_replicas(&script, world).into_iter().chain(internal).chain(with_replicas_everywhere(&script, world));
     let unchanged = rewrite(&script, |command| command);
     let all = settings
         .into_iter()
         .map(|setting| with_settings(&script, setting))
-        .chain(with_more_replicas(&script, world).into_iter().chain(internal).filter(|_| hits_server))
+        .chain(more_replicas.filter(|_| hits_server))
         .chain(quorum)
         .chain((*promise == Promise::ReadAll).then(|| with_share_groups_from_earliest(&script)));
     all.filter(|remedy| remedy.scenario != unchanged).collect()
+}
+
+/// Writes out the defaults that depend on the number of brokers. Otherwise a remedy that adds brokers would change them in silence.
+fn with_explicit_defaults(mut script: Script) -> Script {
+    for step in &mut script.steps {
+        let Command::Cluster(cluster) = &mut step.command else { continue };
+        for (name, value) in cluster.size_defaults() {
+            let is_known = config::lookup(config::Scope::Broker, name).is_some_and(|key| cluster.profile.supports_config(key));
+            if is_known && cluster.configs.iter().all(|(other, _)| **other != *name) {
+                cluster.configs.push((name.into(), value.into()));
+            }
+        }
+    }
+    script
 }
 
 /// The settings that protect records.
@@ -225,6 +241,23 @@ fn with_enough_brokers(world: &World, name: &str, count: usize) -> String {
 fn with_more_replicas(script: &Script, world: &World) -> Option<Remedy> {
     let count = (user_topics(world).filter_map(|topic| replication_factor(world, topic)).min()? + 1).max(USUAL_REPLICATION_FACTOR);
     with_replicas(script, world, count, |topic| !is_internal(topic))
+}
+
+/// The internal topics that exist and have fewer replicas than usual, each with the configuration of its replication factor.
+fn weak_internal_topics(world: &World) -> impl Iterator<Item = (&'static str, &'static str)> {
+    INTERNAL_TOPICS.into_iter().filter(|(topic, _)| replication_factor(world, topic).is_some_and(|count| count < USUAL_REPLICATION_FACTOR))
+}
+
+/// Gives the user's topics and the internal ones the usual number of replicas, if topics of both kinds have fewer.
+fn with_replicas_everywhere(script: &Script, world: &World) -> Option<Remedy> {
+    let count = USUAL_REPLICATION_FACTOR;
+    let internal = Vec::from_iter(weak_internal_topics(world).map(|(_, name)| format!("{name}={count}"))).join(" ");
+    if internal.is_empty() || user_topics(world).all(|topic| replication_factor(world, topic) >= Some(count)) {
+        return None;
+    }
+    let script = Script::parse(&with_settings(script, internal.clone()).scenario).ok()?;
+    let remedy = with_replicas(&script, world, count, |_| true)?;
+    Some(Remedy { setting: format!("{internal} {}", remedy.setting), ..remedy })
 }
 
 /// Gives each of the chosen topics at least `count` replicas, which begin in sync.

@@ -194,6 +194,22 @@ pub struct NewCluster {
 }
 
 impl NewCluster {
+    /// The defaults of the internal topics, which depend on the number of brokers so that a small cluster works.
+    pub(crate) fn size_defaults(&self) -> [(&'static str, &'static str); 5] {
+        let (replicas, min_isr) = match self.brokers {
+            ..=1 => ("1", "1"),
+            2 => ("2", "2"),
+            _ => ("3", "2"),
+        };
+        [
+            ("offsets.topic.replication.factor", replicas),
+            ("transaction.state.log.replication.factor", replicas),
+            ("transaction.state.log.min.isr", min_isr),
+            ("share.coordinator.state.topic.replication.factor", replicas),
+            ("share.coordinator.state.topic.min.isr", min_isr),
+        ]
+    }
+
     /// The ids of the brokers, in the order in which racks are assigned to them.
     pub fn broker_ids(&self) -> Vec<i32> {
         if self.ids.is_empty() { (1..=self.brokers).collect() } else { self.ids.clone() }

@@ -422,16 +422,8 @@ impl Cluster {
             return Err(Refusal::Config(ConfigError { name: name.clone(), found: value.clone(), expected }));
         }
         let mut config = Config::defaults(Scope::Broker);
-        let replicas = cluster.brokers.min(3).to_string();
-        let defaults = [
-            ("offsets.topic.replication.factor", replicas.as_str()),
-            ("transaction.state.log.replication.factor", replicas.as_str()),
-            ("transaction.state.log.min.isr", if cluster.brokers > 1 { "2" } else { "1" }),
-            ("share.coordinator.state.topic.replication.factor", replicas.as_str()),
-            ("share.coordinator.state.topic.min.isr", if cluster.brokers > 1 { "2" } else { "1" }),
-        ];
         let given = cluster.configs.iter().map(|(name, value)| (&**name, &**value));
-        for (name, value) in defaults.into_iter().chain(cluster.profile.default_overrides().iter().copied()).chain(given) {
+        for (name, value) in cluster.size_defaults().into_iter().chain(cluster.profile.default_overrides().iter().copied()).chain(given) {
             config.set(name, value).map_err(Refusal::Config)?;
         }
         config::check_broker(&config).map_err(Refusal::Config)?;
