@@ -287,7 +287,7 @@ fn a_second_copy_that_was_read_is_not_called_uncommitted() {
 #[test]
 fn a_log_that_continues_in_a_lower_epoch_is_out_of_order() {
     // Why: the order of a log was taken from its epochs. Here the leader ends with `0e3 new · 1e3 new · 2e3 new · 3e2 old`.
-    let scenario = "cluster brokers=3 profile=2.3-zk truncate=kip101 unclean.leader.election.enable=true uneven=on seed=53 \
+    let scenario = "cluster brokers=3 profile=2.3-zk truncate=kip101 unclean.leader.election.enable=true uneven=on seed=40 \
         offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 · topic t replicas=1,2 · producer p1 \
         · producer p2 transactional.id=x · begin p2 · produce p2 t key=k value=one · commit p2 · begin p2 · produce p2 t key=k value=two \
         · power-loss 1 · start 1 · produce p1 t key=k value=old · kill 2 · produce p1 t key=k value=new count=3 \

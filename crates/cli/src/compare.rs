@@ -104,11 +104,12 @@ fn print_harm_in_scenario<'a>(
     out: &mut impl Write,
 ) -> io::Result<()> {
     let mut heading =
-        Some("\nBut if the change is written into the scenario, where each command waits for the previous one, there is harm:");
-    for (change, Comparison { metrics: [_, twin], .. }) in compared {
+        Some("\nBut if the change is written into the scenario, where each command waits for the previous one, the outcome is worse:");
+    for (change, Comparison { metrics: [original, twin], .. }) in compared {
         let changed = change.apply_to_scenario(scenario).and_then(|changed| Player::open(&changed).ok());
         let Some(metrics) = changed.map(|player| *RunDigest::from_run(&player.lab).metrics()) else { continue };
-        if metrics.has_harm_beyond(twin) {
+        // A run in which the writes fail does not confirm that the change helps.
+        if metrics.has_harm_beyond(twin) || (original.has_harm_beyond(twin) && metrics.acknowledged < twin.acknowledged) {
             heading.take().map_or(Ok(()), |heading| writeln!(out, "{heading}"))?;
             writeln!(out, "  {change}: {}", twin::summarize_run(Lang::En, &metrics))?;
         }

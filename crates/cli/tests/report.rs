@@ -44,9 +44,12 @@ fn compare_warns_of_a_change_that_helps_only_by_its_timing() {
     // Why: a ZooKeeper cluster starts more slowly, so the twin's faults came before its write. That looked like a cure.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2\nproducer p acks=1\ncut 1 2\nproduce p t value=a\nkill 1\nwait 30s\nheal\nstart 1\nwait 30s\n";
     let (_, said) = run("compare", scenario);
-    let (_, warnings) = said.split_once("there is harm:").unwrap();
+    let (_, warnings) = said.split_once("the outcome is worse:").unwrap();
     assert!(warnings.contains("profile=3.9-zk: acknowledged 1, lost after ack 1"), "{said}");
     assert!(!warnings.contains("without cut 1 2"), "{said}");
+    // Here, the cuts once came before the leader had the new topic's metadata, so that the run acknowledged nothing.
+    let (_, said) = run("compare", &scenario.replace("replicas=1,2", "replicas=1,2,3").replace("cut 1 2", "cut 1 2\ncut 1 3"));
+    assert!(said.contains("  profile=3.9-zk: acknowledged 1, lost after ack 1"), "{said}");
 }
 
 #[test]

@@ -229,7 +229,13 @@ impl PendingCommand {
                 done(active || deadline.is_some_and(|deadline| now >= deadline))
             }
             PendingCommand::Admin { id } => {
-                cluster.admin.take_result(*id).map(|error| error.as_ref().map(Exception::to_string).into_iter().collect())
+                let answer = Vec::from_iter(cluster.admin.take_result(*id)?.as_ref().map(Exception::to_string));
+                if cluster.zookeeper.is_none() {
+                    return Some(answer);
+                }
+                // The controller responds before its UpdateMetadata requests have arrived. No operator is fast enough to cut those off.
+                *self = cluster.answer_later(answer);
+                None
             }
             PendingCommand::Produce { node, send, count, records } => {
                 if cluster.producer(*node).is_none() {
