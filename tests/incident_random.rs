@@ -136,7 +136,7 @@ fn random_run(seed: u64) -> DumpedRun {
         run.apply(&line, (1 + rng.up_to(6)) * SECOND);
         // No snapshot shows what has already destroyed records, or a replica that a cancellation has put into the ISR.
         let is_intact = ["power-loss", "lose-disk", "cancel"].iter().all(|word| !run.scenario.contains(word));
-        if seed % 2 == 0 && is_intact && !run.has_unclean_election && run.world.lost_records().is_empty() && rng.ratio(1, 2) {
+        if seed.is_multiple_of(2) && is_intact && !run.has_unclean_election && run.world.lost_records().is_empty() && rng.ratio(1, 2) {
             run.keep_only_snapshot();
             run.scenario += "# The log begins here.\n";
         }
