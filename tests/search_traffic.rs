@@ -1,4 +1,5 @@
-//! Tests that the search's own traffic reaches every partition, and every state of a group, in which a promise can break.
+//! Tests that the search's own traffic reaches every partition, and every state of a group, in which a promise can break, and that
+//! its results and remedies describe what was run.
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
 use kafka_playground::search::evidence::SearchOutcome;
@@ -77,7 +78,7 @@ fn later_writes_are_claimed_only_if_they_were_tried() {
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p transactional.id=p\nproducer q\n";
     let late_writes = |lines: &[&str]| {
         let meanwhile = lines.iter().map(|line| Command::parse(line).expect("a command")).collect();
-        let search_spec = SearchSpec { promise: Promise::StoredOnce, meanwhile, ..spec(scenario, &[FaultKind::Kill], 0) };
+        let search_spec = SearchSpec { promise: Promise::StoredOnce, meanwhile, ..spec(scenario, &[FaultKind::Kill], 1) };
         describe_late_writes(Lang::En, &search(search_spec))
     };
     assert!(late_writes(&["send q t partition=0 value=a"]).is_some());

@@ -179,8 +179,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ),
         ImportNote::MaybeInherited { name } => say(
             lang,
-            "%0 of a topic may only be inherited from one broker, so the less safe case is assumed. Add `kafka-configs.sh --describe --entity-type topics`",
-            "%0: 토픽이 브로커 하나에서 물려받은 값일 수 있어 덜 안전한 쪽으로 가정. `kafka-configs.sh --describe --entity-type topics` 출력을 추가하세요",
+            "%0 of a topic is a guess, because it may be inherited from one of the brokers. To be sure, add the output of `kafka-configs.sh --describe --entity-type topics`",
+            "%0: 토픽이 브로커 하나에서 물려받은 값일 수 있어 추정값을 적용. `kafka-configs.sh --describe --entity-type topics` 출력을 추가하세요",
             &[Arg::Code(name)],
         ),
         ImportNote::AssumedConfigs { brokers } => say(

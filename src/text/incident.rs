@@ -357,9 +357,7 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
                 "%0|은 재시작도 했으므로, 호스트의 전원이 나갔다면 그 전의 레코드도 유실됐을 수 있습니다.",
             );
             Rich::join_sentences(
-                [unclean(lang, incident, election, (from, to), all)]
-                    .into_iter()
-                    .chain((has_crashed && from.is_some()).then(|| of_leader(en, ko))),
+                [unclean(lang, incident, election, (from, to), all)].into_iter().chain(has_crashed.then(|| of_leader(en, ko))),
             )
         }
         ElectionRisk::FromElr { from, to } => say(

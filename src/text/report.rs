@@ -140,8 +140,8 @@ pub fn describe_note(lang: Lang, note: &Note) -> Rich {
         ),
         Note::Offline(partitions) => say(
             lang,
-            "At the end, clients could not reach a leader of %0. Records on a broker that is down count as stored, but can't be read.",
-            "실행이 끝날 때 클라이언트가 %0의 리더에 접근할 수 없었습니다. 멈춘 브로커의 레코드는 저장된 것으로 보지만 읽을 수는 없습니다.",
+            "At the end, clients could not reach a leader of %0. Records on the disk of a stopped broker count as stored, but can't be read.",
+            "실행이 끝날 때 클라이언트가 %0의 리더에 접근할 수 없었습니다. 멈춘 브로커의 디스크에 남은 레코드는 저장된 것으로 보지만 읽을 수는 없습니다.",
             &[Arg::Code(&first_few(partitions))],
         ),
         Note::Reassigning(partitions) => {

@@ -12,8 +12,8 @@ type PartitionHistory = StateHistory<Rc<PartitionRegistration>>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ElectionRisk {
     /// The new leader was out of sync, so records acknowledged between `from` and `to` may be lost. `all` is true if `acks=all` records may
-    /// be among them. Such records are accepted only while `min.insync.replicas` is met. If the new leader `has_crashed` since it was in sync,
-    /// it may lack earlier records too.
+    /// be among them. Such records are accepted only while `min.insync.replicas` is met. If the new leader `has_crashed` since `from`, it
+    /// may lack earlier records too.
     Unclean { from: Option<i64>, to: i64, all: bool, has_crashed: bool },
     /// The new leader was an eligible leader replica (KIP-966). It has all `acks=all` records, but not the others that the previous leader
     /// acknowledged between `from` and `to`.
@@ -52,7 +52,7 @@ pub(super) enum ReplicaStatus {
 }
 
 /// Returns the partition's states before the change at index `moment`, newest first, since `broker` was last in the ISR of a leader.
-fn states_without(past: &PartitionHistory, moment: usize, broker: i32) -> impl Iterator<Item = (usize, &Rc<PartitionRegistration>)> {
+fn states_since_in_sync(past: &PartitionHistory, moment: usize, broker: i32) -> impl Iterator<Item = (usize, &Rc<PartitionRegistration>)> {
     let earlier = past.iter().rev().skip_while(move |(other, _)| *other >= moment);
     earlier.take_while(move |(_, state)| state.leader == NO_LEADER || !state.isr.contains(&broker))
 }
@@ -61,7 +61,7 @@ fn states_without(past: &PartitionHistory, moment: usize, broker: i32) -> impl I
 pub(super) fn new_leader_status(past: &PartitionHistory, moment: usize) -> Option<ReplicaStatus> {
     let (before, after) = (past.after(moment)?, past.after(moment + 1)?);
     let leader = Some(after.leader).filter(|leader| *leader != NO_LEADER)?;
-    let without = || states_without(past, moment, leader).map(|(_, state)| state);
+    let without = || states_since_in_sync(past, moment, leader).map(|(_, state)| state);
     // A cancelled reassignment that leaves no replica in sync puts one into the ISR as it is (`PartitionReassignmentRevert`).
     let was_put_in_isr = without().any(|state| state.isr.contains(&leader)) && without().any(|state| state.leader != NO_LEADER);
     // When the last new replica has caught up, one record adds it to the ISR and removes the old leader (`PartitionChangeBuilder.build`).
@@ -104,7 +104,7 @@ pub(super) fn find_risky_elections(
 fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &MinIsr) -> Option<ElectionRisk> {
     let (status, had_leader) = (new_leader_status(past, moment)?, past.after(moment)?.leader != NO_LEADER);
     let leader = past.after(moment + 1)?.leader;
-    let without = Vec::from_iter(states_without(past, moment, leader));
+    let without = Vec::from_iter(states_since_in_sync(past, moment, leader));
     let time = |moment: usize| incident.moments.get(moment).map_or(0, |moment| moment.time);
     // A snapshot does not say since when a replica has been out of sync, nor what was acknowledged meanwhile.
     let (left, oldest) = *without.last()?;
@@ -128,10 +128,10 @@ fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &M
         }
         ReplicaStatus::OutOfSync => {
             let mut changes = without.iter().map(|(moment, _)| *moment).chain(min_isr.changes().filter(|at| (left..moment).contains(at)));
-            let accepts_all =
+            let accepts_acks_all =
                 |at: usize| past.after(at + 1).is_some_and(|state| state.leader != NO_LEADER && min_isr.is_met(state, at + 1));
-            let all = from.is_none() || changes.any(accepts_all);
-            Some(ElectionRisk::Unclean { from, to, all, has_crashed: has_crashed(incident, leader, past, moment) })
+            let all = from.is_none() || changes.any(accepts_acks_all);
+            Some(ElectionRisk::Unclean { from, to, all, has_crashed: from.is_some() && has_crashed(incident, leader, past, moment) })
         }
     }
 }
@@ -153,13 +153,13 @@ fn last_disk_loss(incident: &Incident, past: &PartitionHistory) -> Option<(usize
 }
 
 /// The partition's state and the broker's registration when the broker stopped being in sync. `None` if it is in sync until `moment`.
-fn when_left<'a>(
+fn when_it_fell_out_of_sync<'a>(
     incident: &'a Incident,
     broker: i32,
     past: &'a PartitionHistory,
     moment: usize,
 ) -> Option<(&'a PartitionRegistration, &'a BrokerRegistration)> {
-    let (left, state) = states_without(past, moment, broker).last()?;
+    let (left, state) = states_since_in_sync(past, moment, broker).last()?;
     // After a quick restart, the new registration is in the same batch.
     let registration = incident.broker(broker, incident.changes_in_same_batch(left).start).or(incident.broker(broker, left + 1))?;
     Some((state, registration))
@@ -167,7 +167,8 @@ fn when_left<'a>(
 
 /// Whether the broker no longer has the log directory that held its replica when it was last in sync.
 fn has_lost_directory(incident: &Incident, broker: i32, past: &PartitionHistory, moment: usize) -> bool {
-    let (Some((state, then)), Some(now)) = (when_left(incident, broker, past, moment), incident.broker(broker, moment + 1)) else {
+    let (Some((state, then)), Some(now)) = (when_it_fell_out_of_sync(incident, broker, past, moment), incident.broker(broker, moment + 1))
+    else {
         return false;
     };
     let held_in = state.replicas.iter().position(|id| *id == broker).and_then(|at| state.directories.get(at));
@@ -182,7 +183,8 @@ fn has_lost_directory(incident: &Incident, broker: i32, past: &PartitionHistory,
 
 /// Whether the broker has restarted without a controlled shutdown since it was last in sync.
 fn has_crashed(incident: &Incident, broker: i32, past: &PartitionHistory, moment: usize) -> bool {
-    let (Some((_, then)), Some(now)) = (when_left(incident, broker, past, moment), incident.broker(broker, moment + 1)) else {
+    let (Some((_, then)), Some(now)) = (when_it_fell_out_of_sync(incident, broker, past, moment), incident.broker(broker, moment + 1))
+    else {
         return false;
     };
     let mut registrations = incident.brokers.get(&broker).into_iter().flat_map(StateHistory::iter).filter_map(|(_, state)| state.as_ref());

@@ -59,7 +59,7 @@ pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: 
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
     let hits_controller = world.zookeeper.is_none() && failed().any(|node| controller_role(world, *node).is_some());
     let quorum = hits_controller.then(|| with_safer_quorum(&script, world, found.fails_a_rack())).flatten();
-    let internal = weak_internal_topics(world).filter_map(|(topic, name)| {
+    let internal = internal_topics_with_few_replicas(world).filter_map(|(topic, name)| {
         let count = USUAL_REPLICATION_FACTOR;
         // The configuration applies only when the topic is created, so it has no effect on a pasted one.
         if !is_declared(&script, topic) {
@@ -79,7 +79,7 @@ pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: 
     all.filter(|remedy| remedy.scenario != unchanged).collect()
 }
 
-/// Writes out the defaults that depend on the number of brokers. Otherwise a remedy that adds brokers would change them in silence.
+/// Writes out the defaults that depend on the number of brokers. Otherwise a remedy that adds brokers would silently change them.
 fn with_explicit_defaults(mut script: Script) -> Script {
     for step in &mut script.steps {
         let Command::Cluster(cluster) = &mut step.command else { continue };
@@ -244,14 +244,14 @@ fn with_more_replicas(script: &Script, world: &World) -> Option<Remedy> {
 }
 
 /// The internal topics that exist and have fewer replicas than usual, each with the configuration of its replication factor.
-fn weak_internal_topics(world: &World) -> impl Iterator<Item = (&'static str, &'static str)> {
+fn internal_topics_with_few_replicas(world: &World) -> impl Iterator<Item = (&'static str, &'static str)> {
     INTERNAL_TOPICS.into_iter().filter(|(topic, _)| replication_factor(world, topic).is_some_and(|count| count < USUAL_REPLICATION_FACTOR))
 }
 
 /// Gives the user's topics and the internal ones the usual number of replicas, if topics of both kinds have fewer.
 fn with_replicas_everywhere(script: &Script, world: &World) -> Option<Remedy> {
     let count = USUAL_REPLICATION_FACTOR;
-    let internal = Vec::from_iter(weak_internal_topics(world).map(|(_, name)| format!("{name}={count}"))).join(" ");
+    let internal = Vec::from_iter(internal_topics_with_few_replicas(world).map(|(_, name)| format!("{name}={count}"))).join(" ");
     if internal.is_empty() || user_topics(world).all(|topic| replication_factor(world, topic) >= Some(count)) {
         return None;
     }

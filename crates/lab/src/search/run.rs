@@ -443,8 +443,8 @@ impl SearchRun {
         (has_recovered && self.initial_settling_time.is_none_or(is_settled) && !self.has_wait_without_fault()) || since_calm >= timeout
     }
 
-    /// Whether the scenario has left a wait behind that will exceed the promised time. If the run ended before that, any fault that makes
-    /// it longer would get the blame.
+    /// Whether the scenario has left a wait behind that may exceed the promised time. If the run ended before that, any fault that makes
+    /// the run longer would get the blame.
     fn has_wait_without_fault(&self) -> bool {
         let is_wait = |doubt| matches!(doubt, Finding::StillOffline | Finding::PendingWrites | Finding::PendingReads);
         self.injections.is_empty() && self.promise.time_limit().is_some() && self.verdict().finding.is_some_and(is_wait)

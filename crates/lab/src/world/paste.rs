@@ -150,7 +150,7 @@ pub enum ImportNote {
     /// The brokers have different values for this configuration. Those without the most common value are restarted with their own.
     Differs { name: String },
     /// The text does not say whether the topics that show this configuration have set it, or inherit it from one of the brokers, which
-    /// differ. The less safe case is assumed.
+    /// differ. If the setting protects records, the less safe case is assumed.
     MaybeInherited { name: String },
     /// The text shows some configurations only for other brokers. These brokers get the same values.
     AssumedConfigs { brokers: Vec<i32> },

@@ -158,7 +158,7 @@ impl PastedCluster {
         }
     }
 
-    /// Removes from the topics what they may only inherit from the broker configuration `synonym`, which has the differing `values`.
+    /// Removes a topic's value if it may be inherited from the broker configuration `synonym`, whose `values` differ between brokers.
     /// `kafka-topics.sh --describe` also lists what a topic inherits from the broker that happens to answer.
     fn remove_inherited_values(&mut self, synonym: &str, values: &[Rc<str>]) {
         let Some(name) = config::keys(Scope::Topic).find(|key| key.synonym == Some(synonym)).map(|key| key.name) else { return };
