@@ -31,5 +31,7 @@ mod tidy;
 mod twins;
 mod verdicts;
 mod verdicts_after_loss;
+mod verdicts_of_keys;
+mod verdicts_of_waits;
 mod what_if;
 mod why;

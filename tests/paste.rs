@@ -1,5 +1,6 @@
 //! Tests importing pasted output of Kafka's tools: every line is parsed or reported, and the simulated cluster matches the pasted one.
 
+use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
 use kafka_playground::sim::NodeId;
@@ -557,4 +558,21 @@ fn a_topic_does_not_get_the_setting_of_the_one_broker_that_described_it() {
     assert_eq!(import(2, section), (false, false));
     let own = "  min.insync.replicas=2 sensitive=false synonyms={DYNAMIC_TOPIC_CONFIG:min.insync.replicas=2}\n";
     assert_eq!(import(2, &format!("{section}{own}")), (true, false));
+}
+
+#[test]
+fn the_controllers_get_the_settings_that_are_shown_for_them() {
+    // Why: unclean elections that were enabled only on a dedicated controller were dropped, and the search then found no loss.
+    let node = |id, role, unclean| {
+        let line = |name, value: &str| format!("  {name}={value} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{name}={value}}}\n");
+        format!("All configs for broker {id} are:\n{}{}", line("process.roles", role), line("unclean.leader.election.enable", unclean))
+    };
+    let topic = "Topic: t\tPartitionCount: 1\tReplicationFactor: 2\tConfigs: unclean.leader.election.enable=false\n\
+                 \tTopic: t\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2\n";
+    let nodes = [node(1, "broker", "false"), node(2, "broker", "false"), node(9, "controller", "true")].concat();
+    let paste = read_without_errors(&format!("{topic}{nodes}"));
+    assert!(paste.remarks.contains(&ImportNote::Differs { name: "unclean.leader.election.enable".into() }));
+    let faults = "stop 2\nproducer p\nproduce p t value=a\nkill 1\nstart 2\nwait 20s\n";
+    let world = runner::run(&(assert_builds(&paste) + faults)).into_world().expect("a valid scenario");
+    assert_eq!(world.leader(&TopicPartition::new(&"t".into(), 0)), Some(2));
 }

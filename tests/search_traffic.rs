@@ -83,6 +83,8 @@ fn later_writes_are_claimed_only_if_they_were_tried() {
     };
     assert!(late_writes(&["send q t partition=0 value=a"]).is_some());
     assert!(late_writes(&["send q t partition=0 value=a", "begin p"]).is_none());
+    let without_faults = SearchSpec { promise: Promise::StoredOnce, ..spec(scenario, &[FaultKind::Kill], 0) };
+    assert!(describe_late_writes(Lang::En, &search(without_faults)).is_none());
 }
 
 #[test]
@@ -129,4 +131,28 @@ fn a_remedy_that_adds_brokers_changes_only_what_it_names() {
     let all = remedies(&search(SearchSpec { promise: Promise::WriteWithin(30 * SECOND), ..spec(scenario, &[FaultKind::Kill], 1) }));
     assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(false));
     assert_eq!(remedy(&all, "transaction.state.log.replication.factor=3 replication.factor=3 brokers=3").helps(), Some(true));
+}
+
+#[test]
+fn a_wait_that_outlasts_a_retention_is_no_all_clear() {
+    // Why: the fault fell between two periodic checks. Three minutes later, the same fault made the group skip records.
+    let headline = |cluster: &str, topic: &str, reset: &str| {
+        let scenario = format!(
+            "cluster brokers=1 {cluster}\ntopic t replicas=1 {topic}\nproducer p\nconsumer c topics=t group=g auto.offset.reset={reset}\n\
+             wait 8s\nproduce p t value=a\nwait 6s\n"
+        );
+        let nodes = vec![NodeSelector::from("c".to_owned())];
+        describe_no_violation(Lang::En, &search(SearchSpec { promise: Promise::ReadAll, nodes, ..spec(&scenario, &[FaultKind::Stop], 1) }))
+    };
+    assert!(headline("log.initial.task.delay.ms=1000", "retention.ms=30000", "earliest").contains("longer than retention.ms"));
+    assert!(headline("offsets.retention.minutes=1", "", "latest").contains("longer than offsets.retention.minutes"));
+    assert!(headline("offsets.retention.minutes=1", "retention.ms=600000", "earliest").starts_with("No violation found"));
+}
+
+#[test]
+fn a_long_outage_is_no_all_clear_for_read_within() {
+    // Why: the few records of the search had always been read before their only broker went down.
+    let scenario = |topics| format!("cluster brokers=2\ntopic a replicas=2\ntopic b replicas=2\ntopic t replicas=1\nproducer p\n{topics}");
+    let within = |topics| outcome(&scenario(topics), Promise::ReadWithin(30 * SECOND), FaultKind::Kill, "2");
+    assert_ne!(within("consumer c assign=b-0\nwait 8s\n"), SearchOutcome::Kept);
 }

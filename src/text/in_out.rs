@@ -173,8 +173,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ),
         ImportNote::Differs { name } => say(
             lang,
-            "%0 differs between brokers: each gets its own value, and controllers that of the `cluster` line",
-            "%0: 브로커마다 값이 달라 각자의 값을 적용. 컨트롤러에는 `cluster` 행의 값을 적용",
+            "%0 differs between nodes: each broker gets its own value, and controllers that of the `cluster` line",
+            "%0: 노드마다 값이 달라 브로커에는 각자의 값을 적용. 컨트롤러에는 `cluster` 행의 값을 적용",
             &[Arg::Code(name)],
         ),
         ImportNote::MaybeInherited { name } => say(

@@ -64,10 +64,11 @@ pub fn more_untried_topics_label(lang: Lang, count: usize) -> String {
     say(lang, "writes to %0 more topic|s…", "다른 토픽 %0개에 쓰기…", &[Arg::Text(&count)]).text()
 }
 
-/// Says how long after a fault the search repeats its traffic. Returns `None` if it never does.
+/// Says how long after a fault the search has repeated its traffic. Returns `None` if it has not.
 pub fn describe_late_writes(lang: Lang, report: &SearchReport) -> Option<Rich> {
-    let delays = Vec::from_iter(report.late_writes.iter().map(|delay| format_duration_us(lang, *delay))).join(lang.pick(" or ", " 또는 "));
-    let (en, ko) = match report.has_streams {
+    let delays = report.evidence.late_writes.iter().map(|delay| format_duration_us(lang, *delay));
+    let delays = Vec::from_iter(delays).join(lang.pick(" or ", " 또는 "));
+    let (en, ko) = match report.evidence.has_streams {
         true => (
             "In further cases, they are sent again %0 after a fault, or one record per second follows a single fault.",
             "그 밖에 장애 %0 뒤에 한 번 더 보내거나, 장애 하나에 이어 1초마다 레코드를 하나씩 보냅니다.",
@@ -350,6 +351,18 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "“%0” lost an acknowledged record. It had already been read, but a slower consumer would have missed it",
             "‘%0’ 뒤에 ack를 받은 레코드가 유실됨. 이미 읽은 뒤였지만, 더 느린 컨슈머라면 읽지 못함",
             &[Arg::Text(&format_list(faults))],
+        ),
+        NotTestedReason::RetentionExceeded { faults, setting } => say(
+            lang,
+            "with “%0”, a consumer was behind for longer than %1. Only the time of Kafka’s periodic check decides whether that does harm",
+            "‘%0’ 때문에 컨슈머가 %1보다 오래 뒤처짐. 피해가 생길지는 Kafka의 주기적 검사 시점에 달려 있음",
+            &[Arg::Text(&format_list(faults)), Arg::Text(setting)],
+        ),
+        NotTestedReason::OfflineTooLong { faults, partition } => say(
+            lang,
+            "with “%0”, %1 was offline for longer than the promised time. A record that is stored just before that waits as long",
+            "‘%0’ 때문에 %1 파티션이 정한 시간보다 오래 오프라인이었음. 그 직전에 저장된 레코드는 그만큼 기다리게 됨",
+            &[Arg::Text(&format_list(faults)), Arg::Text(partition)],
         ),
         NotTestedReason::UnorderedRetry { faults } => say(
             lang,

@@ -66,6 +66,7 @@ def check(history):
     # Deleted records come first, in the order of the deletions, even if their offsets are used again.
     deletion = {value: number for number, log in reversed(list(enumerate(history.deleted))) for value in log.values()}
     first_copy = {value: (deletion.get(value, len(history.deleted)), min(offsets)) for value, offsets in copies.items()}
+    last_copy = {value: (deletion.get(value, len(history.deleted)), max(offsets)) for value, offsets in copies.items()}
     # An ABORT marker doesn't settle an unanswered commit: a COMMIT marker before it may have been lost.
     unknown = {value for value, send in sends.items() if send.transaction == "unknown" and marker.get(value) != "COMMIT"}
     aborted = {value for value, send in sends.items() if send.transaction in ("aborted", "abandoned")}
@@ -86,7 +87,7 @@ def check(history):
         "nothing-lost": finding(acked - inferred, acked - stored, unseen_acks),
         "nothing-read-lost": finding(read, read - stored, len(sends.keys() - read) if history.prefetches else 0),
         "stored-once": finding(stored, {f"{value}@{offset}" for value in stored for offset in sorted(copies[value])[1:]}, hanging),
-        "key-order": key_order(history, {value: first_copy[value] for value in stored}, acked, aborted | unknown - stored),
+        "key-order": key_order(history, {value: first_copy[value] for value in stored}, last_copy, acked, aborted | unknown - stored),
         "read-all": read_all(history, sends, copies, stored, acked, unknown, len(read)),
         "no-aborted-read": finding(aborted | unknown, read_committed & (aborted | unknown)),
     }
@@ -114,13 +115,19 @@ def add_harm_of_lost_copies(history, sends, copies, findings):
             findings["key-order"].undecided[value] = "a lost record was read, and a later one had a lower offset"
 
 
-def key_order(history, first_copy, acked, aborted):
+def key_order(history, first_copy, last_copy, acked, aborted):
     found, by_key = Finding(len(first_copy), set()), defaultdict(list)
     for send in history.sends:
         if send.value not in aborted:
             by_key[send.producer, send.partition, send.key].append(send)
     if all(sum(send.value in first_copy for send in sends) < 2 for sends in by_key.values()):
         found.checked, found.unseen = 0, len(aborted)  # An aborted record that has no marker can still count in a report.
+    for values in ([send.value for send in sends if send.key and send.value in first_copy] for sends in by_key.values()):
+        final = max(values, key=last_copy.get, default=None)
+        if values and final != values[-1] and values[-1] in acked:  # The key ends with an outdated value.
+            found.harmed.add(final)
+        elif values and final != values[-1] and first_copy[final] != last_copy[final]:
+            found.undecided[final] = "a duplicate follows a later record whose ack the client did not see"
     for earlier, later in (pair for sends in by_key.values() for pair in combinations(sends, 2)):
         if earlier.value in first_copy:
             if later.value in first_copy and first_copy[later.value] < first_copy[earlier.value]:

@@ -211,3 +211,14 @@ fn a_fault_whose_last_step_never_came_has_not_passed() {
     let (_, said) = run(&folder, "explore,cluster.txt,--catalogue,own,--faults,1", "sh write app");
     assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("two-steps")), "{said}");
 }
+
+#[test]
+fn a_run_that_loses_a_record_of_the_test_has_not_passed() {
+    // Why: it counted as "did no harm", although `serve` fails the same run.
+    let folder = folder("spared");
+    fs::create_dir(folder.join("own")).unwrap();
+    let trigger = "on Produce $topic from=$client nth=$nth";
+    fs::write(folder.join("own/wipe.txt"), format!("# The only disk is lost.\n{trigger} lose-disk 1\n")).unwrap();
+    let (_, said) = run(&folder, "explore,cluster.txt,--client,app,--catalogue,own,--faults,1", "sh write seed; sh write app; true");
+    assert!(said.lines().any(|line| line.contains("harmed the test's own clients") && line.contains("wipe")), "{said}");
+}

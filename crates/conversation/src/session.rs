@@ -134,18 +134,20 @@ impl<'a> Session<'a> {
         decode_response(&request, &frame).unwrap_or_else(|error| format!("malformed response: {error}").into())
     }
 
-    fn observe(&mut self, broker: i32, api: &str, version: i16, body: Value) -> Value {
+    fn observe(&mut self, broker: i32, api: &str, version: i16, body: Value, timeout: Duration) -> Value {
         let sent = self.send(OBSERVER, broker, SentRequest { api: api.to_owned(), version, body });
-        sent.map_or(Value::Null, |()| self.receive(OBSERVER, broker, self.pause * PATIENCE))
+        sent.map_or(Value::Null, |()| self.receive(OBSERVER, broker, timeout))
     }
 
     /// Waits until all brokers have applied the same metadata, and binds the ids of new topics.
     fn settle(&mut self) {
+        let brief = self.pause * PATIENCE;
         // ApiVersions reports how much of the metadata log a broker has applied.
         let offsets = |session: &mut Session| -> Vec<i64> {
             let software = json!({"ClientSoftwareName": OBSERVER, "ClientSoftwareVersion": "1"});
             let brokers = 1..=session.brokers.len() as i32;
-            brokers.filter_map(|id| session.observe(id, "ApiVersions", 3, software.clone())["FinalizedFeaturesEpoch"].as_i64()).collect()
+            let responses = brokers.map(|id| session.observe(id, "ApiVersions", 3, software.clone(), brief));
+            responses.filter_map(|response| response["FinalizedFeaturesEpoch"].as_i64()).collect()
         };
         (self.wait)(self.pause);
         let newest = offsets(self).into_iter().max();
@@ -156,9 +158,10 @@ impl<'a> Session<'a> {
                 break;
             }
         }
-        // On a busy machine, no broker may respond in time at the first attempt.
-        for broker in (1..=self.brokers.len() as i32).cycle().take(3 * self.brokers.len()) {
-            let metadata = self.observe(broker, "Metadata", 12, json!({}));
+        // The first round passes over paused brokers quickly. On a busy machine, no broker may respond that soon.
+        let brokers = 1..=self.brokers.len() as i32;
+        for (broker, timeout) in [brief, RESPONSE_TIMEOUT].into_iter().flat_map(|timeout| brokers.clone().map(move |id| (id, timeout))) {
+            let metadata = self.observe(broker, "Metadata", 12, json!({}), timeout);
             for topic in list(&metadata["Topics"]) {
                 self.symbols.bind(format!("$id:{}", text(&topic["Name"])), &topic["TopicId"]);
             }

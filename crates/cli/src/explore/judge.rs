@@ -32,7 +32,7 @@ pub(super) enum Verdict {
     NotStruck(String),
     /// A fault of a client's process is not possible, for this reason.
     NoProcess(&'static str),
-    /// The test failed with this output, but that shows no harm, for this reason.
+    /// The run failed with this output, but that shows no harm to the application, for this reason.
     Unclear {
         reason: &'static str,
         output: String,
@@ -106,12 +106,13 @@ impl Judge<'_> {
             output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None)),
         });
         if broken.is_empty() {
+            let has_passed = test.failure.is_none() && of_spared.is_empty();
             // KafkaJS has an assignor of its own, so its groups refuse the member that a fault starts.
             let refusal = Fact::ConsumerFailed { error: ErrorCode::InconsistentGroupProtocol.into() };
-            if let Some(refused) = facts.iter().find(|entry| entry.fact == refusal).filter(|_| test.failure.is_none() && doubt.is_none()) {
+            if let Some(refused) = facts.iter().find(|entry| entry.fact == refusal).filter(|_| has_passed && doubt.is_none()) {
                 return Verdict::NotStruck(format!("The group refused {}, because they share no assignor.", test.world.name(refused.node)));
             }
-            if test.failure.is_none() {
+            if has_passed {
                 // A fault of several steps may do its harm only with the last one, such as the crash of a leader that is cut off.
                 let is_missing_step = |line: &str| Command::parse(line).is_ok_and(|command| command.is_fault());
                 let missing = test.review.unapplied.iter().find(|(line, error)| error.is_none() && is_missing_step(line));
@@ -123,7 +124,7 @@ impl Judge<'_> {
                 let reason = "the application did not connect again after it was ended; if nothing restarts it, see --app";
                 return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
-            if let Some(reason) = self.excuse().or((!of_spared.is_empty()).then_some("the fault harmed the test's own clients")) {
+            if let Some(reason) = (!of_spared.is_empty()).then_some("the fault harmed the test's own clients").or(self.excuse()) {
                 return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
         }

@@ -111,6 +111,11 @@ impl LogConfig {
         self.retention.bytes
     }
 
+    /// `retention.ms`, or `None` if records are not deleted for their age.
+    pub fn retention_ms(&self) -> Option<i64> {
+        Some(self.retention.ms).filter(|ms| self.retention.delete && *ms >= 0)
+    }
+
     /// Whether a producer may give a record this timestamp (`LogValidator.validateTimestamp`).
     pub fn accepts_timestamp(&self, timestamp_ms: i64, now_ms: i64) -> bool {
         let age_ms = now_ms.saturating_sub(timestamp_ms);

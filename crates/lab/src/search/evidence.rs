@@ -1,6 +1,7 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
 use super::run::SearchRun;
+use super::traffic::LateWrite;
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::record::is_internal;
 use crate::lab::runner::ScenarioResult;
@@ -76,6 +77,16 @@ pub enum NotTestedReason {
     LostAfterRead {
         faults: Vec<String>,
     },
+    /// With these faults, records waited for a reader for longer than this setting allows, but no periodic check fell into that time.
+    RetentionExceeded {
+        faults: Vec<String>,
+        setting: String,
+    },
+    /// With these faults, a partition was offline for longer than a record may wait for its readers. It had no unread record by chance.
+    OfflineTooLong {
+        faults: Vec<String>,
+        partition: String,
+    },
     /// After these faults, a producer without idempotence retried a batch. With other traffic, a later batch may overtake it.
     UnorderedRetry {
         faults: Vec<String>,
@@ -134,6 +145,12 @@ pub struct Evidence {
     pub has_early_acks: bool,
     /// The faults that struck in at least one run, as indices into the report's `faults`.
     pub struck: BTreeSet<usize>,
+    /// How long after a fault some runs repeated the traffic.
+    #[serde(default)]
+    pub late_writes: BTreeSet<Micros>,
+    /// Whether a steady stream followed the fault in some runs.
+    #[serde(default)]
+    pub has_streams: bool,
     /// The `on` and `after` lines of the scenario that have had no effect in any run.
     idle_lines: Vec<String>,
     /// The number of simulated runs with faults that kept the promise.
@@ -215,6 +232,16 @@ impl Evidence {
         }
     }
 
+    /// Notes that the fault with this index has struck.
+    pub(super) fn on_injected(&mut self, fault: usize, late_write: Option<LateWrite>) {
+        self.struck.insert(fault);
+        match late_write {
+            Some(LateWrite::After(delay)) => _ = self.late_writes.insert(delay),
+            Some(LateWrite::Stream(_)) => self.has_streams = true,
+            None => {}
+        }
+    }
+
     pub(super) fn on_verdict(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
         if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && run.active.is_empty() {
             self.undecided.get_or_insert_with(|| fault_names(run));
@@ -243,6 +270,10 @@ impl Evidence {
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
+            Promise::ReadAll | Promise::ReadOnce | Promise::ReadWithin(_) => match run.exceeded_retention() {
+                Some(setting) => Some(NotTestedReason::RetentionExceeded { faults, setting: setting.to_owned() }),
+                None => Some(NotTestedReason::OfflineTooLong { faults, partition: run.long_outage(promise.time_limit()?)?.to_string() }),
+            },
             Promise::StoredOnce if run.retries.can_duplicate => Some(NotTestedReason::UnrecognizedRetry { faults }),
             Promise::KeyOrder if run.retries.can_reorder => Some(NotTestedReason::UnorderedRetry { faults }),
             // After a fault that lasts for good, no later record may succeed either.
@@ -256,6 +287,8 @@ impl Evidence {
     pub(super) fn merge(&mut self, other: Evidence) {
         self.idle_lines.retain(|line| other.idle_lines.contains(line));
         self.struck.extend(other.struck);
+        self.late_writes.extend(other.late_writes);
+        self.has_streams |= other.has_streams;
         self.undecided = self.undecided.take().or(other.undecided);
         self.near_miss = self.near_miss.take().or(other.near_miss);
         self.has_election_race |= other.has_election_race;

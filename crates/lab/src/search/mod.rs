@@ -187,8 +187,6 @@ impl FaultSearch {
             question,
             shares: vec![share],
             faults: scope.faults.iter().map(ToString::to_string).collect(),
-            late_writes: BTreeSet::new(),
-            has_streams: false,
             left_out: scope.left_out.clone(),
             evidence,
             levels: vec![SearchLevel { faults: 0, cases: 1, tally: CaseTally::default(), is_done: false }],
@@ -336,7 +334,7 @@ impl FaultSearch {
                 return true;
             }
             Move::Begin(_, case) if run.inject(&scope.faults[case.fault], scope.shortest_duration(), case.late_write) => {
-                self.report.evidence.struck.insert(case.fault);
+                self.report.evidence.on_injected(case.fault, case.late_write);
             }
             // The fault cannot be injected, for example a kill of a broker that is already down, so the case adds nothing new.
             Move::Begin(..) => {
@@ -418,12 +416,6 @@ impl FaultSearch {
         self.first_faults = instants.iter().flat_map(|instants| instants.cases(&self.scope, run)).collect();
         let square = |case: &FaultAt| FirstFaultCase { fault: case.fault, at: case.when.at - EPOCH, tally: None };
         self.report.squares = self.first_faults.iter().map(square).collect();
-        for late_write in self.first_faults.iter().filter_map(|case| case.late_write) {
-            match late_write {
-                LateWrite::After(delay) => _ = self.report.late_writes.insert(delay),
-                LateWrite::Stream(_) => self.report.has_streams = true,
-            }
-        }
         let broken = u64::from(self.judge(run, |search| search.schedule_of(Vec::new())));
         self.add_to_level(CaseTally { run: 1, same: 0, broken, next: self.shard.range(self.first_faults.len()).len() as u64 });
         self.finish_level();

@@ -6,7 +6,6 @@ use super::schedule::ReportedRun;
 use crate::sim::Micros;
 use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 
 /// A number of random runs so large that the search continues until the user stops it.
 pub const UNLIMITED_RANDOM_RUNS: usize = u32::MAX as usize;
@@ -165,12 +164,6 @@ pub struct SearchReport {
     pub shares: Vec<Shard>,
     /// The name of each candidate fault, such as `kill 1`.
     pub faults: Vec<String>,
-    /// How long after a fault the traffic is repeated, in further cases.
-    #[serde(default)]
-    pub late_writes: BTreeSet<Micros>,
-    /// Whether each single fault is also tried with a steady stream.
-    #[serde(default)]
-    pub has_streams: bool,
     pub left_out: LeftOut,
     pub evidence: Evidence,
     pub levels: Vec<SearchLevel>,

@@ -487,6 +487,29 @@ impl SearchRun {
         })
     }
 
+    /// A partition that consumers read, and that was offline for longer than `limit`.
+    pub(super) fn long_outage(&self, limit: Micros) -> Option<TopicPartition> {
+        let mut read = self.report().partitions.into_iter().filter(|(_, tally)| tally.read > 0).map(|(partition, _)| partition);
+        read.find(|partition| self.account.longest_outage(partition, self.world.now) > limit)
+    }
+
+    /// The name of a retention setting that a reader's wait has exceeded, if its expiry would break the promise. Brokers check retention
+    /// only every few minutes, so the run may have fallen between two checks.
+    pub(super) fn exceeded_retention(&self) -> Option<&'static str> {
+        let (world, risky_reset) = (&self.world, self.risky_reset?);
+        let can_reset = world.consumers().any(|(_, of)| of.group.is_some() && of.client.config().auto_offset_reset == risky_reset);
+        self.report().partitions.iter().find_map(|(partition, tally)| {
+            let wait_ms = tally.unread.as_ref()?.duration() / MILLISECOND;
+            let mut replicas = world.brokers.values().filter(|broker| broker.log(partition).is_some());
+            let deletes = |broker: &Broker| broker.read_log_config(&partition.topic).retention_ms().is_some_and(|ms| ms < wait_ms);
+            let forgets = |broker: &Broker| broker.settings.groups.offsets_retention_minutes * 60_000 < wait_ms;
+            if *self.promise != Promise::ReadOnce && replicas.any(deletes) {
+                return Some("retention.ms");
+            }
+            (can_reset && world.brokers.values().any(forgets)).then_some("offsets.retention.minutes")
+        })
+    }
+
     /// What the clients have experienced since the accounting began.
     pub(super) fn report(&self) -> ClientImpactReport {
         self.account.report(&self.world)

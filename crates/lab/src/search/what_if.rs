@@ -3,7 +3,7 @@
 
 use super::durations;
 use super::run::causes_election_race;
-use super::traffic::{has_stream, stream_commands, streaming_producers, user_topics};
+use super::traffic::{after, has_stream, stream_commands, streaming_producers, user_topics};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{TopicPartition, is_internal};
@@ -89,7 +89,6 @@ impl BrokerFailure {
         let stopped = controllers.chain(world.member_brokers()).filter(is_stopped);
         let starts = stopped.map(|id| Command::Start { node: NodeName::Node(id), configs: Vec::new() });
         let start_delay = self.start_delay(world, delay);
-        let after = |delay, command| Command::After { delay, command: Rc::new(command) };
         commands.extend(heal.map(|heal| after(delay, heal)).into_iter().chain(starts.map(|start| after(start_delay, start))));
         commands
     }
@@ -371,8 +370,7 @@ impl WhatIfTable {
         let lead = self.base.now - self.start_time;
         let delayed = |command| match command {
             Command::After { delay, command } => Command::After { delay: lead + delay, command },
-            command if lead > 0 => Command::After { delay: lead, command: Rc::new(command) },
-            command => command,
+            command => after(lead, command),
         };
         let failure = self.rows.get(row).into_iter().flat_map(|row| self.failure.commands(&self.base, &row.nodes()));
         self.assumed.iter().cloned().chain(failure.map(delayed)).collect()

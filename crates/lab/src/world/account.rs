@@ -486,6 +486,11 @@ impl ClientAccounting {
         !self.unacked.is_empty() || self.audit.has_unacknowledged()
     }
 
+    /// The longest time until `now` in which clients could not reach a leader of a partition.
+    pub(crate) fn longest_outage(&self, partition: &TopicPartition, now: Micros) -> Micros {
+        self.leaders.longest_outage(partition, now)
+    }
+
     /// Whether any client started waiting before the time `at` and is still waiting. A client waits if it lacks an ack or has unread
     /// records.
     pub fn has_waited_since(&self, at: Micros) -> bool {

@@ -147,7 +147,7 @@ pub enum ImportNote {
     OutOfRange { name: String, value: String, taken: Cow<'static, str> },
     /// The cluster is simulated with this profile. Configurations that the text does not show have their defaults.
     Profile(Profile),
-    /// The brokers have different values for this configuration. Those without the most common value are restarted with their own.
+    /// The nodes have different values for this configuration. Brokers are restarted with their own value if the cluster gets another.
     Differs { name: String },
     /// The text does not say whether the topics that show this configuration have set it, or inherit it from one of the brokers, which
     /// differ. If the setting protects records, the less safe case is assumed.

@@ -26,6 +26,8 @@ struct PartitionLeader {
     offline_since: Option<FactAt>,
     /// When the outage began, if a deposed leader has acknowledged a record during it. `offline_since` then counts from that ack.
     partly_offline_since: Option<FactAt>,
+    /// The duration of the longest outage that has ended.
+    longest_outage: Micros,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -84,6 +86,7 @@ impl PartitionLeader {
         self.broker.take_if(|_| self.is_revoked && reachability.is_controller_reachable());
         if self.broker.is_some_and(|broker| reachability.is_reachable(broker)) {
             self.add_outage(partition, now.at, longest);
+            self.longest_outage = self.outage(partition, now.at).map_or(0, |outage| outage.duration()).max(self.longest_outage);
             (self.offline_since, self.partly_offline_since) = (None, None);
         } else {
             self.offline_since.get_or_insert(now);
@@ -107,6 +110,7 @@ impl Leaders {
                     epoch: registration.leader_epoch,
                     broker,
                     is_revoked: false,
+                    longest_outage: 0,
                     offline_since: None,
                     partly_offline_since: None,
                 };
@@ -184,7 +188,14 @@ impl Leaders {
 
     fn add_partitions(&mut self, now: FactAt, topic: &Topic, indexes: Range<i32>) {
         for index in indexes.filter(|_| !is_internal(topic)) {
-            let new = PartitionLeader { epoch: -1, broker: None, is_revoked: false, offline_since: Some(now), partly_offline_since: None };
+            let new = PartitionLeader {
+                epoch: -1,
+                broker: None,
+                is_revoked: false,
+                offline_since: Some(now),
+                partly_offline_since: None,
+                longest_outage: 0,
+            };
             self.partitions.entry(TopicPartition::new(topic, index)).or_insert(new);
         }
     }
@@ -201,6 +212,12 @@ impl Leaders {
         for (partition, leader) in self.partitions.iter_mut() {
             leader.update(partition, now, &self.reachability, &mut self.longest);
         }
+    }
+
+    /// The duration of a partition's longest outage until `now`.
+    pub(super) fn longest_outage(&self, partition: &TopicPartition, now: Micros) -> Micros {
+        let Some(leader) = self.partitions.get(partition) else { return 0 };
+        leader.outage(partition, now).map_or(0, |outage| outage.duration()).max(leader.longest_outage)
     }
 
     /// The ongoing outages, measured until `now`.

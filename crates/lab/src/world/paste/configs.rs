@@ -137,16 +137,21 @@ impl PastedCluster {
             }
             // `start` can set a configuration but not unset it. So if one broker has no value, the `cluster` line gets none.
             let unset = values.values().find(|value| ***value == *UNSET).cloned();
-            let Some(common) = unset.or(most_common(values.values().cloned().collect())) else { continue };
+            // The `cluster` line also configures the controllers.
+            let of_voters = all.iter().filter(|one| is_read_by_controller(name) && one.broker.is_some_and(|id| self.voters.contains(&id)));
+            let of_voters: Vec<Rc<str>> = of_voters.map(value_of).collect();
+            let common = unset.or(most_common(of_voters.clone())).or(most_common(values.values().cloned().collect()));
+            let Some(common) = common else { continue };
             if *common != *default || changed.contains(name) {
                 self.configs.push((name.into(), common.clone()));
             }
-            if values.values().any(|value| *value != common) {
-                self.remove_inherited_values(name, &Vec::from_iter(values.values().cloned()));
+            let of_nodes: Vec<Rc<str>> = values.values().cloned().chain(of_voters).collect();
+            if of_nodes.iter().any(|value| *value != common) {
+                self.remove_inherited_values(name, &of_nodes);
+                self.remark(ImportNote::Differs { name: name.to_owned() });
             }
             for (id, value) in values.into_iter().filter(|(_, value)| *value != common) {
                 self.own_configs.entry(id).or_default().push((name.into(), value));
-                self.remark(ImportNote::Differs { name: name.to_owned() });
             }
         }
         let of_topics = self.topics.iter().flat_map(|topic| &topic.configs).map(|(name, _)| name.clone());
@@ -179,6 +184,13 @@ impl PastedCluster {
     pub(super) fn is_supported_topic_config(&self, name: &str) -> bool {
         config::lookup(Scope::Topic, name).is_none_or(|key| self.profile().supports_config(key))
     }
+}
+
+/// Whether the value that counts for a configuration is that of the KRaft controllers, and not that of the brokers.
+fn is_read_by_controller(name: &str) -> bool {
+    let prefixes =
+        ["broker.session.timeout.", "unclean.leader.election.", "auto.leader.rebalance.", "leader.imbalance.", "controller.quorum."];
+    prefixes.iter().any(|prefix| name.starts_with(prefix))
 }
 
 /// Ranks the values of a topic configuration by how well they protect records. All values of other configurations rank equally.

@@ -245,9 +245,14 @@ impl Records {
             .map(|identity| (&self.records[identity].copies[..], matches!(identity, Identity::Content(_))))
     }
 
-    /// The records whose first copy follows the first copy of a later record with the same key. In the partitions
-    /// `with_falling_epochs`, the order of the log is not that of the appends.
-    pub(super) fn reorderings(&self, counts: &impl Fn(&StoredCopy) -> bool, with_falling_epochs: &[i32]) -> Vec<Reordering> {
+    /// The records whose first copy follows the first copy of a later record with the same key, and the duplicates that leave a key with
+    /// an outdated value. In the partitions `with_falling_epochs`, the order of the log is not that of the appends.
+    pub(super) fn reorderings(
+        &self,
+        counts: &impl Fn(&StoredCopy) -> bool,
+        is_acknowledged: &impl Fn(&StoredCopy) -> bool,
+        with_falling_epochs: &[i32],
+    ) -> Vec<Reordering> {
         let mut found = Vec::new();
         for ((.., partition), history) in &self.keys {
             let has_falling_epochs = with_falling_epochs.contains(partition);
@@ -259,10 +264,14 @@ impl Records {
             // After an unclean election, new records can take the offsets of deleted ones, so the epoch comes first.
             copies.sort_by_cached_key(|(.., copy)| (if has_falling_epochs { 0 } else { copy.position.epoch }, copy.position.offset));
             let (mut seen, mut latest) = (BTreeSet::new(), None::<(u64, &TrackedRecord)>);
-            for (identity, sequence, copy) in copies.into_iter().filter(|(identity, ..)| seen.insert(*identity)) {
+            let last = copies.len().saturating_sub(1);
+            for (index, (identity, sequence, copy)) in copies.into_iter().enumerate() {
                 let record = &self.records[&identity];
+                // While the later record has no acknowledgement, its own retry may still follow.
+                let is_final = || index == last && record.has_key() && latest.is_some_and(|(_, of)| of.copies.iter().any(is_acknowledged));
+                let is_harmless_duplicate = !seen.insert(identity) && !is_final();
                 match latest {
-                    _ if record.is_ambiguous => {}
+                    _ if record.is_ambiguous || is_harmless_duplicate => {}
                     Some((highest, later)) if sequence < highest => {
                         let (is_certain, has_changed_producer) = (record.is_known_to_precede(later), record.has_changed_producer);
                         found.push(Reordering { copy, is_certain, has_changed_producer });

@@ -189,9 +189,11 @@ impl TopicAudit {
         }
         let with_falling_epochs: Vec<i32> =
             fates.iter().filter(|(_, of)| of.has_falling_epochs(summary.world)).map(|(index, _)| *index).collect();
-        let mut reorderings = self.records.reorderings(&counts, &with_falling_epochs);
+        let is_acknowledged = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|of| of.acknowledged.has(copy.position));
+        let mut reorderings = self.records.reorderings(&counts, &is_acknowledged, &with_falling_epochs);
         if fates.values().any(|of| !of.losses.gone.is_empty()) {
-            reorderings.extend(self.records.reorderings(&was_read, &[]).into_iter().filter(|found| is_read_and_lost(&found.copy)));
+            let as_read = self.records.reorderings(&was_read, &|_| false, &[]);
+            reorderings.extend(as_read.into_iter().filter(|found| is_read_and_lost(&found.copy)));
         }
         for Reordering { copy, is_certain, has_changed_producer } in reorderings {
             let case = case(&copy);

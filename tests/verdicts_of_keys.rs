@@ -1,0 +1,86 @@
+//! Tests the verdicts that depend on the keys of records: their order, and what compaction leaves of them.
+
+use crate::stock_clients::{TestServer, produce};
+use crate::verdicts::{assert_says, assert_verdict};
+use kafka_playground::sim::SECOND;
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
+
+const CONSUMER: &str = "consumer c topics=t group=g auto.offset.reset=earliest · wait 6s";
+
+#[test]
+fn a_leader_that_has_missed_a_tombstone_or_an_abort_marker_has_lost_data() {
+    // Why: records that compaction removes are not lost, so a deleted value that came back, or a replaced one, got an all-clear.
+    let compaction = ["produce p o key=f value=x · wait 5s"; 5].join(" · ");
+    let scenario = |before: &str, meanwhile: &str, leaders: &str| {
+        format!(
+            "cluster brokers=3 log.cleaner.backoff.ms=1000 · topic o replicas=1,2,3 cleanup.policy=compact segment.ms=1000 \
+             min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000 · producer p · producer t transactional.id=t \
+             · produce p o key=a value=good · {before} · wait 1s · stop 2 · wait 3s · {meanwhile} · wait 2s · {compaction} · start 2 \
+             · wait 10s · begin t · produce t o key=b value=x · commit t · reassign o-0 {leaders} · wait 2s · elect preferred o-0 · {compaction}"
+        )
+    };
+    for (before, meanwhile) in [("wait 1s", "produce p o key=a"), ("begin t · produce t o key=a value=bad", "abort t")] {
+        assert_eq!(assert_verdict(&scenario(before, meanwhile, "2,1,3"), "nothing-lost", (Broken, Some(Finding::LostInCompaction))), 1);
+        assert_verdict(&scenario(before, meanwhile, "3,1,2"), "nothing-lost", (Kept, None));
+        let without_leader = format!("{} · stop 1 · stop 3 · stop 2 · wait 1s", scenario(before, meanwhile, "3,1,2"));
+        assert_verdict(&without_leader, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+    }
+}
+
+#[test]
+fn nothing_replaces_a_record_without_a_key() {
+    // Why: such records seemed to have the same key, so a group did not have to read those that compaction had discarded.
+    let scenario = format!(
+        "cluster brokers=3 log.cleaner.backoff.ms=1000 · topic t replicas=1 segment.ms=1000 · producer p · {CONSUMER} \
+         · produce p t value=read · wait 1s · close c · produce p t value=unread count=5 · wait 3s · produce p t value=last \
+         · config t cleanup.policy=compact · wait 10s · start c · wait 10s"
+    );
+    assert_eq!(assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped))), 5);
+}
+
+#[test]
+fn a_new_leader_of_a_compacted_partition_with_unknown_keys_is_in_doubt() {
+    // Why: without the keys, a tombstone that the new leader has missed would go unnoticed.
+    let mut server = TestServer::with("cluster brokers=3 seed=5 log.cleaner.backoff.ms=1000");
+    server.apply_line("config orders cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01");
+    server.apply_line("producer p");
+    server.run(SECOND);
+    server.connect(1, "app", 1);
+    server.request(1, 1, produce(-1, &[&format!("large={}", "x".repeat(600))]));
+    for _ in 0..5 {
+        server.apply_line("send p orders partition=0 key=a value=x");
+        server.run(5 * SECOND);
+    }
+    let doubts = |server: &TestServer| server.open_recording().review().report.findings.count(Finding::UnknownKeys);
+    assert_eq!(doubts(&server), 0);
+    server.apply_line("stop 1");
+    server.run(5 * SECOND);
+    assert_eq!(doubts(&server), 1);
+    assert!(!server.open_recording().review().has_passed());
+}
+
+#[test]
+fn a_failed_record_that_another_client_sends_again_leaves_the_order_in_doubt() {
+    // Why: the log read 0, 2, 1, and the order was kept, because the last record counted only for the client that stored it.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    server.connect(2, "retry", 1);
+    for (call, (connection, record)) in (1..).zip([(1, "k=0"), (1, "k=1"), (1, "k=2"), (2, "k=1")]) {
+        if call == 2 {
+            server.apply_line("on Produce orders error NOT_ENOUGH_REPLICAS");
+        }
+        server.request(connection, call, produce(-1, &[record]));
+        server.run(SECOND);
+    }
+    assert_says(&server.open_recording(), &["NOT TESTED  Records with the same key stay in order"]);
+}
+
+#[test]
+fn a_duplicate_that_leaves_a_key_with_an_outdated_value_breaks_the_order() {
+    // Why: the log read 1, 2, 1, compaction kept only the outdated value, and the report said "3 records in order".
+    let scenario = "cluster brokers=1 · topic t replicas=1 · producer p enable.idempotence=false request.timeout.ms=2000 \
+        · produce p t key=a value=0 · on Produce t delay request 8s · produce p t key=a value=1 · produce p t key=a value=2 · wait 15s";
+    assert_eq!(assert_verdict(scenario, "key-order", (Broken, Some(Finding::OutOfOrder))), 1);
+    assert_verdict(&format!("{scenario} · produce p t key=a value=3"), "key-order", (Kept, None));
+}
