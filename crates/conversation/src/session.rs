@@ -18,6 +18,8 @@ pub const NO_RESPONSE: &str = "no response";
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How many pauses to wait for a response that may never come, or for brokers to catch up.
 const PATIENCE: u32 = 8;
+/// A broker takes 50 ms or more to ask the controller for a topic that a Metadata request has not found.
+const AUTO_CREATION_DELAY: Duration = Duration::from_millis(100);
 const CORRELATION_ID: i32 = 7;
 /// The client that the session uses for its own requests.
 const OBSERVER: &str = "observer";
@@ -94,6 +96,9 @@ impl<'a> Session<'a> {
         let is_brief = recorded.map_or(may_wait, |recorded| recorded == NO_RESPONSE);
         let mut response = self.receive(client, broker, if is_brief { self.pause * PATIENCE } else { RESPONSE_TIMEOUT });
         if has_background_work(&request) && !is_rejection(&response) {
+            if request.api == "Metadata" && has_error(&response) {
+                (self.wait)(AUTO_CREATION_DELAY);
+            }
             self.settle();
         }
         self.symbols.learn(client, &request.api, &request.body, &response);
@@ -134,20 +139,18 @@ impl<'a> Session<'a> {
         decode_response(&request, &frame).unwrap_or_else(|error| format!("malformed response: {error}").into())
     }
 
-    fn observe(&mut self, broker: i32, api: &str, version: i16, body: Value, timeout: Duration) -> Value {
+    fn observe(&mut self, broker: i32, api: &str, version: i16, body: Value) -> Value {
         let sent = self.send(OBSERVER, broker, SentRequest { api: api.to_owned(), version, body });
-        sent.map_or(Value::Null, |()| self.receive(OBSERVER, broker, timeout))
+        sent.map_or(Value::Null, |()| self.receive(OBSERVER, broker, self.pause * PATIENCE))
     }
 
     /// Waits until all brokers have applied the same metadata, and binds the ids of new topics.
     fn settle(&mut self) {
-        let brief = self.pause * PATIENCE;
         // ApiVersions reports how much of the metadata log a broker has applied.
         let offsets = |session: &mut Session| -> Vec<i64> {
             let software = json!({"ClientSoftwareName": OBSERVER, "ClientSoftwareVersion": "1"});
             let brokers = 1..=session.brokers.len() as i32;
-            let responses = brokers.map(|id| session.observe(id, "ApiVersions", 3, software.clone(), brief));
-            responses.filter_map(|response| response["FinalizedFeaturesEpoch"].as_i64()).collect()
+            brokers.filter_map(|id| session.observe(id, "ApiVersions", 3, software.clone())["FinalizedFeaturesEpoch"].as_i64()).collect()
         };
         (self.wait)(self.pause);
         let newest = offsets(self).into_iter().max();
@@ -158,10 +161,9 @@ impl<'a> Session<'a> {
                 break;
             }
         }
-        // The first round passes over paused brokers quickly. On a busy machine, no broker may respond that soon.
-        let brokers = 1..=self.brokers.len() as i32;
-        for (broker, timeout) in [brief, RESPONSE_TIMEOUT].into_iter().flat_map(|timeout| brokers.clone().map(move |id| (id, timeout))) {
-            let metadata = self.observe(broker, "Metadata", 12, json!({}), timeout);
+        // On a busy machine, no broker may respond in time at the first attempt.
+        for broker in (1..=self.brokers.len() as i32).cycle().take(3 * self.brokers.len()) {
+            let metadata = self.observe(broker, "Metadata", 12, json!({}));
             for topic in list(&metadata["Topics"]) {
                 self.symbols.bind(format!("$id:{}", text(&topic["Name"])), &topic["TopicId"]);
             }
