@@ -448,3 +448,50 @@ fn reassignments_are_reported_as_real_kafka_carried_them_out() {
         assert!(said.contains(line), "{line} is not in {said}");
     }
 }
+
+/// Returns the report for a log with two brokers, the topic `t`, and then these records.
+fn report_of_topic(records: &[(i64, &str)]) -> String {
+    let brokers = [register_broker_record(1, 'Q'), register_broker_record(2, 'g')];
+    let start = [(0, &*brokers[0]), (0, &*brokers[1]), (1, TOPIC), (1, PARTITION)];
+    report_text(&dump(&[&start, records].concat()).expect("a log"))
+}
+
+/// The record that sets `min.insync.replicas` for a broker, or for all if its name is empty.
+fn broker_min_isr_record(broker: &str, value: u32) -> String {
+    let data = format!(r#""resourceType":4,"resourceName":"{broker}","name":"min.insync.replicas","value":"{value}""#);
+    format!(r#"payload: {{"type":"CONFIG_RECORD","version":0,"data":{{{data}}}}}"#)
+}
+
+#[test]
+fn a_problem_that_begins_with_the_last_record_is_reported() {
+    // Why: a log that ended with the failure, and any snapshot on its own, gave "Nothing went wrong".
+    let report = report_of_topic(&[(60, &partition_change_record(r#""leader":-1"#))]);
+    assert!(report.contains("1 partition was without a leader"), "{report}");
+}
+
+#[test]
+fn a_loss_over_several_days_has_dates_and_obeys_the_minimum_isr_of_its_leader() {
+    // Why: three days read as a few minutes, and `acks=all` was cleared although the leader had a minimum of 1.
+    let report = report_of_topic(&[
+        (2, &broker_min_isr_record("", 2)),
+        (3, &broker_min_isr_record("1", 1)),
+        (60, &partition_change_record(r#""isr":[1]"#)),
+        (3 * 86_400, &partition_change_record(r#""isr":[2],"leader":2"#)),
+    ]);
+    let (_, period) = report.split_once("Records acknowledged from ").expect("a risk for all records");
+    let dates = Vec::from_iter(period.split("**").filter(|part| part.contains('-') && part.contains(':')).map(|time| &time[..10]));
+    assert!(dates[0] < dates[1], "{report}");
+}
+
+#[test]
+fn a_deleted_topic_has_no_problems() {
+    // Why: a later change of the minimum ISR was applied to its last state.
+    let report = report_of_topic(&[
+        (2, &broker_min_isr_record("", 2)),
+        (60, &partition_change_record(r#""isr":[1]"#)),
+        (120, r#"payload: {"type":"REMOVE_TOPIC_RECORD","version":0,"data":{"topicId":"AAAAAAAAAAAAAAAAAAAAAw"}}"#),
+        (200, &broker_min_isr_record("", 1)),
+        (300, &leader_change_record(3001)),
+    ]);
+    assert!(report.contains("1 partition was under") && !report.contains("one copy"), "{report}");
+}

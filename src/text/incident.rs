@@ -174,6 +174,11 @@ pub fn format_period(lang: Lang, from: i64, to: i64) -> String {
     format!("{first} {}–{last} UTC · {}", format_time_of_day(from), format_duration_ms(to - from, lang))
 }
 
+/// Formats an instant of a period, with its date if the period covers several days.
+pub fn format_log_time((from, to): (i64, i64), ms: i64) -> String {
+    if format_date(from) == format_date(to) { format_time_of_day(ms) } else { format!("{} {}", format_date(ms), format_time_of_day(ms)) }
+}
+
 // ---- simulating the incident
 
 /// Introduces a simulation of the incident, and suggests what to try in it.
@@ -350,6 +355,13 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
 fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> Option<Rich> {
     let leader = format!("broker-{}", election.leader);
     let of_leader = |en, ko| say(lang, en, ko, &[Arg::Name(&leader)]);
+    let earlier = || {
+        let (en, ko) = (
+            "With `acks=1`, the risk begins earlier: a replica can stay in the ISR for 45 s after it has stopped copying (1.5 × `replica.lag.time.max.ms`).",
+            "`acks=1`이면 위험이 더 일찍 시작됩니다. 복제가 멈춘 복제본도 45초(`replica.lag.time.max.ms`의 1.5배) 동안 ISR에 남을 수 있습니다.",
+        );
+        say(lang, en, ko, &[])
+    };
     Some(match election.risk {
         ElectionRisk::Unclean { from, to, all, has_crashed } => {
             let (en, ko) = (
@@ -357,15 +369,18 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
                 "%0|은 재시작도 했으므로, 호스트의 전원이 나갔다면 그 전의 레코드도 유실됐을 수 있습니다.",
             );
             Rich::join_sentences(
-                [unclean(lang, incident, election, (from, to), all)].into_iter().chain(has_crashed.then(|| of_leader(en, ko))),
+                [unclean(lang, incident, election, (from, to), all), earlier()].into_iter().chain(has_crashed.then(|| of_leader(en, ko))),
             )
         }
-        ElectionRisk::FromElr { from, to } => say(
-            lang,
-            "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync then, and was elected from the ELR. It has all records with `acks=all`.",
-            "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 ELR에서 리더로 선출되었습니다. `acks=all` 레코드는 모두 가지고 있습니다.",
-            &[Arg::Name(&format_risk_start(lang, from)), Arg::Name(&format_time_of_day(to)), Arg::Name(&leader)],
-        ),
+        ElectionRisk::FromElr { from, to } => Rich::join_sentences([
+            say(
+                lang,
+                "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync then, and was elected from the ELR. It has all records with `acks=all`.",
+                "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 ELR에서 리더로 선출되었습니다. `acks=all` 레코드는 모두 가지고 있습니다.",
+                &[Arg::Name(&format_risk_start(lang, incident, from)), Arg::Name(&format_log_time(incident.times, to)), Arg::Name(&leader)],
+            ),
+            earlier(),
+        ]),
         ElectionRisk::NewDisk => of_leader(
             "All earlier records may be gone: %0 came back with a new log directory, and became the leader.",
             "이전 레코드가 모두 유실됐을 수 있습니다. %0|이 새 로그 디렉터리로 돌아와 리더가 되었습니다.",
@@ -382,17 +397,21 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
     })
 }
 
-fn format_risk_start(lang: Lang, from: Option<i64>) -> String {
-    from.map_or_else(|| lang.pick("an unknown time before this log", "이 로그 이전의 알 수 없는 시점").to_owned(), format_time_of_day)
+fn format_risk_start(lang: Lang, incident: &Incident, from: Option<i64>) -> String {
+    from.map_or_else(
+        || lang.pick("an unknown time before this log", "이 로그 이전의 알 수 없는 시점").to_owned(),
+        |from| format_log_time(incident.times, from),
+    )
 }
 
 /// Describes which records an unclean election may have lost, and what triggered it.
 fn unclean(lang: Lang, incident: &Incident, election: &RiskyElection, (from, to): (Option<i64>, i64), all: bool) -> Rich {
-    let (from, to, leader) = (format_risk_start(lang, from), format_time_of_day(to), format!("broker-{}", election.leader));
+    let (from, to, leader) =
+        (format_risk_start(lang, incident, from), format_log_time(incident.times, to), format!("broker-{}", election.leader));
     let (en, ko) = if all {
         (
-            "Records acknowledged from %0 to %1 may be gone: %2 was out of sync then, and became the leader. With `acks=1`, records from just before are at risk too.",
-            "%0부터 %1까지 ack를 받은 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 리더가 되었습니다. `acks=1`이면 그 직전 레코드도 위험합니다.",
+            "Records acknowledged from %0 to %1 may be gone: %2 was out of sync then, and became the leader.",
+            "%0부터 %1까지 ack를 받은 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 리더가 되었습니다.",
         )
     } else {
         (
@@ -777,7 +796,7 @@ pub fn markdown_report(lang: Lang, incident: &Incident, report: &IncidentReport)
             let length = line.span.map_or(String::new(), |(from, to)| format!(", {}", format_duration_ms(to - from, lang)));
             let says = line.text.to_markdown();
             let colon = if says.is_empty() { "" } else { ": " };
-            text += &format!("- {}{length}: **{}**{colon}{says}\n", format_time_of_day(line.time), line.who);
+            text += &format!("- {}{length}: **{}**{colon}{says}\n", format_log_time(incident.times, line.time), line.who);
         }
         if section.omitted > 0 {
             text += &format!("- {}\n", and_more_label(lang, section.omitted));
@@ -794,7 +813,7 @@ pub fn markdown_report(lang: Lang, incident: &Incident, report: &IncidentReport)
             text += &format!("- {}\n", say(lang, "no changes for %0", "%0 동안 변화 없음", &[Arg::Text(&length)]).text());
         }
         last = Some(told.times.1);
-        text += &format!("- {}: {}\n", format_time_of_day(told.times.0), describe_event(lang, incident, told).join("; "));
+        text += &format!("- {}: {}\n", format_log_time(incident.times, told.times.0), describe_event(lang, incident, told).join("; "));
     }
     if left > 0 {
         text += &format!("- {}\n", and_more_label(lang, left));

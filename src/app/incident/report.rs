@@ -123,7 +123,7 @@ fn row(ui: &Ui, harm: HarmCategory, line: &IncidentLine, (from, to): (i64, i64))
     html! {
         <>
             <b class={(!line.partitions.is_empty()).then_some("mono")}>{ for line.who.split(' ').map(|name| html! { <><span class="nowrap">{ name }</span>{ " " }</> }) }</b>
-            <time>{ format_time_of_day(line.time) }</time>
+            <time>{ text::format_log_time((from, to), line.time) }</time>
             if let Some(span) = line.span {
                 { bar(span) }
                 <span class="num incident-length">{ format_duration_ms(span.1 - span.0, ui.lang) }</span>

@@ -107,6 +107,7 @@ impl IncidentReport {
                 let id = (index, *partition);
                 let end = topic.removed;
                 let mut moments: Vec<usize> = past.iter().map(|(moment, _)| moment).chain(configured.iter().copied()).collect();
+                moments.retain(|moment| end.is_none_or(|end| *moment < end));
                 moments.sort();
                 moments.dedup();
                 let find = |found: &mut Vec<(IncidentPeriod, IndexedPartition)>, is_so: &dyn Fn(&PartitionRegistration, usize) -> bool| {
@@ -175,8 +176,8 @@ impl IncidentReport {
     }
 }
 
-/// Returns the periods during which a condition held, given the condition's value after each metadata change. Periods of zero length are
-/// dropped.
+/// Returns the periods during which a condition held, given the condition's value after each metadata change. Periods that ended in the
+/// instant in which they began are dropped.
 fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: Option<usize>) -> Vec<IncidentPeriod> {
     let time = |moment: usize| incident.moments.get(moment).map_or(incident.times.1, |moment| moment.time);
     let (mut spans, mut open): (Vec<IncidentPeriod>, Option<usize>) = (Vec::new(), None);
@@ -188,7 +189,7 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
             began,
             ended,
         };
-        if span.duration_ms() > 0 {
+        if span.duration_ms() > 0 || ended.is_none() {
             spans.push(span);
         }
     };
