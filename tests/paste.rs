@@ -576,3 +576,18 @@ fn the_controllers_get_the_settings_that_are_shown_for_them() {
     let world = runner::run(&(assert_builds(&paste) + faults)).into_world().expect("a valid scenario");
     assert_eq!(world.leader(&TopicPartition::new(&"t".into(), 0)), Some(2));
 }
+
+#[test]
+fn the_import_names_what_it_leaves_out_and_what_it_does_not_know() {
+    // Why: one broker's settings gave a quorum of one and a rack of one, and a setting that affects duplicates vanished without a word.
+    let line = |name, value: &str| format!("  {name}={value} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{name}={value}}}\n");
+    let topic = "Topic: t\tPartitionCount: 1\tReplicationFactor: 2\tConfigs: \n\
+                 \tTopic: t\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2\tElr: \tLastKnownElr: \nAll configs for broker 1 are:\n";
+    let settings = [line("process.roles", "broker,controller"), line("broker.rack", "a"), line("producer.id.expiration.ms", "1000")];
+    let paste = read_without_errors(&format!("{topic}{}", settings.concat()));
+    assert!(paste.remarks.contains(&ImportNote::UnknownRacks { brokers: vec![2] }));
+    assert!(paste.remarks.contains(&ImportNote::UnknownRoles { brokers: vec![2] }));
+    assert!(paste.remarks.contains(&ImportNote::NotSimulated { names: vec!["producer.id.expiration.ms".into()] }));
+    // With ELR, every topic lists a minimum ISR.
+    assert!(assert_builds(&paste).contains("elr=off"));
+}

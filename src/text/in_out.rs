@@ -216,6 +216,21 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "뒤처진 투표자가 하나 이상 있음: 투표자 %0|로 가정하고 종료된 상태로 재현. 정확히 하려면 `describe --replication` 출력을 추가",
             &[Arg::Text(id)],
         ),
+        ImportNote::NotSimulated { names } => {
+            say(lang, "Not simulated, and so left out: %0", "시뮬레이션하지 않아 제외: %0", &[Arg::Text(&format_list(names))])
+        }
+        ImportNote::UnknownRacks { brokers } => say(
+            lang,
+            "No rack is shown for %0, so no rack failure includes them. Add their settings",
+            "%0: 랙 정보가 없어 랙 장애에 포함되지 않음. 이 브로커의 설정을 추가하세요",
+            &[Arg::Name(&broker_names(lang, brokers))],
+        ),
+        ImportNote::UnknownRoles { brokers } => say(
+            lang,
+            "No role is shown for %0, so the quorum may have more voters. Add the output of `kafka-metadata-quorum.sh describe --replication`",
+            "%0: 역할 정보가 없어 쿼럼의 투표자가 더 있을 수 있음. `kafka-metadata-quorum.sh describe --replication` 출력을 추가하세요",
+            &[Arg::Name(&broker_names(lang, brokers))],
+        ),
         ImportNote::NotInProfile { name } => {
             say(lang, "%0 is left out, because this profile does not have it", "%0: 이 프로필에 없는 설정이어서 제외", &[Arg::Code(name)])
         }

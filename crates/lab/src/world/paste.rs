@@ -163,6 +163,12 @@ pub enum ImportNote {
     /// This voter does not keep up with the metadata log, so it will be stopped. If `is_assumed`, the text only shows that some voter
     /// does not.
     VoterBehind { id: i32, is_assumed: bool },
+    /// These broker configurations are set, but the simulation ignores them, so they are left out.
+    NotSimulated { names: Vec<Rc<str>> },
+    /// The text shows the rack of some brokers, but not of these.
+    UnknownRacks { brokers: Vec<i32> },
+    /// The voters are known only from the roles of some nodes. These brokers may be voters too.
+    UnknownRoles { brokers: Vec<i32> },
     /// The profile does not have this configuration, so it is left out.
     NotInProfile { name: String },
     /// These brokers are also controllers.
@@ -193,6 +199,8 @@ pub struct PastedCluster {
     pub(crate) shown_configs: Vec<ShownConfig>,
     /// The names of all broker configurations in the text, also of those that are not simulated.
     pub(crate) config_names: BTreeSet<Rc<str>>,
+    /// The broker configurations that are set, but not simulated.
+    pub(crate) unsimulated: BTreeSet<Rc<str>>,
     /// The names of each topic's own configurations, if the text has its section of `kafka-configs.sh --describe`.
     pub(crate) topic_overrides: BTreeMap<Rc<str>, BTreeSet<Rc<str>>>,
     /// The configurations that most brokers have.
@@ -581,7 +589,10 @@ impl PastedCluster {
             return Err(part.error(PasteExpected::FewerPartitions, None));
         }
         self.topics[topic].count = Some(count);
-        field(fields, "Configs").map_or(Ok(()), |configs| self.topic_configs(topic, line, configs))
+        let Some(configs) = field(fields, "Configs") else { return Ok(()) };
+        // The tool also lists the cluster-wide value that a topic inherits.
+        self.lacks_cluster_wide_min_isr |= !configs.text.contains("min.insync.replicas=");
+        self.topic_configs(topic, line, configs)
     }
 
     /// Parses `name=value,name=value`. An invalid entry does not prevent the others from being read.
@@ -760,10 +771,14 @@ impl PastedCluster {
         self.add_partition_remarks();
         self.stop_lagging_voters();
         self.add_quorum_remarks();
+        if !self.unsimulated.is_empty() {
+            self.remark(ImportNote::NotSimulated { names: self.unsimulated.iter().cloned().collect() });
+        }
         // The page shows only the first remarks, and a stopped node or a guessed setting changes every result.
         self.remarks.sort_by_cached_key(|remark| {
-            use ImportNote::{MaybeInherited, Profile, Stopped, VoterBehind};
-            !matches!(remark, Profile(_) | Stopped { .. } | VoterBehind { .. } | MaybeInherited { .. })
+            use ImportNote::{MaybeInherited, Profile, Stopped, UnknownRacks, UnknownRoles, VoterBehind};
+            let is_guess = matches!(remark, MaybeInherited { .. } | UnknownRacks { .. } | UnknownRoles { .. });
+            !is_guess && !matches!(remark, Profile(_) | Stopped { .. } | VoterBehind { .. })
         });
     }
 }

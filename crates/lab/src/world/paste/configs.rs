@@ -65,6 +65,9 @@ impl PastedCluster {
             Section::Broker(Some(id))
                 if is_set && self.node_property(Some(*id), name, Part { at: begin + name.len() + 1, text: value })? => {}
             Section::Broker(broker) => {
+                if is_set && config::lookup(Scope::Broker, name).is_none_or(|key| !key.simulated) {
+                    self.unsimulated.insert(name.into());
+                }
                 let is_override = source == "DYNAMIC_BROKER_CONFIG";
                 // An override hides the value that the other brokers have.
                 let hidden = value_from("DYNAMIC_DEFAULT_BROKER_CONFIG").or(value_from("STATIC_BROKER_CONFIG")).filter(|_| is_override);

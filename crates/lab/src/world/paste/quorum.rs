@@ -171,6 +171,15 @@ impl PastedCluster {
         // The first controller wins the first election, and it matters which broker fails together with the active controller.
         self.combined.sort_by_cached_key(|id| Some(*id) != self.progress.leader);
         self.controller_racks = self.dedicated_voters().map(|id| rack_of(id).unwrap_or_default()).collect();
+        let ids = || self.brokers.iter().map(|broker| broker.id);
+        let without_rack = Vec::from_iter(ids().filter(|id| rack_of(*id).is_none()));
+        let without_roles = Vec::from_iter(ids().filter(|id| !properties.iter().any(|node| node.id == Some(*id) && node.roles.is_some())));
+        if (1..self.brokers.len()).contains(&without_rack.len()) {
+            self.remark(ImportNote::UnknownRacks { brokers: without_rack });
+        }
+        if !are_voters_listed && !self.combined.is_empty() && !without_roles.is_empty() {
+            self.remark(ImportNote::UnknownRoles { brokers: without_roles });
+        }
     }
 
     fn dedicated_voters(&self) -> impl Iterator<Item = i32> {
