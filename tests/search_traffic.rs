@@ -2,9 +2,10 @@
 //! its results and remedies describe what was run.
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
+use kafka_playground::lab::player::Player;
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
-use kafka_playground::search::report::SearchSpec;
+use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::{describe_late_writes, describe_no_violation, describe_remedy_cost, describe_remedy_result};
@@ -144,8 +145,9 @@ fn a_wait_that_outlasts_a_retention_is_no_all_clear() {
         let nodes = vec![NodeSelector::from("c".to_owned())];
         describe_no_violation(Lang::En, &search(SearchSpec { promise: Promise::ReadAll, nodes, ..spec(&scenario, &[FaultKind::Stop], 1) }))
     };
-    assert!(headline("log.initial.task.delay.ms=1000", "retention.ms=30000", "earliest").contains("longer than retention.ms"));
-    assert!(headline("offsets.retention.minutes=1", "", "latest").contains("longer than offsets.retention.minutes"));
+    assert!(headline("log.initial.task.delay.ms=1000", "retention.ms=30000", "earliest").contains("retention.ms was exceeded"));
+    assert!(headline("log.initial.task.delay.ms=1000", "retention.bytes=100", "earliest").contains("retention.bytes was exceeded"));
+    assert!(headline("offsets.retention.minutes=1", "", "latest").contains("offsets.retention.minutes was exceeded"));
     assert!(headline("offsets.retention.minutes=1", "retention.ms=600000", "earliest").starts_with("No violation found"));
 }
 
@@ -155,4 +157,90 @@ fn a_long_outage_is_no_all_clear_for_read_within() {
     let scenario = |topics| format!("cluster brokers=2\ntopic a replicas=2\ntopic b replicas=2\ntopic t replicas=1\nproducer p\n{topics}");
     let within = |topics| outcome(&scenario(topics), Promise::ReadWithin(30 * SECOND), FaultKind::Kill, "2");
     assert_ne!(within("consumer c assign=b-0\nwait 8s\n"), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_broker_that_is_down_can_come_back() {
+    // Why: it stayed down in every run, so the unclean election that it would have won never took place.
+    let topic = "topic t leader=1 replicas=1,2 isr=1 unclean.leader.election.enable=true";
+    let report = search(spec(&format!("cluster brokers=2 elr=off\nwait 1s\nstop 2\n{topic}\nproducer p\n"), &[FaultKind::Kill], 2));
+    let steps = report.found.expect("a loss").steps;
+    assert!(steps.iter().any(|step| step.line == "start 2"), "{steps:?}");
+}
+
+#[test]
+fn a_remedy_puts_its_replicas_on_running_brokers() {
+    // Why: the third replica went to the one broker that is down, and so seemed not to help.
+    let scenario = "cluster brokers=4\nwait 1s\nstop 3\ntopic t leader=1 replicas=1,2 isr=1,2\nproducer p\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::LoseDisk], 2) }));
+    assert_eq!(remedy(&all, "replication.factor=3").replay, SearchOutcome::Kept);
+}
+
+#[test]
+fn the_keys_of_the_search_keep_their_order() {
+    // Why: the search sent one key to every partition of a compacted topic, and then blamed the cluster.
+    let scenario = "cluster brokers=2\ntopic t replicas=1,2/2,1 cleanup.policy=compact\nproducer p\n\
+                    consumer c topics=t group=g auto.offset.reset=earliest\nwait 12s\n";
+    let (promise, lasts) = (Promise::KeyOrder, vec![FaultDuration::For(SECOND)]);
+    let report = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) });
+    assert_eq!((report.evidence.written.len(), report.outcome()), (2, SearchOutcome::Kept));
+}
+
+#[test]
+fn the_replay_of_a_scenario_that_ends_with_an_answer_has_its_faults() {
+    // Why: the faults were read as part of the answer, and the replay kept every promise.
+    let scenario = "cluster brokers=1\ntopic t replicas=1\nproducer p\nproduce p t value=a\n----\nt-0@0\n";
+    let found = search(spec(scenario, &[FaultKind::LoseDisk], 1)).found.expect("a loss");
+    assert_eq!(Player::open(&found.scenario).expect("a scenario").lab.review().report.fault_count(), 1);
+}
+
+#[test]
+fn a_client_can_be_cut_off() {
+    // Why: the kind was accepted, and neither tried nor listed as left out.
+    let consumer = |name| format!("consumer {name} topics=t group=g auto.offset.reset=earliest\n");
+    let scenario = format!("cluster brokers=1\ntopic t replicas=1\nproducer p\n{}{}wait 12s\n", consumer("c"), consumer("d"));
+    assert_eq!(outcome(&scenario, Promise::ReadOnce, FaultKind::Isolate, "c,d"), SearchOutcome::Broken);
+    assert_eq!(search(spec(&scenario, &[FaultKind::Cut, FaultKind::Kill], 1)).tried_kinds(), [FaultKind::Kill]);
+}
+
+#[test]
+fn a_topic_with_a_short_retention_is_examined_separately() {
+    // Why: a topic with the default retention stood for it.
+    let scenario = "cluster brokers=1\ntopic a replicas=1\ntopic b replicas=1 retention.ms=30000\ntopic c replicas=1 retention.ms=86400000\n\
+                    producer p\n";
+    assert_eq!(search(spec(scenario, &[FaultKind::Kill], 0)).evidence.written, ["a-0", "b-0"]);
+}
+
+#[test]
+fn the_waiting_lines_of_a_scenario_are_not_passed_over() {
+    // Why: a reassignment that Kafka refused and a producer that started later both gave a plain "No loss found".
+    let with = |line| search(spec(&format!("{TWO_PAIRS}after 1s {line}\n"), &[FaultKind::Kill], 1));
+    assert!(describe_no_violation(Lang::En, &with("reassign t-0 4,5")).contains("Kafka refused"));
+    assert_eq!(with("producer q acks=1").left_out.stopped_producers, ["q"]);
+}
+
+#[test]
+fn a_higher_minimum_isr_reaches_the_topic_that_is_harmed() {
+    // Why: the remedy changed no line for a topic that a producer had created, and took its value from a topic that was idle.
+    let created = "cluster brokers=2 default.replication.factor=2\nproducer p acks=1\nproduce p t value=a\nwait 2s\n";
+    let idle =
+        "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\ntopic u replicas=1,2,3\nproducer p acks=1\nproduce p t value=a\n";
+    for (scenario, setting) in [(created, "acks=all min.insync.replicas=2"), (idle, "acks=all min.insync.replicas=3")] {
+        let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
+        let cost = describe_remedy_cost(Lang::En, remedy(&all, setting));
+        assert!(cost.contains("60."), "writes wait while a follower is down for a minute: {cost}");
+    }
+}
+
+#[test]
+fn shards_of_different_sizes_must_leave_no_gap() {
+    // Why: the first third and the second half counted as the whole search.
+    let report = search(spec(TWO_PAIRS, &[FaultKind::Kill], 0));
+    let covers = |shards: &[(u64, u64)]| {
+        let shares = shards.iter().map(|&(index, of)| Shard { index, of }).collect();
+        SearchReport { shares, ..report.clone() }.covers_all_shards()
+    };
+    assert!(!covers(&[(0, 3), (1, 2), (2, 3)]) && !covers(&[(1, 2)]));
+    assert!(covers(&[(0, 2), (1, 3), (2, 3)]) && covers(&[(0, 1)]));
 }

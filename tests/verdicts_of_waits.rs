@@ -1,8 +1,10 @@
 //! Tests the verdicts of runs in which records, commits or partitions have to wait.
 
+use crate::stock_clients::{TestServer, produce};
 use crate::verdicts::{assert_says, assert_verdict, run};
+use kafka_playground::sim::SECOND;
 use kafka_playground::world::account::Finding;
-use kafka_playground::world::promise::Outcome::{Kept, NotTested};
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
 #[test]
 fn a_record_on_a_leader_without_followers_is_not_on_its_way() {
@@ -47,4 +49,47 @@ fn the_longest_wait_of_a_kept_promise_includes_commits() {
     let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=p · promise write-within 10s \
         · begin p · produce p t value=a · on EndTxn delay response 3s · commit p";
     assert_says(&run(scenario), &["1 record acknowledged, each within 3"]);
+}
+
+#[test]
+fn a_leader_that_is_cut_off_from_the_controller_leaves_a_loss_open() {
+    // Why: these runs kept the promise, and lost the records a few seconds later.
+    let with_follower = "topic t replicas=1,2,3 min.insync.replicas=2 · producer p acks=1 · produce p t value=a · isolate 1,2,p \
+        · produce p t value=b";
+    let unclean = "topic t replicas=1,2 unclean.leader.election.enable=true · producer p · cut 1 2 · wait 50s · produce p t value=a \
+        · cut 1 3001 · wait 5s";
+    for scenario in [with_follower, unclean].map(|lines| format!("cluster brokers=3 · {lines}")) {
+        assert_verdict(&scenario, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+        assert_verdict(&format!("{scenario} · wait 20s"), "nothing-lost", (Broken, Some(Finding::Lost)));
+    }
+}
+
+#[test]
+fn a_blocked_send_has_waited_until_its_producer_was_killed() {
+    // Why: the kill erased a wait of 40 s.
+    let scenario = "cluster brokers=1 · topic t replicas=1 · producer p · produce p t value=a · kill 1 · producer q · send q t value=b";
+    assert_verdict(&format!("{scenario} · wait 40s · kill q"), "write-within 5s", (Broken, Some(Finding::WriteDelay)));
+    assert_verdict(&format!("{scenario} · kill q · wait 40s"), "write-within 5s", (Kept, None));
+}
+
+#[test]
+fn a_share_group_that_never_started_has_not_read_everything() {
+    // Why: it was left out of the verdict, although a consumer group in the same situation was not.
+    let scenario = "cluster brokers=1 · topic t replicas=1 · producer p · consumer c topics=t group=g · wait 8s · isolate s \
+        · share s topics=t group=h · produce p t value=a · wait 60s";
+    assert_verdict(scenario, "read-all", (NotTested, Some(Finding::NeverStarted)));
+}
+
+#[test]
+fn an_application_that_has_ended_does_not_wait_while_a_simulated_producer_runs() {
+    // Why: a test of half a second broke `write-within` or `read-within`, because the scenario's producer outlived it.
+    let mut server = TestServer::new();
+    server.apply_line("producer p");
+    server.apply_line("on Produce orders from=app error NOT_ENOUGH_REPLICAS");
+    server.connect(1, "app", 1);
+    server.request(1, 1, produce(-1, &["k=0"]));
+    server.run(SECOND);
+    server.close(1);
+    server.run(60 * SECOND);
+    assert!(server.open_recording().review().report.findings.longest(Finding::WriteDelay) < 2 * SECOND);
 }

@@ -84,8 +84,8 @@ fn undisturbed(lang: Lang, client: &ReportedClient, tally: &ClientStats) -> Rich
         ReportedClient::Producer(_) => say(lang, "no ack yet", "아직 받은 ack 없음", &[]),
         _ if tally.read > 0 => say(
             lang,
-            "no stored record waited more than %0 to be read",
-            "저장된 레코드의 읽기 대기 시간은 최대 %0",
+            "went on reading within %0 whenever records were available",
+            "읽을 레코드가 있을 때마다 %0 안에 읽기를 이어 감",
             &[Arg::Text(&longest(&tally.unread))],
         ),
         _ => say(lang, "nothing to read yet", "아직 읽을 레코드 없음", &[]),

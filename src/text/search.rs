@@ -354,8 +354,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::RetentionExceeded { faults, setting } => say(
             lang,
-            "with “%0”, a consumer was behind for longer than %1. Only the time of Kafka’s periodic check decides whether that does harm",
-            "‘%0’ 때문에 컨슈머가 %1보다 오래 뒤처짐. 피해가 생길지는 Kafka의 주기적 검사 시점에 달려 있음",
+            "with “%0”, a consumer fell behind, and %1 was exceeded. Only the time of Kafka’s periodic check decides whether that does harm",
+            "‘%0’ 때문에 컨슈머가 뒤처진 사이 %1 한도를 넘음. 피해가 생길지는 Kafka의 주기적 검사 시점에 달려 있음",
             &[Arg::Text(&format_list(faults)), Arg::Text(setting)],
         ),
         NotTestedReason::OfflineTooLong { faults, partition } => say(

@@ -215,7 +215,7 @@ fn odds_obstacle(scenario: &str) -> Option<String> {
     let result = runner::run(scenario);
     let refused = Evidence::of_scenario(&result).refused;
     let mut world = result.into_world().ok()?;
-    let (mut account, had_stream) = (ClientAccounting::begin(&world), search::traffic::has_stream(&world));
+    let mut account = ClientAccounting::begin(&world);
     world.advance_to(world.now + ODDS_TRIAL_DURATION);
     let facts = world.drain_facts();
     account.on_facts(&world, &facts);
@@ -228,7 +228,7 @@ fn odds_obstacle(scenario: &str) -> Option<String> {
     let reason = refused.map(NotTestedReason::Refused).or(has_acks_0.then_some(NotTestedReason::NoAcksRequested { missing: 0 }));
     if let Some(reason) = reason.or((!producers.is_empty()).then_some(NotTestedReason::ProducersFailed { producers })) {
         Some(describe_not_tested(Lang::En, &reason))
-    } else if had_stream && !search::traffic::has_stream(&world) {
+    } else if !search::traffic::has_stream(&world) {
         Some("no producer keeps sending during the restarts".to_owned())
     } else if !world.has_healed(0) {
         Some("a rolling restart waits until all nodes are up and all replicas are in sync, which they are not".to_owned())
@@ -345,7 +345,12 @@ fn merge_parts(parts: Vec<Vec<String>>) -> Option<SearchReport> {
 /// Searches one shard on all cores until `deadline`, and prints its progress to stderr.
 fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Result<SearchReport, SearchError> {
     // Creating a search also fills in the defaults that the spec leaves unset.
-    let empty = to_json(FaultSearch::new(question, share)?.report());
+    let prepared = FaultSearch::new(question, share)?;
+    if let (Some(name), faults) = (prepared.report().left_out.unmatched.first(), &prepared.report().faults) {
+        let example = faults.first().map(|fault| format!(", such as {fault:?}")).unwrap_or_default();
+        return Err(SearchError::Nodes(format!("--without: found {name:?}, expected a node, a rack or a fault of this search{example}")));
+    }
+    let empty = to_json(prepared.report());
     // The smallest number of faults that is known to break the promise. Runs with more faults are then of no interest.
     let broken_by = AtomicUsize::new(usize::MAX);
     let work = |worker: &mut Worker<Vec<String>>| {
@@ -479,7 +484,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
         writeln!(out, "These results cover only the shards {}.", shares.join(", "))?;
     }
     // Random runs slow links down, whatever the kinds.
-    let is_tried = |kind: &FaultKind| question.kinds.contains(kind) || (*kind == FaultKind::Slow && report.random.run > 0);
+    let is_tried = |kind: &FaultKind| report.tried_kinds().contains(kind) || (*kind == FaultKind::Slow && report.random.run > 0);
     let left_out = FaultKind::ALL.iter().filter(|(_, kind)| !is_tried(kind)).map(|(name, _)| name.to_string());
     let mut left_out: Vec<String> = left_out.chain(question.spared.iter().cloned()).collect();
     left_out.extend(report.left_out.roles.iter().map(|role| format!("faults of {}", role.name())));

@@ -1,6 +1,9 @@
 //! Tests the exit codes and the output of `kafka-playground report`, `lost` and `compare`.
 #![allow(clippy::unwrap_used)]
 
+use kafka_playground::lab::change::Change;
+use kafka_playground::lab::player::Player;
+use kafka_playground::lab::twin::Twin;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -58,4 +61,17 @@ fn compare_notices_reads_in_the_last_second() {
     let scenario = format!("{ONE_REPLICA}produce p1 t value=a count=5\nconsumer c assign=t-0 auto.offset.reset=earliest\nwait 500ms\n");
     let (_, said) = run("compare", &scenario);
     assert!(said.contains("auto.offset.reset=latest: read 0"), "{said}");
+}
+
+#[test]
+fn compare_drops_no_command_in_silence() {
+    // Why: a twin without its fault looked like a cure, and one whose broker never came back lost 190 records.
+    let cluster = "cluster brokers=2 controllers=3\ntopic t replicas=1,2\nproducer p acks=1\nwait 10s\n";
+    let (_, said) = run("compare", &format!("{cluster}isolate 1,3002,p\nproduce p t value=a\nwait 40s\nheal\nwait 20s\n"));
+    assert!(said.lines().any(|line| line.contains("profile=3.9-zk") && line.contains("is refused")), "{said}");
+    let restart =
+        format!("{}rate p t 5/s\nwait 2s\nkill 1\nstart 1\nwait 30s\nlose-disk 2\nstart 2\nwait 30s\n", cluster.replace(" acks=1", ""));
+    let lab = Player::open(&restart).unwrap().lab;
+    let twin = Twin::simulate_to_playhead(&lab, Change::parse("stop 1 instead of kill 1", lab.commands()).unwrap()).unwrap();
+    assert_eq!(twin.compare(&lab).metrics.map(|of| of.lost), [0, 0]);
 }

@@ -81,7 +81,10 @@ fn only_a_complete_search_with_records_at_risk_exits_with_0() {
     check("safe.txt --promise read-once", 1, "Not tested: no consumer reads the records.");
     check("safe.txt --faults 4 --time-limit 200ms", 1, "Not tested: the search was stopped");
     check("safe.txt --faults 1 --kinds kill --shard 1/2", 1, "Not tested: these results cover only a part");
-    check("odds safe.txt --runs 2", 1, "Not tested: no record was acknowledged");
+    check("odds safe.txt --runs 2", 1, "Not tested: no producer keeps sending");
+    std::fs::write(folder.join("odds.txt"), format!("{safe}send p1 orders count=10\n")).expect("a scenario");
+    check("odds odds.txt --runs 2", 1, "Not tested: no producer keeps sending");
+    check("safe.txt --without broker-9", 2, "");
     std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 50/s\nafter 100ms rate p1 off\n")).expect("a scenario");
     check("odds odds.txt --runs 2", 1, "Not tested: no producer keeps sending");
     for (lines, reason) in [

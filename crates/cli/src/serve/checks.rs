@@ -52,17 +52,17 @@ impl PromiseChecks {
     }
 
     /// The latest time at which the verdicts are due, for a test that has ended at `ended_at`.
-    pub(super) fn deadline(&self, ended_at: Micros, now: Micros) -> Micros {
-        let waits = self.checked_promises().iter().map(Promise::required_wait).filter(|_| !self.is_settled(now));
+    pub(super) fn deadline(&self, ended_at: Micros, world: &World) -> Micros {
+        let waits = self.checked_promises().iter().map(Promise::required_wait).filter(|_| !self.is_settled(world));
         ended_at + waits.fold(DISCONNECT_DELAY, Micros::max)
     }
 
     /// Whether every promise's verdict is final, so that running longer cannot change it.
-    pub(super) fn is_settled(&self, now: Micros) -> bool {
+    fn is_settled(&self, world: &World) -> bool {
         self.checked_promises().iter().all(|promise| match promise {
             Promise::ReadWithin(_) => self.account.waiting_readers().next().is_none(),
             Promise::WriteWithin(_) => !self.account.has_unacknowledged(),
-            Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.has_offline(now),
+            Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.awaits_election(world),
             Promise::Answer { .. } => false,
             _ => true,
         })
@@ -70,7 +70,7 @@ impl PromiseChecks {
 
     /// Runs a cluster without connections ahead of real time, until the verdicts are final or the deadline is reached.
     pub(super) fn settle(&mut self, world: &mut World, deadline: Micros) {
-        while !self.is_settled(world.now) && world.now < deadline {
+        while !self.is_settled(world) && world.now < deadline {
             match world.next_at().filter(|next| *next <= deadline) {
                 Some(_) => _ = world.step(),
                 None => world.idle_to(deadline),
@@ -102,7 +102,7 @@ impl PromiseChecks {
         let ended_at = world.now;
         world.advance_to(ended_at + DISCONNECT_DELAY);
         self.take_facts(&mut world);
-        let deadline = self.deadline(ended_at, world.now);
+        let deadline = self.deadline(ended_at, &world);
         self.settle(&mut world, deadline);
         _ = writeln!(recording, "{}", world.when());
 

@@ -352,7 +352,7 @@ impl LiveCluster {
     /// Whether the test command has exited and its result is final. May fast-forward the simulation to settle the promises.
     fn finish_test_if_done(&mut self) -> bool {
         let Some((ended_at, checks)) = self.test.as_ref().and_then(|test| test.ended_at).zip(self.checks.as_mut()) else { return false };
-        let deadline = checks.deadline(ended_at, self.world.now);
+        let deadline = checks.deadline(ended_at, &self.world);
         if self.connections.is_empty() {
             checks.settle(&mut self.world, deadline);
         }
@@ -530,6 +530,7 @@ impl LiveCluster {
             Ok(ParsedInput::Scene(_)) => Err(LineError::Refused(Refusal::ClusterFirst)),
             Err(error) => Err(error),
         };
+        self.test.iter_mut().for_each(|test| test.has_sent_command |= matches!(asker, CommandOrigin::Web(_)));
         let may_be_fault = command.as_ref().map_or(true, Command::is_fault);
         match command.and_then(|command| Ok((self.apply(&command)?, command))) {
             Ok((id, command)) => {

@@ -98,7 +98,7 @@ impl Processes {
             command.stdin(process::Stdio::null());
             let child = spawn(&mut command)?;
             lock(&shared).app = child.id();
-            processes.supervisor = Some(tokio::spawn(supervise(child, command, shared.clone())).abort_handle());
+            processes.supervisor = Some(tokio::spawn(supervise(child, command, shared.clone(), options.folder.is_none())).abort_handle());
         }
         let mut test = spawn(&mut command(&options.test, options, &variables)?)?;
         lock(&shared).test = test.id();
@@ -194,9 +194,13 @@ fn spawn(command: &mut Command) -> io::Result<Child> {
 }
 
 /// Restarts the application whenever it has failed or was stopped, as a service manager would.
-async fn supervise(mut child: Child, mut command: Command, shared: Arc<Mutex<Shared>>) {
+async fn supervise(mut child: Child, mut command: Command, shared: Arc<Mutex<Shared>>, reports_failures: bool) {
     loop {
-        let has_finished = child.wait().await.is_ok_and(|status| status.success());
+        let code = child.wait().await.ok().and_then(|status| status.code());
+        let has_finished = code == Some(0);
+        if let Some(code) = code.filter(|_| reports_failures && !has_finished) {
+            eprintln!("The application exited with code {code}, and is started again.");
+        }
         lock(&shared).app = None;
         if !std::mem::take(&mut lock(&shared).is_app_stopping) && has_finished {
             return;

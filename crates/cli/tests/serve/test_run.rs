@@ -149,3 +149,10 @@ fn a_write_to_a_broker_without_power_is_seen() {
     let facts = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(["run", "--facts"]).arg(&run.saved).output().expect("a replay");
     assert_eq!(String::from_utf8_lossy(&facts.stdout).matches("BatchSent orders-0").count(), 2);
 }
+
+#[test]
+fn a_command_that_never_connects_fails_although_the_scenario_has_records() {
+    // Why: the records of the scenario's own producer gave "All promises kept".
+    let run = test("unused", "cluster brokers=1\ntopic orders replicas=1\nproducer seed\nproduce seed orders value=a\n", |_| {});
+    assert!(run.code == Some(1) && run.said.contains("never connected"), "{}", run.said);
+}

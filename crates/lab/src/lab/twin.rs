@@ -5,7 +5,7 @@ use super::comparison::{Comparison, RunDigest};
 use super::group_protocol::GroupProtocol;
 use super::{CommandPrefix, Lab, RecordedCommand};
 use crate::sim::Micros;
-use crate::world::apply::CommandId;
+use crate::world::apply::{CommandId, Refusal};
 use crate::world::command::Command;
 use std::rc::Rc;
 
@@ -17,7 +17,7 @@ const MAX_TWIN_STEPS: u64 = 4_000_000;
 pub enum TwinStopReason {
     /// The brokers' version does not support the group protocol.
     Unknown,
-    /// The changed command is invalid or was rejected.
+    /// The changed command is invalid or was rejected, or a fault names a node that the twin lacks.
     Refused(Rc<Command>),
     /// External clients took part in the run, and their behavior after the change cannot be simulated.
     Outside,
@@ -151,8 +151,15 @@ impl Twin {
         } else if let Ok(Some(same)) = &other
             && Rc::ptr_eq(same, command)
         {
-            // Ignore a command that is impossible in the twin, such as starting a broker that was never stopped.
-            self.awaited = self.lab.apply(command).ok();
+            let postponed = self.lab.world().start_after_shutdown(command).map(Rc::new);
+            match self.lab.apply(postponed.as_ref().unwrap_or(command)) {
+                // Without its fault, the twin would seem to be safer.
+                Err(Refusal::Unknown { .. }) if command.is_fault() && !self.change.affects_one_command() => {
+                    self.stopped = Some(TwinStopReason::Refused(command.clone()));
+                }
+                // Ignore a command that is impossible in the twin, such as starting a broker that was never stopped.
+                applied => self.awaited = applied.ok(),
+            }
         } else {
             self.changed[0].push(recorded.id.0);
             match other {

@@ -6,7 +6,9 @@ use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::record::is_internal;
 use crate::lab::runner::ScenarioResult;
 use crate::sim::Micros;
+use crate::world::World;
 use crate::world::account::ClientStats;
+use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use serde::{Deserialize, Serialize};
@@ -184,17 +186,8 @@ pub struct Evidence {
 impl Evidence {
     /// Starts with the first line of the scenario that failed to create a topic or a client, or to change a configuration.
     pub fn of_scenario(ScenarioResult { script, answers, world, .. }: &ScenarioResult) -> Evidence {
-        let has_failed = |command: &Command| match command {
-            // A producer may have created the topic afterwards, with other settings.
-            Command::Topic { .. } => true,
-            Command::Producer { producer: name, .. } | Command::Consumer { consumer: name, .. } | Command::Share { consumer: name, .. } => {
-                world.client(name).is_none_or(|node| !world.clients.contains_key(&node))
-            }
-            Command::Config { .. } | Command::Partitions { .. } | Command::Reassign { .. } => true,
-            _ => false,
-        };
         let mut answered = script.iter().flat_map(|script| &script.steps).zip(answers);
-        let refused = answered.find(|(step, answer)| !answer.is_empty() && has_failed(&step.command));
+        let refused = answered.find(|(step, answer)| !answer.is_empty() && changes_cluster(&step.command, world));
         let refused = refused.map(|(step, answer)| RefusedLine { command: step.command.to_string(), error: answer.join(" ") });
         Evidence { refused, ..Evidence::default() }
     }
@@ -213,6 +206,11 @@ impl Evidence {
         self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
         self.has_traffic |= !self.failed_producers.is_empty();
         self.idle_lines = idle_lines(run);
+        let mut refused = run.world.unapplied_commands().filter(|of| changes_cluster(&of.line, &run.world));
+        self.refused = self.refused.take().or(refused.find_map(|of| match &of.refusal {
+            Some(Refusal::Answered(error)) => Some(RefusedLine { command: of.line.to_string(), error: error.clone() }),
+            _ => None,
+        }));
         (self.initial_resets, self.initial_losses) = (run.risky_resets, count_lost_after_read(run));
         let world = &run.world;
         let has_followers =
@@ -336,6 +334,20 @@ impl Evidence {
         } else {
             (self.kept_runs == 0).then_some(NotTestedReason::NotExercised)
         }
+    }
+}
+
+/// Whether the cluster differs from the one that the user described if Kafka has refused `command`.
+fn changes_cluster(command: &Command, world: &World) -> bool {
+    match command {
+        // A producer may have created the topic afterwards, with other settings.
+        Command::Topic { .. } => true,
+        Command::Producer { producer: name, .. } | Command::Consumer { consumer: name, .. } | Command::Share { consumer: name, .. } => {
+            world.client(name).is_none_or(|node| !world.clients.contains_key(&node))
+        }
+        Command::Config { .. } | Command::Partitions { .. } | Command::Reassign { .. } => true,
+        Command::After { command, .. } | Command::On { command, .. } => changes_cluster(command, world),
+        _ => false,
     }
 }
 

@@ -23,7 +23,7 @@ pub enum FaultKind {
     /// A network link is cut in one direction.
     CutOneWay,
     Cut,
-    /// A server or a rack keeps running, but is cut off from all other nodes.
+    /// A node or a rack keeps running, but is cut off from all other nodes.
     Isolate,
     /// A process is killed. No written data is lost, because its host keeps running.
     Kill,
@@ -206,9 +206,7 @@ impl CandidateFault {
             FaultKind::Stop if client.is_some() => (Command::Close { client: world.name(id) }, start),
             FaultKind::Stop => (Command::Stop { node: node() }, start),
             FaultKind::Pause => (Command::Pause { node: node() }, Command::Resume { node: node() }),
-            FaultKind::Isolate if client.is_none() => {
-                (Command::Isolate { nodes: vec![node()] }, Command::HealNodes { nodes: vec![node()] })
-            }
+            FaultKind::Isolate => (Command::Isolate { nodes: vec![node()] }, Command::HealNodes { nodes: vec![node()] }),
             FaultKind::Kill => (Command::Kill { node: node() }, start),
             FaultKind::PowerLoss if has_disk => (Command::PowerLoss { node: node(), keep: None }, start),
             FaultKind::LoseDisk if has_disk => (Command::LoseDisk { node: node() }, start),
@@ -222,6 +220,23 @@ impl CandidateFault {
             end: vec![end],
             reaction_time: reaction_time(world, kind),
         })
+    }
+
+    /// Returns a step for each server that the scenario has left stopped or paused, which brings it back. A replica that is out of sync can
+    /// become the leader only once it is back.
+    pub(super) fn recoveries(world: &World) -> Vec<CandidateFault> {
+        let recovery = |id: NodeId| {
+            let kind = if world.is_up(id) { FaultKind::Pause } else { FaultKind::Stop };
+            let fault = CandidateFault::of_node(world, kind, id)?;
+            Some(CandidateFault { begin: fault.end.clone(), end: Vec::new(), reaction_time: 0, ..fault })
+        };
+        let servers = world.member_brokers().map(NodeId).chain(world.dedicated_controllers());
+        servers.filter(|node| !world.is_running(node.0)).filter_map(recovery).collect()
+    }
+
+    /// Whether this is one of the [recoveries](CandidateFault::recoveries), which have no end.
+    pub(super) fn is_recovery(&self) -> bool {
+        self.end.is_empty()
     }
 
     /// The fault of a whole rack, if all its brokers are among `allowed`. Its controllers fail with it in any case, as those of a site do.
@@ -248,7 +263,7 @@ impl CandidateFault {
 
     /// Whether one of `names` excludes this fault: its own name, one of its commands, its rack (`rack a`), or one of its nodes.
     pub(super) fn is_excluded_by(&self, world: &World, names: &[String]) -> bool {
-        let nodes = self.nodes.iter().map(|node| world.name(*node).to_string());
+        let nodes = self.nodes.iter().flat_map(|node| [world.name(*node).to_string(), world.node_name(*node).to_string()]);
         let rack = self.rack.iter().map(|rack| format!("rack {rack}"));
         !names.is_empty()
             && self

@@ -7,10 +7,10 @@ use super::traffic::{stream_commands, streaming_producers, user_topics};
 use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
-use crate::world::World;
 use crate::world::apply::CommandId;
 use crate::world::command::{Command, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
+use crate::world::{World, script};
 use serde::{Deserialize, Serialize};
 use std::fmt::Write;
 use std::rc::Rc;
@@ -133,7 +133,7 @@ impl OddsSampler {
             if attempt.step(&self.lost) {
                 continue;
             }
-            let mut scenario = format!("{}\n", self.scenario.trim_end());
+            let mut scenario = script::for_appending(&self.scenario);
             // Writing into a String cannot fail.
             attempt.applied.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
             _ = writeln!(scenario, "{}", When { at: attempt.world.now, steps: None });

@@ -3,6 +3,7 @@
 
 use super::fault::{CandidateFault, FaultKind};
 use super::hash::hash;
+use crate::kafka::config::{self, Scope};
 use crate::kafka::fault::partition_matches_name;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
@@ -13,8 +14,8 @@ use crate::world::command::{Command, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The topic configurations that decide whether a fault loses records.
-const DURABILITY_CONFIGS: [&str; 4] = ["unclean.leader.election.enable", "flush.messages", "flush.ms", "cleanup.policy"];
+/// No run of a search reaches a limit of this many milliseconds, bytes or records.
+const UNREACHED_LIMIT: i64 = 1_000_000;
 
 /// A fault as one partition sees it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,7 +59,8 @@ pub(super) struct PartitionClass {
     conditions: Vec<u64>,
     /// For each word of the scenario's waiting `after` and `on` lines that can be a name: whether it names the partition, and which replicas.
     mentions: Vec<(bool, Vec<usize>)>,
-    configs: [Option<Rc<str>>; DURABILITY_CONFIGS.len()],
+    /// The topic's own configurations that can make a difference.
+    configs: Vec<(Rc<str>, Rc<str>)>,
     faults: BTreeSet<Exposure>,
     readers: BTreeSet<Reader>,
     /// The position, in the list of replicas, of a producer's transaction coordinator. Only `class_for` sets it.
@@ -167,6 +169,7 @@ impl<'a> Classifier<'a> {
             (name || number, nodes.iter().filter_map(|node| state.replicas.iter().position(|id| *id == node.0)).collect())
         };
         let min_in_sync = self.world.min_insync_replicas(&partition.topic);
+        let configs = image.configs.get(&ConfigResource::Topic(partition.topic.clone())).into_iter().flatten();
         Some(PartitionClass {
             is_offline: state.leader == NO_LEADER,
             in_sync: state.isr.len(),
@@ -179,7 +182,7 @@ impl<'a> Classifier<'a> {
                 .collect(),
             conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
             mentions: self.deferred_words.iter().map(mention).collect(),
-            configs: DURABILITY_CONFIGS.map(|name| image.topic_config(&partition.topic, name).map(Rc::from)),
+            configs: configs.filter(|(name, value)| can_matter(name, value)).map(|(name, value)| (name.clone(), value.clone())).collect(),
             faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
             transaction_coordinator: None,
@@ -237,6 +240,12 @@ impl<'a> Classifier<'a> {
             chosen.extend(members.into_iter().min_by_key(|partition| brokers_of(self.world, [partition]).difference(&known).count()));
         }
     }
+}
+
+/// Whether a topic configuration can change the result of a search. The class has the minimum ISR already.
+fn can_matter(name: &str, value: &str) -> bool {
+    let is_unreached = value.parse().is_ok_and(|number| !(0..UNREACHED_LIMIT).contains(&number));
+    !is_unreached && name != "min.insync.replicas" && config::lookup(Scope::Topic, name).is_some_and(|key| key.simulated)
 }
 
 /// Whether the controller in a node's process is the active one, or `None` if the process has no controller.

@@ -3,6 +3,7 @@
 use super::partitions::controller_role;
 use super::partitions::user_topics;
 use super::schedule::Schedule;
+use super::traffic::send_of;
 use crate::kafka::config;
 use crate::kafka::protocol::Placement;
 use crate::kafka::record::{TopicPartition, is_internal};
@@ -16,6 +17,7 @@ use std::fmt::Write;
 use std::rc::Rc;
 
 pub const ACKS_1: &str = "acks=1";
+const MIN_ISR: &str = "min.insync.replicas";
 const ACKS_ALL: &str = "acks=all";
 /// The replication factor that is recommended for production.
 const USUAL_REPLICATION_FACTOR: usize = 3;
@@ -52,8 +54,9 @@ impl Remedy {
 /// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `world` is the
 /// scenario's end. Each variant applies its setting to every command that accepts the setting.
 pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: &Schedule) -> Vec<Remedy> {
-    let Ok(script) = Script::parse(scenario).map(with_explicit_defaults) else { return Vec::new() };
-    let settings = if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise) };
+    let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
+    let settings =
+        if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise, found) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
@@ -79,11 +82,13 @@ pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: 
     all.filter(|remedy| remedy.scenario != unchanged).collect()
 }
 
-/// Writes out the defaults that depend on the number of brokers. Otherwise a remedy that adds brokers would silently change them.
-fn with_explicit_defaults(mut script: Script) -> Script {
+/// Writes out the defaults that depend on the number of brokers. Otherwise a remedy that adds brokers would silently change them. A topic
+/// that a producer has created has no line of its own, so it needs the brokers' minimum ISR for a remedy to change.
+fn with_explicit_defaults(mut script: Script, world: &World) -> Script {
+    let min_isr = user_topics(world).any(|topic| !is_declared(&script, topic)).then_some((MIN_ISR, "1"));
     for step in &mut script.steps {
         let Command::Cluster(cluster) = &mut step.command else { continue };
-        for (name, value) in cluster.size_defaults() {
+        for (name, value) in cluster.size_defaults().into_iter().chain(min_isr) {
             let is_known = config::lookup(config::Scope::Broker, name).is_some_and(|key| cluster.profile.supports_config(key));
             if is_known && cluster.configs.iter().all(|(other, _)| **other != *name) {
                 cluster.configs.push((name.into(), value.into()));
@@ -94,7 +99,7 @@ fn with_explicit_defaults(mut script: Script) -> Script {
 }
 
 /// The settings that protect records.
-fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<String> {
+fn safer_settings(script: &Script, world: &World, promise: &Promise, found: &Schedule) -> Vec<String> {
     let commands = || script.steps.iter().map(|step| &step.command);
     let is_set =
         |name: &str, value: &str| commands().any(|command| command.setting(name).is_some_and(|set| set.eq_ignore_ascii_case(value)));
@@ -112,7 +117,9 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise) -> Vec<Stri
     ];
     let can_ask_for_more =
         |topic: &&Rc<str>| replication_factor(world, topic).is_some_and(|count| count as i32 > world.min_insync_replicas(topic));
-    let min_isr = user_topics(world).filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
+    let written: Vec<&Rc<str>> = found.meanwhile.iter().filter_map(send_of).map(|(_, send)| &send.topic).collect();
+    let harmed = user_topics(world).filter(|topic| written.is_empty() || written.contains(topic));
+    let min_isr = harmed.filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
     let flushes = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages")) == Some("1");
     // A topic that a producer has created has the brokers' defaults.
     let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
@@ -266,12 +273,15 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
     let first_new = brokers.last()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
     brokers.extend(&added);
-    // A new replica goes to a rack that has none yet, if there is one.
+    // A new replica goes to a running broker, and to a rack that has none yet, if there is one.
+    let is_down = |id: i32| !added.contains(&id) && !world.is_running(id);
     let extend = |replicas: &mut Vec<i32>| {
         while replicas.len() < count {
             let in_same_rack =
                 |id: &&i32| replicas.iter().filter(|other| world.rack_of(NodeId(**other)) == world.rack_of(NodeId(**id))).count();
-            let Some(id) = brokers.iter().filter(|id| !replicas.contains(id)).min_by_key(in_same_rack) else { return };
+            let Some(id) = brokers.iter().filter(|id| !replicas.contains(id)).min_by_key(|id| (is_down(**id), in_same_rack(id))) else {
+                return;
+            };
             replicas.push(*id);
         }
     };
@@ -331,7 +341,11 @@ fn with_settings(script: &Script, settings: String) -> Remedy {
 
 fn apply_settings(command: Command, settings: &str) -> Command {
     let inner = |command: Rc<Command>| Rc::new(apply_settings(Rc::unwrap_or_clone(command), settings));
-    let apply = |command: Rc<Command>, setting: &str| Change::setting(setting).apply_to(&command).ok().flatten().unwrap_or(command);
+    let apply = |command: Rc<Command>, setting: &str| {
+        let min_isr = |command: &Command| command.setting(MIN_ISR).and_then(|value| value.parse::<i32>().ok());
+        let changed = Change::setting(setting).apply_to(&command).ok().flatten();
+        changed.filter(|changed| min_isr(changed) >= min_isr(&command)).unwrap_or(command)
+    };
     match command {
         Command::After { delay, command } => Command::After { delay, command: inner(command) },
         Command::On { occurrence, times, command } => Command::On { occurrence, times, command: inner(command) },

@@ -145,6 +145,12 @@ pub struct FirstFaultCase {
 /// The parts of the cluster that a search leaves alone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeftOut {
+    /// The kinds of faults that were asked for, but that none of the chosen nodes can have.
+    #[serde(default)]
+    pub kinds: Vec<FaultKind>,
+    /// The entries of `spared` that name no fault of the search.
+    #[serde(default)]
+    pub unmatched: Vec<String>,
     /// The node classes that were excluded from fault injection.
     pub roles: Vec<NodeClass>,
     /// The number of brokers that do not fail, because each of their partitions is placed like one that is examined, or has nothing to lose.
@@ -204,19 +210,22 @@ impl SearchReport {
         self.shares.iter().map(|share| share.range(self.question.random).len() as u64).sum()
     }
 
+    /// The kinds of the search's faults.
+    pub fn tried_kinds(&self) -> Vec<FaultKind> {
+        self.question.kinds.iter().copied().filter(|kind| !self.left_out.kinds.contains(kind)).collect()
+    }
+
     /// The kinds of faults that destroy data and are outside the scope.
     pub fn untried_destructive_kinds(&self) -> Vec<FaultKind> {
-        FaultKind::DESTRUCTIVE.into_iter().filter(|kind| !self.question.kinds.contains(kind)).collect()
+        FaultKind::DESTRUCTIVE.into_iter().filter(|kind| !self.tried_kinds().contains(kind)).collect()
     }
 
     /// Whether this report's shards cover the whole search.
     pub fn covers_all_shards(&self) -> bool {
-        // Split all shards to the finest size, so that shards of different sizes can be compared.
-        let of = self.shares.iter().map(|share| share.of).max().unwrap_or(1);
-        let mut parts: Vec<u64> = self.shares.iter().flat_map(|share| share.split(of / share.of.max(1))).map(|part| part.index).collect();
-        parts.sort_unstable();
-        parts.dedup();
-        parts.len() as u64 == of
+        // A shard covers the fractions from `index / of` to `(index + 1) / of`. The shards may have different sizes.
+        let covers = |shard: &Shard, (at, of): (u64, u64)| (shard.index * of..(shard.index + 1) * of).contains(&(at * shard.of));
+        let ends = self.shares.iter().map(|shard| (shard.index + 1, shard.of)).filter(|(end, of)| end < of);
+        ends.chain([(0, 1)]).all(|fraction| self.shares.iter().any(|shard| covers(shard, fraction)))
     }
 
     /// Merges in the report of another shard of the same search.

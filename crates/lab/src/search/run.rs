@@ -260,7 +260,8 @@ impl SearchRun {
         if fault.begin.iter().filter(|one| self.apply(one).is_ok()).count() == 0 {
             return false;
         }
-        self.active.push(self.injections.len());
+        self.active.extend((!fault.is_recovery()).then_some(self.injections.len()));
+        let lasts = if fault.is_recovery() { FaultDuration::Forever } else { lasts };
         self.injections.push(Injection { when, fault: fault.clone(), lasts, late_write });
         match late_write {
             Some(LateWrite::After(delay)) => self.repeat_traffic(delay),
@@ -325,9 +326,8 @@ impl SearchRun {
     fn postponed_start(&self, command: &Command) -> Option<Command> {
         let Command::Start { node, .. } = command else { return None };
         let id: i32 = node.to_string().parse().ok()?;
-        let is_stopping = self.world.is_up(NodeId(id)) && self.world.brokers.get(&id)?.state == BrokerState::ControlledShutdown;
-        if is_stopping {
-            return Command::parse(&format!("on Stopped from={id} {command}")).ok();
+        if let Some(postponed) = self.world.start_after_shutdown(command) {
+            return Some(postponed);
         }
         let sessions = self.world.zookeeper.iter().flat_map(|zookeeper| &zookeeper.sessions);
         let expires_at = sessions.filter(|session| session.client.0 == id).map(|session| session.expires_at).max()?;
@@ -500,13 +500,16 @@ impl SearchRun {
         let can_reset = world.consumers().any(|(_, of)| of.group.is_some() && of.client.config().auto_offset_reset == risky_reset);
         self.report().partitions.iter().find_map(|(partition, tally)| {
             let wait_ms = tally.unread.as_ref()?.duration() / MILLISECOND;
-            let mut replicas = world.brokers.values().filter(|broker| broker.log(partition).is_some());
-            let deletes = |broker: &Broker| broker.read_log_config(&partition.topic).retention_ms().is_some_and(|ms| ms < wait_ms);
+            let deletes = |broker: &Broker| {
+                let (log, config) = (broker.log(partition)?, broker.read_log_config(&partition.topic));
+                let size = || log.batches(log.start_offset(), log.end_offset()).map(|batch| i64::from(batch.size_bytes())).sum::<i64>();
+                let is_too_large =
+                    wait_ms * MILLISECOND > PROMPT_DURATION && config.retention_bytes() >= 0 && config.retention_bytes() < size();
+                config.retention_ms().filter(|ms| *ms < wait_ms).map(|_| "retention.ms").or(is_too_large.then_some("retention.bytes"))
+            };
             let forgets = |broker: &Broker| broker.settings.groups.offsets_retention_minutes * 60_000 < wait_ms;
-            if *self.promise != Promise::ReadOnce && replicas.any(deletes) {
-                return Some("retention.ms");
-            }
-            (can_reset && world.brokers.values().any(forgets)).then_some("offsets.retention.minutes")
+            let of_records = world.brokers.values().find_map(deletes).filter(|_| *self.promise != Promise::ReadOnce);
+            of_records.or((can_reset && world.brokers.values().any(forgets)).then_some("offsets.retention.minutes"))
         })
     }
 

@@ -9,6 +9,7 @@ use super::traffic::send_of;
 use crate::sim::{EPOCH, MILLISECOND, Micros};
 use crate::world::World;
 use crate::world::command::{Command, When};
+use crate::world::script;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write;
 use std::rc::Rc;
@@ -159,7 +160,7 @@ impl Schedule {
     /// Runs the schedule, and writes the run as a scenario that continues the spec's scenario and checks its promise.
     pub(super) fn to_reported_run(&self, question: &SearchSpec, base: &SearchRun) -> Option<ReportedRun> {
         let run = self.run(base)?;
-        let mut scenario = format!("{}\n", question.scenario.trim_end());
+        let mut scenario = script::for_appending(&question.scenario);
         // Writing into a String cannot fail.
         run.commands.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
         let end = When { at: run.world.now, steps: None };

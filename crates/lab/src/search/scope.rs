@@ -56,7 +56,11 @@ impl Scope {
         let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
         let roles = NodeClass::ALL.into_iter().filter(|role| is_left_out(role.nodes(world))).collect();
         let mut faults = CandidateFault::all(world, &spec.kinds, &nodes);
+        let mut recoveries = CandidateFault::recoveries(world);
+        let is_matched = |name: &&String| faults.iter().chain(&recoveries).any(|of| of.is_excluded_by(world, std::slice::from_ref(*name)));
+        let unmatched = spec.spared.iter().filter(|name| !is_matched(name)).cloned().collect();
         faults.retain(|fault| !fault.is_excluded_by(world, &spec.spared));
+        recoveries.retain(|step| !step.is_excluded_by(world, &spec.spared));
 
         let classifier = Classifier::new(world, &faults, follows_readers);
         let mut unwritten = BTreeSet::new();
@@ -78,14 +82,23 @@ impl Scope {
         let matters = |node: &NodeId| {
             keeps_all || !world.brokers.contains_key(&node.0) || brokers.contains(node) || controller_role(world, *node).is_some()
         };
-        faults.retain(|fault| if fault.rack.is_some() { fault.nodes.iter().any(matters) } else { fault.nodes.iter().all(matters) });
+        let is_relevant = |of: &CandidateFault| if of.rack.is_some() { of.nodes.iter().any(matters) } else { of.nodes.iter().all(matters) };
+        faults.retain(is_relevant);
+        let kinds = spec.kinds.iter().copied().filter(|kind| faults.iter().all(|fault| fault.kind != *kind)).collect();
+        // A recovery alone would test nothing.
+        if faults.iter().flat_map(|fault| &fault.nodes).any(|node| world.is_running(node.0)) {
+            faults.extend(recoveries.into_iter().filter(is_relevant));
+        }
 
+        let stopped_producers = trial.world.producers().filter(|(node, _)| !world.is_running(node.0));
         let left_out = LeftOut {
+            kinds,
+            unmatched,
             roles,
             brokers: nodes.iter().filter(|node| !matters(node)).count(),
             topics: traffic::idle_topics(&trial.world, &spec.meanwhile),
             partitions: unwritten.iter().map(ToString::to_string).collect(),
-            stopped_producers: world.producers().filter(|(node, _)| !world.is_running(node.0)).map(|(_, of)| of.name.to_string()).collect(),
+            stopped_producers: stopped_producers.map(|(_, of)| of.name.to_string()).collect(),
         };
         let timeouts = durations::timeouts(&trial.world);
         if spec.lasts.is_empty() {

@@ -50,10 +50,15 @@ pub(super) fn late_streams(world: &World, traffic: &[Command], index: usize) -> 
     let transactional = transactional_producers(world);
     let stream = |(producer, partitions): (Rc<str>, Vec<TopicPartition>)| {
         let TopicPartition { topic, partition } = partitions.get(index)?.clone();
-        let send = SendSpec { topic, partition: Some(partition), key: Some("a".into()), value: None, count: None };
+        let send = SendSpec { topic, partition: Some(partition), key: Some(own_key(partition)), value: None, count: None };
         Some(Command::Rate { producer, rate: Rate { count: 1, per: LATE_STREAM_INTERVAL }, send })
     };
     writes(traffic).into_iter().filter(|(producer, _)| !transactional.contains(producer)).filter_map(stream).collect()
+}
+
+/// The key of the search's records in a partition. A key that is also in another partition would put `key-order` in doubt.
+fn own_key(partition: i32) -> Rc<str> {
+    format!("search-{partition}").into()
 }
 
 /// Returns the late streams that can be tried with this traffic. There are none if they would only make a slow consumer fall behind.
@@ -133,7 +138,7 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         let name = || producer.name.clone();
         let send = |partition: &TopicPartition, value: &str| {
             // A compacted topic refuses records without a key.
-            let key = world.is_compacted(&partition.topic).then(|| Rc::<str>::from("a"));
+            let key = world.is_compacted(&partition.topic).then(|| own_key(partition.partition));
             let (topic, partition) = (partition.topic.clone(), Some(partition.partition));
             Command::Send { producer: name(), send: SendSpec { topic, partition, key, value: Some(value.into()), count: None } }
         };

@@ -131,7 +131,8 @@ pub struct ClientAccounting {
     /// The external clients.
     outside: BTreeSet<NodeId>,
     /// The nodes that were killed, except external clients whose process has ended. The other external clients were only disconnected.
-    killed: BTreeSet<NodeId>,
+    /// Each has the time of its latest kill.
+    killed: BTreeMap<NodeId, Micros>,
     unsimulated: BTreeSet<Rc<str>>,
     /// The time at which an external client last disconnected.
     last_disconnect_at: Micros,
@@ -325,7 +326,7 @@ impl ClientAccounting {
             }
             Fact::PartitionsAdded { topic, from, to } => self.on_partitions_added(at, topic, *from..*to),
             // The records of a simulated consumer without a group wait for its restart.
-            Fact::Killed if !self.outside.contains(&node) && !self.groups.contains_key(&node) => {}
+            Fact::Killed if !self.outside.contains(&node) && !self.groups.contains_key(&node) => _ = self.killed.insert(node, at),
             Fact::TransactionFailed { error, .. } => {
                 self.tallies.findings.add(Finding::TransactionFailed, 1, None);
                 self.count_error(node, error.name());
@@ -388,7 +389,7 @@ impl ClientAccounting {
                     self.last_disconnect_at = at;
                 }
                 if entry.fact == Fact::Killed {
-                    self.killed.insert(node);
+                    self.killed.insert(node, at);
                 }
             }
             Fact::ProcessKilled => _ = self.killed.remove(&node),

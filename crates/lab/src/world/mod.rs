@@ -23,7 +23,7 @@ pub mod store;
 mod topic_ids;
 pub mod trace;
 
-use crate::kafka::broker::Broker;
+use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::protocol::Request;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, Origin};
@@ -183,6 +183,14 @@ impl World {
             lost.extend(losses.acknowledged.iter().map(|position| (partition.clone(), position)));
         }
         lost
+    }
+
+    /// If `command` starts a broker that is still shutting down, returns a command that starts it as soon as it has stopped.
+    pub(crate) fn start_after_shutdown(&self, command: &Command) -> Option<Command> {
+        let Command::Start { node, .. } = command else { return None };
+        let id: i32 = node.to_string().parse().ok()?;
+        let is_stopping = self.is_up(NodeId(id)) && self.brokers.get(&id)?.state == BrokerState::ControlledShutdown;
+        Command::parse(&format!("on Stopped from={id} {command}")).ok().filter(|_| is_stopping)
     }
 
     /// The partitions whose reassignment has not finished.

@@ -159,3 +159,9 @@ fn strip_line_ending(line: &str) -> &str {
 pub fn answer_matches(expected: &[String], actual: &[String]) -> bool {
     expected.len() == actual.len() && expected.iter().zip(actual).all(|(expected, actual)| matches_pattern(actual, expected))
 }
+
+/// Returns a scenario to which further lines can be appended. Only an empty line ends the expected answer of its last command.
+pub(crate) fn for_appending(scenario: &str) -> String {
+    let scenario = scenario.trim_end();
+    format!("{scenario}{}", if scenario.lines().any(|line| line.trim() == "----") { "\n\n" } else { "\n" })
+}

@@ -310,7 +310,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
         <>
             <h3>{ ui.translate(Word::Tried) }</h3>
             <dl class="search-tried">
-                { pair(Word::SearchFaults, html! { describe_tried_faults(ui.lang, &question.kinds, &question.lasts) }) }
+                { pair(Word::SearchFaults, html! { describe_tried_faults(ui.lang, &report.tried_kinds(), &question.lasts) }) }
                 { pair(Word::SearchWho, html! { format_list(asked.roles.iter().map(|of| node_class_label(ui.lang, *of))) }) }
                 { pair(Word::SearchMany, html! { max_faults_label(ui.lang, most) }) }
                 { pair(Word::SearchWhen, html! { describe_fault_times(ui.lang, times.len(), [&ends[0], &ends[1]]) }) }

@@ -9,10 +9,12 @@ use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::group::state::GroupState;
 use crate::kafka::record::{Topic, TopicPartition};
+use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::SubscriptionSpec;
 use crate::world::fate::{Losses, OffsetAndEpoch};
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 /// A client that sends the same request this many times in a row is probably stuck.
@@ -58,12 +60,14 @@ impl ClientAccounting {
         };
         // A leader with a cut link may be about to be replaced. Its uncommitted records are at risk then.
         let cut_off = self.partitions.keys().filter(|of| !offline.contains(of)).filter_map(|of| Some((of, cut_leader(of)?)));
+        let cut_off = cut_off.map(|(partition, from)| (partition, if is_about_to_be_deposed(world, partition) { 0 } else { from }));
         for (partition, from) in offline.iter().map(|partition| (partition, 0)).chain(cut_off) {
             let at_risk = world.ledger.unreplicated(world, partition).within(from..i64::MAX);
             let is_in_flight = |offset| {
                 self.partitions.get(partition).and_then(|of| of.history.stored_at(offset)).is_some_and(|stored| now - stored.at < SECOND)
             };
-            let can_replicate = !offline.contains(partition) && reaches_follower(world, partition);
+            let can_replicate =
+                !offline.contains(partition) && reaches_follower(world, partition) && !is_about_to_be_deposed(world, partition);
             if can_replicate && at_risk.lowest().is_some_and(|first| is_in_flight(first.offset)) {
                 continue;
             }
@@ -107,10 +111,15 @@ impl ClientAccounting {
         }
     }
 
-    /// The time at which the user's application ended, if all clients are external and gone. The cluster runs on after a test, and no
-    /// client waits during that time.
+    /// Whether a partition has no leader, or one that is cut off from the controller. The next election can then still lose records.
+    pub fn awaits_election(&self, world: &World) -> bool {
+        self.has_offline(world.now) || self.partitions.keys().any(|partition| is_about_to_be_deposed(world, partition))
+    }
+
+    /// The time at which the user's application ended, if all external clients are gone. The cluster runs on after a test, and they do
+    /// not wait during that time.
     fn application_end(&self, world: &World) -> Option<Micros> {
-        let has_ended = !self.outside.is_empty() && !world.clients.keys().any(|node| world.is_up(*node));
+        let has_ended = !self.outside.is_empty() && !self.outside.iter().any(|node| world.is_up(*node));
         has_ended.then_some(self.last_disconnect_at)
     }
 
@@ -162,18 +171,21 @@ impl ClientAccounting {
     /// Finds the simulated consumers that have never come to a partition with records, for example because they are cut off or were killed.
     pub(crate) fn unstarted_consumers(&self, world: &World) -> Vec<(ReportedClient, TopicPartition)> {
         let mut unstarted = Vec::new();
-        for (node, consumer) in world.consumers() {
-            let client = match (&consumer.subscription, &consumer.group) {
+        let plain = world.consumers().map(|(node, of)| (node, Cow::Borrowed(&of.subscription), of.group.as_ref()));
+        let shared =
+            world.share_consumers().map(|(node, of)| (node, Cow::Owned(SubscriptionSpec::Topics(of.topics.clone())), Some(&of.group)));
+        for (node, subscription, group) in plain.chain(shared) {
+            let client = match (&*subscription, group) {
                 (_, Some(group)) => ReportedClient::Group(group.clone()),
                 (SubscriptionSpec::Partitions(_), None) => ReportedClient::Consumer(*node),
                 (SubscriptionSpec::Topics(_), None) => continue,
             };
-            let is_wanted = |partition: &TopicPartition| match &consumer.subscription {
+            let is_wanted = |partition: &TopicPartition| match &*subscription {
                 SubscriptionSpec::Topics(topics) => topics.contains(&partition.topic),
                 SubscriptionSpec::Partitions(partitions) => partitions.contains(partition),
             };
             // A consumer that has had its assignment and was closed is not expected to come back.
-            let is_expected = world.is_up(*node) || self.killed.contains(node) || self.starting.contains_key(node);
+            let is_expected = world.is_up(*node) || self.killed.contains_key(node) || self.starting.contains_key(node);
             let deleted = self.deleted.iter().filter(|of| of.starting.contains(node)).map(|of| (&of.partition, &of.account));
             let has_started = |reader: &ReaderProgress| reader.next.is_some() || reader.owner.is_some();
             for (partition, of) in self.partitions.iter().filter(|_| is_expected).chain(deleted) {
@@ -203,7 +215,8 @@ impl ClientAccounting {
     }
 
     fn notes(&self, world: &World, offline: &[TopicPartition]) -> Vec<Note> {
-        let mut notes: Vec<Note> = self.killed.intersection(&self.outside).map(|node| Note::OnlyDisconnected(world.name(*node))).collect();
+        let disconnected = self.killed.keys().filter(|node| self.outside.contains(node));
+        let mut notes: Vec<Note> = disconnected.map(|node| Note::OnlyDisconnected(world.name(*node))).collect();
         for (_, client) in world.outside_clients() {
             let repeats = client.repeats.iter().filter(|repeat| repeat.max_count >= MIN_REPORTED_REPEATS);
             notes.extend(repeats.map(|of| Note::RepeatedRequest { client: client.name.clone(), api: of.api, count: of.max_count }));
@@ -214,6 +227,13 @@ impl ClientAccounting {
         notes.extend((!self.unsimulated.is_empty()).then(|| Note::NotSimulated(self.unsimulated_configs())));
         notes
     }
+}
+
+/// Whether a partition's leader is cut off from ZooKeeper or a controller, so that its session may expire.
+fn is_about_to_be_deposed(world: &World, partition: &TopicPartition) -> bool {
+    let Some(leader) = world.leader(partition).map(NodeId) else { return false };
+    let mut cuts = world.network.changed_links().filter(|(_, link)| link.cut).flat_map(|((a, b), _)| [(*a, *b), (*b, *a)]);
+    cuts.any(|(one, other)| one == leader && (other == ZOOKEEPER || world.controllers.contains_key(&other.0)))
 }
 
 /// Whether the links between a partition's leader and one of its followers work.

@@ -216,13 +216,15 @@ impl ClientAccounting {
     pub(super) fn add_ongoing_ack_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
         let failing =
             self.failing.iter().filter(|((node, _), _)| world.is_up(*node)).map(|((node, _), failures)| (*node, failures.clone()));
-        let running = world.producers().filter(|(node, _)| world.is_up(**node));
-        let blocked =
-            running.filter_map(|(node, of)| Some((*node, ClientWait::new(None, of.client.blocked_since()?.max(self.since), now))));
+        let blocked = world.producers().filter_map(|(node, of)| {
+            let since = of.client.blocked_since()?.max(self.since);
+            let until = if world.is_up(*node) { now } else { *self.killed.get(node).filter(|at| **at >= since)? };
+            Some((*node, ClientWait::new(None, since, until)))
+        });
         let pending: Vec<_> = self.ack_waits(now).into_iter().chain(blocked).collect();
         pending.iter().for_each(|(node, wait)| tallies.add_pending(*node, wait));
         for (node, wait) in pending.into_iter().chain(failing) {
-            tallies.add_ack_wait(node, wait.ongoing(), None);
+            tallies.add_ack_wait(node, if world.is_up(node) { wait.ongoing() } else { wait }, None);
         }
         self.committing.iter().for_each(|((node, _), from)| tallies.add_producer_wait(Finding::CommitDelay, *node, *from..now, None));
         let delayed = self.delayed_starts.iter().filter(|node| self.outside.contains(node));

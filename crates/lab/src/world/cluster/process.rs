@@ -6,7 +6,9 @@
 use super::apply::{Refusal, Requirement};
 use super::node::Node;
 use super::{Cluster, Event, Process, settings};
+use crate::kafka::config::Scope;
 use crate::kafka::config::check_broker;
+use crate::kafka::controller::configs::report_not_simulated;
 use crate::kafka::fact::Fact;
 use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId, SECOND};
@@ -145,6 +147,7 @@ impl Cluster {
             _ => {}
         }
         self.node_configs.insert(node, config);
+        self.act(node, |_, _, out| report_not_simulated(Scope::Broker, &configs.to_vec(), out));
         Ok(())
     }
 
@@ -163,7 +166,7 @@ impl Cluster {
 
     /// Executes the `expire` command.
     pub(super) fn expire_sessions(&mut self, client: NodeId) -> Result<(), Refusal> {
-        if !self.clients.contains_key(&client) {
+        if !self.clients.contains_key(&client) || self.producer(client).is_some() {
             return Err(self.requirement_refusal(client, Requirement::Consumer));
         }
         self.add_fact(client, Fact::SessionsExpired);
