@@ -244,3 +244,60 @@ fn shards_of_different_sizes_must_leave_no_gap() {
     assert!(!covers(&[(0, 3), (1, 2), (2, 3)]) && !covers(&[(1, 2)]));
     assert!(covers(&[(0, 2), (1, 3), (2, 3)]) && covers(&[(0, 1)]));
 }
+
+#[test]
+fn random_runs_stay_within_the_scope() {
+    // Why: they sent outside of transactions, and paused a broker for 6 s although each fault was said to last 1 s.
+    for (producer, limit) in [("transactional.id=t", 300), ("", 8)] {
+        let scenario = format!("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p {producer}\nwait 8s\n");
+        let (promise, lasts) = (Promise::WriteWithin(limit * SECOND), vec![FaultDuration::For(SECOND)]);
+        assert_eq!(search(SearchSpec { promise, lasts, random: 20, ..spec(&scenario, &[FaultKind::Pause], 1) }).found, None, "{producer}");
+    }
+}
+
+#[test]
+fn a_stream_follows_a_fault_whatever_else_is_sent() {
+    // Why: the stream of another producer, or a send without a partition, turned a violation into an all-clear.
+    let cluster = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\ntopic u replicas=2,3\nproducer p\nproducer q linger.ms=20\n\
+                   produce p t value=a\nproduce q u value=a\nwait 8s\n";
+    for (line, meanwhile) in [("rate q u 1/s\n", None), ("", Some("send p t"))] {
+        let (promise, lasts) = (Promise::WriteWithin(10 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
+        let nodes = ["1", "3001"].map(|name| NodeSelector::from(name.to_owned())).into();
+        let meanwhile = Vec::from_iter(meanwhile.map(|line| Command::parse(line).expect("a command")));
+        let report = search(SearchSpec { promise, lasts, nodes, meanwhile, ..spec(&format!("{cluster}{line}"), &[FaultKind::Cut], 1) });
+        assert_eq!(report.outcome(), SearchOutcome::Broken, "{line}");
+    }
+}
+
+#[test]
+fn a_broker_that_is_cut_off_can_come_back() {
+    // Why: only one that was stopped or paused did.
+    let scenario = "cluster brokers=2\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p\nwait 1s\nisolate 2\nwait 1m\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    assert_eq!(search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::Kill], 2) }).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn more_replicas_reach_the_topic_that_is_harmed() {
+    // Why: they did not reach a topic that a producer had created, took their number from an idle one, and never came with acks=all.
+    let within = Promise::WriteWithin(30 * SECOND);
+    for (scenario, promise, kind, setting) in [
+        ("cluster brokers=1\nproducer p\n", Promise::OnlineWithin(30 * SECOND), FaultKind::Stop, "replication.factor=3 brokers=3"),
+        (
+            "cluster brokers=4\ntopic t replicas=1,2,3 min.insync.replicas=3\ntopic u replicas=4\nproducer p\n",
+            within,
+            FaultKind::Stop,
+            "replication.factor=4",
+        ),
+        (
+            "cluster brokers=3\ntopic t replicas=1\nproducer p acks=1\n",
+            Promise::NothingLost,
+            FaultKind::LoseDisk,
+            "acks=all replication.factor=3",
+        ),
+    ] {
+        let (scenario, lasts) = (format!("{scenario}produce p t value=a\nwait 2s\n"), vec![FaultDuration::For(50 * SECOND)]);
+        let all = remedies(&search(SearchSpec { promise, lasts, ..spec(&scenario, &[kind], 1) }));
+        assert_eq!(remedy(&all, setting).replay, SearchOutcome::Kept, "{setting}");
+    }
+}

@@ -93,3 +93,61 @@ fn an_application_that_has_ended_does_not_wait_while_a_simulated_producer_runs()
     server.run(60 * SECOND);
     assert!(server.open_recording().review().report.findings.longest(Finding::WriteDelay) < 2 * SECOND);
 }
+
+#[test]
+fn only_a_link_that_can_depose_the_leader_leaves_a_loss_open() {
+    // Why: a cut to a standby controller left the promise open for good, and a link with 30 s of latency counted as working.
+    let topic = "topic t replicas=1,2,3 · producer p acks=1 · wait 5s";
+    assert_verdict(
+        &format!("cluster brokers=3 combined=1,2,3 · {topic} · isolate 3 · produce p t value=a · wait 1m"),
+        "nothing-lost",
+        (Kept, None),
+    );
+    let slow = "slow 1 2 latency=30s · slow 1 3 latency=30s · slow 1 3001 latency=30s";
+    let scenario = format!("cluster brokers=3 · {topic} · {slow} · produce p t value=a");
+    assert_verdict(&scenario, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+}
+
+#[test]
+fn a_dead_client_does_not_keep_a_partition_online() {
+    // Why: a fault of its link made it count as running again.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2 · producer p · consumer c topics=t group=g · produce p t value=a · wait 5s \
+        · kill c · isolate 3 · cut 1 p · wait 1m";
+    assert_verdict(scenario, "online-within 30s", (Broken, Some(Finding::Offline)));
+}
+
+#[test]
+fn a_commit_that_never_returns_has_waited_too() {
+    // Why: its wait was forgotten once the producer was replaced, so the worse outcome got the better verdict.
+    let scenario = |setting: &str, wait: &str| {
+        format!(
+            "cluster brokers=1 · topic t replicas=1 · producer q · produce q t value=a · producer p transactional.id=x {setting} · begin p \
+             · produce p t value=b · isolate p · after 1ms commit p · wait {wait} · kill p · producer r transactional.id=x · wait 5s"
+        )
+    };
+    assert_verdict(&scenario("", "50s"), "write-within 10s", (Broken, Some(Finding::CommitDelay)));
+    assert_verdict(&scenario("", "6s"), "write-within 10s", (NotTested, Some(Finding::PendingWrites)));
+    assert_verdict(&scenario("max.block.ms=5000", "6s"), "write-within 10s", (Broken, Some(Finding::TransactionFailed)));
+}
+
+#[test]
+fn the_wait_for_the_offsets_of_a_transaction_counts() {
+    // Why: a pipeline stood still for 45 s, and each write was said to take 51 ms.
+    let scenario = "cluster brokers=1 · topic i replicas=1 · producer p · produce p i value=a · producer t transactional.id=t \
+        · consumer c topics=i group=g auto.offset.reset=earliest enable.auto.commit=false · wait 8s · begin t \
+        · on TxnOffsetCommit delay response 20s · offsets t c · commit t";
+    assert_verdict(scenario, "write-within 10s", (Broken, Some(Finding::CommitDelay)));
+    assert_verdict(scenario, "write-within 30s", (Kept, None));
+}
+
+#[test]
+fn a_record_waits_until_its_group_unsubscribes() {
+    // Why: a promise that was already broken became kept when the group later moved on to another topic.
+    let start = "cluster brokers=1 · topic t replicas=1 · topic u replicas=1 · producer p \
+        · consumer c topics=t,u group=g auto.offset.reset=earliest · produce p t value=a · wait 10s";
+    let (write, leave) = ("produce p t value=b · wait 100s", "subscribe c topics=u");
+    let late = (Broken, Some(Finding::ReadDelay));
+    assert_verdict(&format!("{start} · poll c off · {write} · {leave} · poll c on · wait 10s"), "read-within 20s", late);
+    assert_verdict(&format!("{start} · kill c · {write} · consumer d topics=u group=g · wait 10s"), "read-within 20s", late);
+    assert_verdict(&format!("{start} · {leave} · wait 10s · {write}"), "read-within 20s", (Kept, None));
+}

@@ -425,3 +425,34 @@ fn an_idle_partition_that_falls_below_its_minimum_isr_is_named() {
     };
     assert_eq!([1, 2].map(doubt), [None, Some("Not tested: writes to idle-0, which has no traffic here.".to_owned())]);
 }
+
+#[test]
+fn the_caption_counts_the_records_that_were_sent_without_an_ack() {
+    // Why: it said that no client was writing, while the details counted the missing records.
+    let lab = run_scenario("cluster brokers=1\ntopic t replicas=1\nproducer p acks=0\nrate p t 5/s\nwait 2s\n");
+    let failure = BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(10 * SECOND) };
+    let mut table = WhatIfTable::with_traffic(lab.world(), failure);
+    while table.advance([0], 100_000) {}
+    let (said, _) = what_if_caption(Lang::En, failure, &table.rows[0]).expect("a caption");
+    assert!(said.text().contains("would go missing"), "{said:?}");
+}
+
+#[test]
+fn a_record_that_no_replica_has_is_lost_before_any_election() {
+    // Why: the page called it "Committed and safe", beside a counter that showed it as lost.
+    let lab = run_scenario("cluster brokers=1\ntopic t replicas=1\nproducer p\nproduce p t value=a\nlose-disk 1\n");
+    let (partition, position) = &lab.world().lost_records()[0];
+    assert!(lab.world().fate(partition, *position).lost);
+}
+
+#[test]
+fn the_impact_of_an_outage_outlasts_the_facts_that_a_long_run_drops() {
+    // Why: six minutes after a crash, the page said that every ack had come within 30 ms.
+    let mut lab = run_scenario("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 100/s\nwait 1s\n");
+    let kill = lab.applied_count();
+    lab.apply(&Command::parse("kill 1").expect("a command")).expect("a running broker");
+    lab.advance_to(lab.now() + 400 * SECOND, usize::MAX);
+    assert!(lab.facts().first_number() > 10_000, "the run has dropped the outage");
+    let report = ImpactTracker::default().updated_report(&lab, kill).expect("a report");
+    assert!(seconds(&tally_of(&report, "p").longest_ack_wait) >= 8);
+}

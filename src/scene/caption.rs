@@ -89,7 +89,7 @@ pub enum Caption {
     /// Acknowledged records were lost earlier in the run.
     LostBefore { partition: TopicPartition, position: OffsetAndEpoch, count: usize },
     /// Records that were sent with acks=0 are missing from every log, and their producer is unaware of the loss.
-    Dropped { partition: TopicPartition, count: usize },
+    Dropped { partition: TopicPartition, count: usize, is_minimum: bool },
     /// A consumer can't make progress although all brokers are healthy.
     Waits { node: NodeId, consumer: Rc<str>, waiting: WaitReason },
     /// A group has no members. `records` counts its unread records, and `busy` names a consumer that will rejoin at its next poll.
@@ -365,12 +365,15 @@ pub fn fallback_caption(world: &World, view: &ClusterView, is_allowed: &dyn Fn(&
 
 /// Returns a caption about the records lost so far. Lost acknowledged records take priority over lost acks=0 records.
 pub fn loss_caption(world: &World) -> Option<Caption> {
-    if let Some((partition, position)) = world.ledger.lost_after_ack().next() {
-        return Some(Caption::LostBefore { partition: partition.clone(), position, count: world.lost_records().len() });
+    let lost = world.lost_records();
+    if let Some((partition, position)) = lost.first() {
+        return Some(Caption::LostBefore { partition: partition.clone(), position: *position, count: lost.len() });
     }
     let mut sends = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node));
     let LedgerSend { partition, .. } = sends.find(|sent| world.is_silently_lost(sent))?;
-    Some(Caption::Dropped { partition: partition.clone(), count: count_dropped_records(world, partition) })
+    // The ledger keeps only the latest sends of each producer.
+    let is_minimum = world.producers().any(|(node, _)| world.ledger.recent_sends(*node).next().is_some_and(|sent| sent.record.number > 0));
+    Some(Caption::Dropped { partition: partition.clone(), count: count_dropped_records(world, partition), is_minimum })
 }
 
 /// The captions that describe the current state, most important first.

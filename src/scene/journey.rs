@@ -145,7 +145,7 @@ pub fn followed_journey(world: &World, followed: &FollowedRecord) -> Option<Jour
         step => step,
     });
     let step = match sent.status {
-        SendStatus::Acknowledged(position) if world.ledger.fate(&sent.partition, position).lost => return None,
+        SendStatus::Acknowledged(position) if world.fate(&sent.partition, position).lost => return None,
         SendStatus::Acknowledged(position) => JourneyStep::Acknowledged { position: Some(position), retried },
         SendStatus::Failed { error } => JourneyStep::Failed(error),
         SendStatus::NoAckRequested => flying.filter(|step| matches!(step, JourneyStep::Sending { .. })).unwrap_or(JourneyStep::Unasked),

@@ -234,7 +234,7 @@ fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPar
         },
         (Some(OutsideWriteResult::Acknowledged(last)), _) => {
             let position = stored.filter(|position| position.offset == last);
-            let fate = position.map(|position| world.ledger.fate(partition, position)).unwrap_or_default();
+            let fate = position.map(|position| world.fate(partition, position)).unwrap_or_default();
             let offset = Some(last);
             let outcome = match (fate.aborted, fate.lost) {
                 (true, _) => OutcomeView::Aborted { partition: of, offset },

@@ -354,7 +354,6 @@ fn replica_listing(registration: &PartitionRegistration, broker: i32) -> Replica
 
 /// What the producer card shows for a record.
 pub(super) fn outcome(world: &World, sent: &LedgerSend) -> OutcomeView {
-    let ledger = &world.ledger;
     let partition = sent.partition.clone();
     match &sent.status {
         SendStatus::Sent { retried } => OutcomeView::Sent { partition, retried: *retried },
@@ -364,7 +363,7 @@ pub(super) fn outcome(world: &World, sent: &LedgerSend) -> OutcomeView {
             OutcomeView::Unasked { partition, offset, gone: world.is_silently_lost(sent) }
         }
         SendStatus::Acknowledged(position) => {
-            let fate = ledger.fate(&partition, *position);
+            let fate = world.fate(&partition, *position);
             let offset = Some(position.offset);
             match fate {
                 Fate { aborted: true, .. } => OutcomeView::Aborted { partition, offset },

@@ -144,7 +144,7 @@ impl Playback {
         let world = self.lab().world();
         let last = self.focus.records.last().and_then(|record| ledger_entry(world, *record));
         let lost = last.and_then(|sent| match sent.status {
-            SendStatus::Acknowledged(at) if world.ledger.fate(&sent.partition, at).lost => Some((sent, at)),
+            SendStatus::Acknowledged(at) if world.fate(&sent.partition, at).lost => Some((sent, at)),
             _ => None,
         });
         for log in cluster.topics.iter_mut().flat_map(|topic| &mut topic.partitions).flat_map(|partition| &mut partition.logs) {

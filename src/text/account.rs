@@ -36,6 +36,14 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
         }
     };
     add(tally.lost > 0, true, "%0 acknowledged record|s lost", "ack를 받은 레코드 %0개 유실", &[Arg::Text(&tally.lost)]);
+    let missing = [Arg::Text(&tally.missing_without_ack)];
+    add(
+        tally.missing_without_ack > 0,
+        true,
+        "%0 record|s sent with `acks=0` went missing",
+        "`acks=0`으로 보낸 레코드 %0개가 사라짐",
+        &missing,
+    );
     add(tally.skipped > 0, true, "%0 record|s never read", "레코드 %0개를 끝내 읽지 않음", &[Arg::Text(&tally.skipped)]);
     if let Some(wait) = significant_wait(tally.longest_ack_wait.as_ref()) {
         let (lasts, at) = (format_duration_us(lang, wait.duration()), partition_suffix(wait));
@@ -93,7 +101,7 @@ fn undisturbed(lang: Lang, client: &ReportedClient, tally: &ClientStats) -> Rich
 }
 
 /// Formats the partition that a client waited for as a suffix: ` (orders-1)`.
-fn partition_suffix(wait: &ClientWait) -> String {
+pub(super) fn partition_suffix(wait: &ClientWait) -> String {
     wait.partition.as_ref().map(|partition| format!(" ({partition})")).unwrap_or_default()
 }
 
@@ -115,7 +123,7 @@ pub(super) fn partition_line(lang: Lang, tally: &ClientStats, is_offline: bool) 
         let figure: String = value.chars().take_while(|letter| letter.is_ascii_digit() || *letter == '.').collect();
         PartitionImpact { short: if figure.is_empty() { label.clone() } else { figure }, label, is_trouble }
     };
-    match (tally.lost, waits) {
+    match (tally.lost + tally.missing_without_ack, waits) {
         (lost @ 1.., _) => impact("%0 lost", "%0개 유실", &lost.to_string(), true),
         (0, _) if is_offline => impact("offline", "오프라인", "", true),
         (0, _) if tally.skipped > 0 => impact("%0 skipped", "%0개 건너뜀", &tally.skipped.to_string(), true),
@@ -170,6 +178,10 @@ pub fn loss_line(lang: Lang, report: &ClientImpactReport) -> ReportLine {
                 "`acks=0`으로 보낸 레코드 %0개가 사라졌습니다.",
                 &[Arg::Text(&missing)],
             );
+            ReportLine { text: said, is_trouble: true }
+        }
+        0 if report.maybe_lost_count() > 0 => {
+            let said = say(lang, "Some acknowledged records may still be lost.", "ack를 받은 레코드 일부가 아직 유실될 수 있습니다.", &[]);
             ReportLine { text: said, is_trouble: true }
         }
         0 if acknowledged == 0 => ReportLine {

@@ -505,10 +505,10 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 &[Name(from), Name(to), Text(others)],
             )
         }
-        Caption::Dropped { partition, count } => told(
-            ["Gone: %1 record|s sent to %0 with acks=0.", "The producer does not know, because it asked for no ack."],
-            ["acks=0으로 %0에 보낸 레코드 %1개가 사라졌습니다.", "ack를 요청하지 않았으므로 프로듀서는 이를 모릅니다."],
-            &[Code(partition), Text(count)],
+        Caption::Dropped { partition, count, is_minimum } => told(
+            ["Gone: %2%1 record|s sent to %0 with acks=0.", "The producer does not know, because it asked for no ack."],
+            ["acks=0으로 %0에 보낸 레코드 %2%1개가 사라졌습니다.", "ack를 요청하지 않았으므로 프로듀서는 이를 모릅니다."],
+            &[Code(partition), Text(count), Text(&if *is_minimum { lang.pick("at least ", "최소 ") } else { "" })],
         ),
         Caption::LostBefore { partition, position, count } => {
             let (en, ko) = match count {

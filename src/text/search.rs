@@ -396,6 +396,10 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "the promise was already broken before the search began, though no further harm was found",
             "추가 피해는 발견되지 않았지만, 탐색을 시작하기 전에 이미 조건이 깨짐",
         ),
+        NotTestedReason::Unhealthy => plain(
+            "a rolling restart waits until all nodes are up and all replicas are in sync, which they are not",
+            "롤링 재시작은 모든 노드가 실행 중이고 모든 복제본이 동기화될 때까지 기다리는데, 지금은 그렇지 않음",
+        ),
         NotTestedReason::NotExercised => {
             plain("nothing that the promise is about happened in any run", "어느 실행에서도 이 조건과 관련된 일이 일어나지 않음")
         }
@@ -522,6 +526,11 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
             Situation::FoundFaults => ("%0 instead of %1 with the faults of this run", "이 실행의 장애에서 %1 대신 %0"),
         };
         let [with, without] = [waits.with, waits.without].map(|wait| format_exact_duration(lang, wait));
+        let with = if waits.is_ongoing {
+            say(lang, "the end of the run (%0)", "실행이 끝날 때까지(%0)", &[Arg::Text(&with)]).text()
+        } else {
+            with
+        };
         say(lang, en, ko, &[Arg::Text(&with), Arg::Text(&without), Arg::Text(&outage)]).text()
     };
     let longer: Vec<String> = tried.waits.iter().filter(|waits| waits.is_longer()).map(longer).collect();
@@ -594,6 +603,7 @@ pub fn describe_search_error(lang: Lang, wrong: &SearchError) -> Rich {
         }
         SearchError::Meanwhile(line, why) => say(lang, "%0: ", "%0: ", &[Arg::Code(line)]).append(describe_line_error(lang, why)),
         SearchError::Nodes(why) => Rich::plain(why),
+        SearchError::NotTested(why) => say(lang, "Not tested: %0.", "시험되지 않음: %0.", &[Arg::Text(&describe_not_tested(lang, why))]),
         SearchError::Promise(_, why) => describe_line_error(lang, why),
     }
 }

@@ -57,6 +57,7 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
         Some(count("read twice", "중복 읽기", |outcome| outcome.read_twice)),
         if_any("read although not committed", "커밋되지 않았는데 읽힘", |of| of.aborted_reads),
         if_any("processed twice or not at all", "두 번 처리 또는 미처리", |of| of.wrong_effects),
+        if_any("faults and commands without effect", "적용되지 않은 장애와 명령", |of| of.unapplied),
         (a.slowest_read + b.slowest_read > 0).then(|| time("slowest read", "가장 느린 읽기", |of| of.slowest_read)),
         Some(time("longest time without a leader", "리더 부재 최장 시간", |outcome| outcome.leaderless)),
         Some(time("slowest ack", "가장 느린 ack", |outcome| outcome.slowest_ack)),

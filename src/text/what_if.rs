@@ -1,6 +1,6 @@
 //! The sentences of "What if": which brokers could fail, and how each failure affects the clients in a fork of the run.
 
-use super::account::{PartitionImpact, partition_line, significant_wait};
+use super::account::{PartitionImpact, partition_line, partition_suffix, significant_wait};
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
@@ -154,16 +154,23 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
         FailureMode::CutOff => lang.pick("If %0 lost network access at %4", "%4에 %0의 네트워크가 끊기면"),
     };
     let (write, read) = (longest(outcome, |tally| tally.longest_ack_wait.as_ref()), longest(outcome, |tally| tally.unread.as_ref()));
-    let is_used = outcome.report.partitions.iter().any(|(_, tally)| tally.acknowledged + tally.read > 0);
+    let is_used = outcome.report.partitions.iter().any(|(_, tally)| tally.acknowledged + tally.sent_without_ack + tally.read > 0);
+    let missing = outcome.report.total(|tally| tally.missing_without_ack);
+    let places = [write, read].map(|wait| wait.map(|(_, wait)| partition_suffix(wait)).unwrap_or_default());
     let lasts = [write, read].map(|wait| wait.map(|(_, wait)| format_duration_us(lang, wait.duration())).unwrap_or_default());
     let names = [write, read].map(|wait| wait.map(|(client, _)| client.name.to_string()).unwrap_or_default());
     let (lost, at) = (outcome.report.lost_count(), format_clock(outcome.report.since - EPOCH));
     let then = match (lost, write, read) {
         (1.., ..) => lang.pick(", %3 acknowledged record|s would be lost.", " ack를 받은 레코드 %3개가 유실됩니다."),
-        (0, Some((_, wait)), _) if wait.is_ongoing => lang
-            .pick(", %1 would get no more acks: none came in %2.", " %1|은 더 이상 ack를 받지 못합니다. %2 동안 하나도 오지 않았습니다."),
+        (0, ..) if missing > 0 => {
+            lang.pick(", %5 record|s sent with `acks=0` would go missing.", " `acks=0`으로 보낸 레코드 %5개가 사라집니다.")
+        }
+        (0, Some((_, wait)), _) if wait.is_ongoing => lang.pick(
+            ", %1 would get no more acks%6: none came in %2.",
+            " %1|은 더 이상 ack를 받지 못합니다%6. %2 동안 하나도 오지 않았습니다.",
+        ),
         (0, Some(_), _) => lang.pick(", %1 would get no ack for up to %2.", " %1|은 최대 %2 동안 ack를 받지 못합니다."),
-        (0, None, Some(_)) => lang.pick(", %1 would read nothing for %2.", " %1|은 %2 동안 아무것도 읽지 못합니다."),
+        (0, None, Some(_)) => lang.pick(", %1 would read nothing for %2%6.", " %1|은 %2 동안 아무것도 읽지 못합니다%6."),
         _ if is_used => lang.pick(", no client would wait more than a second.", " 1초 넘게 기다리는 클라이언트는 없습니다."),
         _ => lang.pick(
             ", no client would notice, because none is writing or reading.",
@@ -171,7 +178,15 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
         ),
     };
     let first = if write.is_some() { 0 } else { 1 };
-    let args = [Arg::Name(&who), Arg::Name(&names[first]), Arg::Text(&lasts[first]), Arg::Text(&lost), Arg::Text(&at)];
+    let args = [
+        Arg::Name(&who),
+        Arg::Name(&names[first]),
+        Arg::Text(&lasts[first]),
+        Arg::Text(&lost),
+        Arg::Text(&at),
+        Arg::Text(&missing),
+        Arg::Text(&places[first]),
+    ];
     let headline = fill_template(&format!("{fails}{then}"), &args);
     let mut because = Vec::new();
     match row.quorum {
@@ -184,16 +199,16 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
             &[],
         )),
     }
-    if lost > 0 && write.is_some() {
-        let args = [Arg::Name(&names[0]), Arg::Text(&lasts[0])];
+    if lost + missing > 0 && write.is_some() {
+        let args = [Arg::Name(&names[0]), Arg::Text(&lasts[0]), Arg::Text(&places[0])];
         because.push(match write.is_some_and(|(_, wait)| wait.is_ongoing) {
-            true => say(lang, "%0 would get no more acks.", "%0|은 더 이상 ack를 받지 못합니다.", &args),
+            true => say(lang, "%0 would get no more acks%2.", "%0|은 더 이상 ack를 받지 못합니다%2.", &args),
             false => say(lang, "%0 would get no ack for up to %1.", "%0|은 최대 %1 동안 ack를 받지 못합니다.", &args),
         });
     }
-    if read.is_some() && (lost > 0 || write.is_some()) {
-        let args = [Arg::Name(&names[1]), Arg::Text(&lasts[1])];
-        because.push(say(lang, "%0 would read nothing for %1.", "%0|은 %1 동안 아무것도 읽지 못합니다.", &args));
+    if read.is_some() && (lost + missing > 0 || write.is_some()) {
+        let args = [Arg::Name(&names[1]), Arg::Text(&lasts[1]), Arg::Text(&places[1])];
+        because.push(say(lang, "%0 would read nothing for %1%2.", "%0|은 %1 동안 아무것도 읽지 못합니다%2.", &args));
     }
     if !outcome.report.offline.is_empty() {
         let args = [Arg::Code(&format_list(&outcome.report.offline))];

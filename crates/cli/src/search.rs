@@ -7,7 +7,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::{Lab, runner};
 use kafka_playground::search::counting::LossCount;
-use kafka_playground::search::evidence::{Evidence, NotTestedReason, SearchOutcome};
+use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::odds::{FORKS_PER_INSTANT, OddsPlan, OddsSampler, TrialOutcome};
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
@@ -205,33 +205,31 @@ fn format_error(file: &str, wrong: SearchError) -> String {
     match wrong {
         SearchError::Scenario(ScenarioError { line, cause: why }) => format!("{file}:{line}: {why}"),
         SearchError::Meanwhile(line, why) => format!("--meanwhile {line:?}: {why}"),
-        SearchError::Nodes(why) => format!("--nodes: {why}"),
+        SearchError::Nodes(why) => format!("--nodes or --without: {why}"),
+        SearchError::NotTested(why) => describe_not_tested(Lang::En, &why),
         SearchError::Promise(line, why) => format!("{line}: {why}"),
     }
 }
 
 /// Why a count of losses in this scenario would mislead, if it would.
 fn odds_obstacle(scenario: &str) -> Option<String> {
-    let result = runner::run(scenario);
-    let refused = Evidence::of_scenario(&result).refused;
-    let mut world = result.into_world().ok()?;
+    let mut world = runner::run(scenario).into_world().ok()?;
     let mut account = ClientAccounting::begin(&world);
     world.advance_to(world.now + ODDS_TRIAL_DURATION);
     let facts = world.drain_facts();
     account.on_facts(&world, &facts);
     let (report, streams) = (account.report(&world), || world.producers().filter(|(_, producer)| producer.rate.is_some()));
-    let has_no_ack = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_none_or(|tally| tally.acknowledged == 0);
+    let has_no_ack = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_some_and(|tally| tally.acknowledged == 0);
     // A stream never commits its transaction.
     let failed = streams().filter(|(node, producer)| has_no_ack(node) || producer.client.config().transactional_id.is_some());
     let producers: Vec<String> = failed.map(|(_, producer)| producer.name.to_string()).collect();
     let has_acks_0 = streams().any(|(_, producer)| producer.client.config().acks == 0);
-    let reason = refused.map(NotTestedReason::Refused).or(has_acks_0.then_some(NotTestedReason::NoAcksRequested { missing: 0 }));
-    if let Some(reason) = reason.or((!producers.is_empty()).then_some(NotTestedReason::ProducersFailed { producers })) {
+    let reason = has_acks_0.then_some(NotTestedReason::NoAcksRequested { missing: 0 });
+    let reason = reason.or((!producers.is_empty()).then_some(NotTestedReason::ProducersFailed { producers }));
+    if let Some(reason) = reason.or_else(|| OddsPlan::RESTART.obstacle(scenario)) {
         Some(describe_not_tested(Lang::En, &reason))
-    } else if !search::traffic::has_stream(&world) {
+    } else if !search::traffic::has_stream(&world) || report.total(|tally| tally.acknowledged) == 0 {
         Some("no producer keeps sending during the restarts".to_owned())
-    } else if !world.has_healed(0) {
-        Some("a rolling restart waits until all nodes are up and all replicas are in sync, which they are not".to_owned())
     } else {
         (!world.lost_records().is_empty()).then(|| "the scenario has already lost a record; see `kafka-playground lost`".to_owned())
     }
@@ -348,7 +346,7 @@ fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Resu
     let prepared = FaultSearch::new(question, share)?;
     if let (Some(name), faults) = (prepared.report().left_out.unmatched.first(), &prepared.report().faults) {
         let example = faults.first().map(|fault| format!(", such as {fault:?}")).unwrap_or_default();
-        return Err(SearchError::Nodes(format!("--without: found {name:?}, expected a node, a rack or a fault of this search{example}")));
+        return Err(SearchError::Nodes(format!("found {name:?}, expected a node, a rack or a fault of this search{example}")));
     }
     let empty = to_json(prepared.report());
     // The smallest number of faults that is known to break the promise. Runs with more faults are then of no interest.
@@ -486,7 +484,8 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     // Random runs slow links down, whatever the kinds.
     let is_tried = |kind: &FaultKind| report.tried_kinds().contains(kind) || (*kind == FaultKind::Slow && report.random.run > 0);
     let left_out = FaultKind::ALL.iter().filter(|(_, kind)| !is_tried(kind)).map(|(name, _)| name.to_string());
-    let mut left_out: Vec<String> = left_out.chain(question.spared.iter().cloned()).collect();
+    let spared = |name: &String| if name.starts_with("rack ") { format!("{name} as a whole") } else { name.clone() };
+    let mut left_out: Vec<String> = left_out.chain(question.spared.iter().map(spared)).collect();
     left_out.extend(report.left_out.roles.iter().map(|role| format!("faults of {}", role.name())));
     left_out.extend((report.left_out.brokers > 0).then(|| untried_brokers_label(Lang::En, report.left_out.brokers)));
     left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| format!("writes to {name}")));

@@ -69,6 +69,9 @@ fn compare_drops_no_command_in_silence() {
     let cluster = "cluster brokers=2 controllers=3\ntopic t replicas=1,2\nproducer p acks=1\nwait 10s\n";
     let (_, said) = run("compare", &format!("{cluster}isolate 1,3002,p\nproduce p t value=a\nwait 40s\nheal\nwait 20s\n"));
     assert!(said.lines().any(|line| line.contains("profile=3.9-zk") && line.contains("is refused")), "{said}");
+    let (_, said) =
+        run("compare", &format!("{cluster}after 1s isolate 1,3002,p\nwait 2s\nproduce p t value=a\nwait 40s\nheal\nwait 20s\n"));
+    assert!(said.lines().any(|line| line.contains("profile=3.9-zk") && line.contains("without effect 1")), "{said}");
     let restart =
         format!("{}rate p t 5/s\nwait 2s\nkill 1\nstart 1\nwait 30s\nlose-disk 2\nstart 2\nwait 30s\n", cluster.replace(" acks=1", ""));
     let lab = Player::open(&restart).unwrap().lab;

@@ -347,6 +347,11 @@ pub enum Fact {
     ConnectionLost { to: NodeId, why: CallError },
     /// A fault was injected into a client's request.
     FaultInjected { api: Api, client: NodeId, fault: RequestFault },
+    // ---- further facts of producers; new variants come last, so that stored worlds stay readable
+    /// A simulated producer asked to add a group's offsets to its transaction.
+    OffsetsRequested { id: Rc<str> },
+    /// A simulated producer learned that its transaction includes these offsets.
+    OffsetsConfirmed { id: Rc<str> },
 }
 
 /// The entity that a fact is about.
@@ -520,6 +525,8 @@ impl Fact {
             }
             Fact::TransactionExtended { id, .. }
             | Fact::TransactionCompleted { id, .. }
+            | Fact::OffsetsRequested { id }
+            | Fact::OffsetsConfirmed { id }
             | Fact::CommitRequested { id }
             | Fact::CommitConfirmed { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
             Fact::ConsumerStarted | Fact::ProcessKilled => (None, FactKind::Detail),

@@ -3,7 +3,7 @@
 use crate::report;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::review::{RunReview, promises};
-use kafka_playground::sim::{MILLISECOND, Micros};
+use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::format_report;
 use kafka_playground::world::World;
@@ -13,8 +13,10 @@ use kafka_playground::world::error::LineError;
 use kafka_playground::world::promise::{Outcome, PromiseVerdict};
 use std::fmt::Write;
 
-/// The time allowed for the cluster to notice closed connections.
+/// The time allowed for the cluster to notice closed connections, or to handle a late request.
 const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
+/// How long after the end of a test the cluster waits for requests that are still on their way.
+const MAX_ARRIVAL_DELAY: Micros = 300 * SECOND;
 const REPLAY_HINT: &str = "To replay it, give the server the option --save FILE, and open that file in the lab.\n";
 
 #[derive(Clone)]
@@ -54,18 +56,21 @@ impl PromiseChecks {
     /// The latest time at which the verdicts are due, for a test that has ended at `ended_at`.
     pub(super) fn deadline(&self, ended_at: Micros, world: &World) -> Micros {
         let waits = self.checked_promises().iter().map(Promise::required_wait).filter(|_| !self.is_settled(world));
-        ended_at + waits.fold(DISCONNECT_DELAY, Micros::max)
+        let arrival = (self.account.last_arrival(world) + DISCONNECT_DELAY).min(ended_at + MAX_ARRIVAL_DELAY);
+        arrival.max(ended_at + waits.fold(DISCONNECT_DELAY, Micros::max))
     }
 
     /// Whether every promise's verdict is final, so that running longer cannot change it.
     fn is_settled(&self, world: &World) -> bool {
-        self.checked_promises().iter().all(|promise| match promise {
-            Promise::ReadWithin(_) => self.account.waiting_readers().next().is_none(),
-            Promise::WriteWithin(_) => !self.account.has_unacknowledged(),
-            Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.awaits_election(world),
-            Promise::Answer { .. } => false,
-            _ => true,
-        })
+        let has_arrived = self.account.last_arrival(world) + DISCONNECT_DELAY <= world.now;
+        has_arrived
+            && self.checked_promises().iter().all(|promise| match promise {
+                Promise::ReadWithin(_) => self.account.waiting_readers().next().is_none(),
+                Promise::WriteWithin(_) => !self.account.has_unacknowledged(),
+                Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.awaits_election(world),
+                Promise::Answer { .. } => false,
+                _ => true,
+            })
     }
 
     /// Runs a cluster without connections ahead of real time, until the verdicts are final or the deadline is reached.

@@ -530,7 +530,6 @@ impl LiveCluster {
             Ok(ParsedInput::Scene(_)) => Err(LineError::Refused(Refusal::ClusterFirst)),
             Err(error) => Err(error),
         };
-        self.test.iter_mut().for_each(|test| test.has_sent_command |= matches!(asker, CommandOrigin::Web(_)));
         let may_be_fault = command.as_ref().map_or(true, Command::is_fault);
         match command.and_then(|command| Ok((self.apply(&command)?, command))) {
             Ok((id, command)) => {

@@ -25,8 +25,6 @@ pub(crate) struct TestCommandRun {
     /// Says whether the command must be stopped now.
     pub(crate) is_overdue: Box<dyn Fn() -> bool>,
     was_stopped: bool,
-    /// Whether a line of the scenario language has come over HTTP.
-    pub(super) has_sent_command: bool,
 }
 
 /// A test run that has ended.
@@ -34,7 +32,6 @@ pub(crate) struct FinishedTest {
     command: String,
     /// How the command failed, if it did.
     pub(crate) failure: Option<String>,
-    has_sent_command: bool,
     /// Whether the command was stopped because it was overdue.
     pub(crate) was_stopped: bool,
     pub(crate) unreached: BTreeMap<Rc<str>, bool>,
@@ -61,7 +58,6 @@ impl TestCommandRun {
             activity: Activity::default(),
             is_overdue: Box::new(|| false),
             was_stopped: false,
-            has_sent_command: false,
         })
     }
 
@@ -98,13 +94,13 @@ impl TestCommandRun {
     }
 
     pub(super) fn finish(self, review: RunReview, world: World, recording: String) -> FinishedTest {
-        let TestCommandRun { command, status, unreached, activity, was_stopped, has_sent_command, .. } = self;
+        let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
         let failure = match status.filter(|_| !was_stopped) {
             Some(status) if status.success() => None,
             Some(status) => Some(format!("The command failed: {status}")),
             None => Some("The command did not finish".to_owned()),
         };
-        FinishedTest { command, failure, has_sent_command, was_stopped, unreached, review, activity, world, recording }
+        FinishedTest { command, failure, was_stopped, unreached, review, activity, world, recording }
     }
 }
 
@@ -113,7 +109,7 @@ impl FinishedTest {
     pub(super) fn print_report(&self, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
         let FinishedTest { command, failure, review, world, recording, .. } = self;
         // The scenario's own clients can keep every promise while the tests talk to another cluster.
-        let is_unused = !self.has_sent_command && !review.report.coverage.has_external_clients;
+        let is_unused = !review.report.coverage.has_external_clients;
         let failure = failure.as_deref().or(is_unused.then_some("The command never connected to the cluster"));
         let has_failed = failure.is_some() || !review.has_passed();
         report::print(review, world, has_failed.then(|| report::replay(recording)).flatten().as_mut(), recording, failure, out)?;

@@ -156,3 +156,17 @@ fn a_command_that_never_connects_fails_although_the_scenario_has_records() {
     let run = test("unused", "cluster brokers=1\ntopic orders replicas=1\nproducer seed\nproduce seed orders value=a\n", |_| {});
     assert!(run.code == Some(1) && run.said.contains("never connected"), "{}", run.said);
 }
+
+#[test]
+fn a_request_that_arrives_after_the_test_is_judged_too() {
+    // Why: the run ended before the delayed first attempt was stored, and so kept `stored-once`.
+    let scenario = "cluster brokers=1\ntopic orders replicas=1\npromise stored-once\non Produce orders delay request 60s\n";
+    let run = test("late", scenario, |address| {
+        let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
+        let (address_of_first, first) = (address.to_owned(), produce(topic_id, batch("a")));
+        std::thread::spawn(move || send_request(&address_of_first, first));
+        std::thread::sleep(std::time::Duration::from_secs(1));
+        assert!(send_request(address, produce(topic_id, batch("a"))).is_some());
+    });
+    assert!(run.code == Some(1) && run.said.contains("BROKEN"), "{}", run.said);
+}

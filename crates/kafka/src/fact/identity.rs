@@ -99,6 +99,8 @@ impl Fact {
             Fact::DataLost { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::RequestFailed { request: _, partition: _, error: _ }
             | Fact::TransactionBegun { id: _ }
+            | Fact::OffsetsRequested { id: _ }
+            | Fact::OffsetsConfirmed { id: _ }
             | Fact::CommitRequested { id: _ }
             | Fact::CommitConfirmed { id: _ }
             | Fact::ConsumerStarted

@@ -103,18 +103,19 @@ fn changes(run: &Lab) -> Vec<(ChangeKind, Change)> {
 
 /// Alternative values for the settings that decide which records are lost, rejected or read.
 fn settings(commands: &[RecordedCommand]) -> Vec<String> {
-    let value = |name: &str| commands.iter().rev().find_map(|recorded| recorded.command.setting(name));
+    let all_values = |name: &str| Vec::from_iter(commands.iter().filter_map(|recorded| recorded.command.setting(name)));
     let has = |is_it: fn(&Command) -> bool| commands.iter().any(|recorded| is_it(&recorded.command));
     let mut settings = Vec::new();
     let mut offer = |name: &str, default: &str, values: &[&str]| {
-        let own = value(name).unwrap_or_else(|| default.to_owned());
-        settings.extend(values.iter().filter(|value| **value != own).map(|value| format!("{name}={value}")));
+        let own = all_values(name);
+        let is_change = |value: &&&str| if own.is_empty() { **value != default } else { own.iter().any(|own| own != **value) };
+        settings.extend(values.iter().filter(is_change).map(|value| format!("{name}={value}")));
     };
     // `acks=all` and `acks=-1` are equivalent.
-    let acks = if value("acks").is_some_and(|acks| acks != "all" && acks != "-1") { ["all"] } else { ["1"] };
+    let acks = if all_values("acks").iter().any(|acks| acks != "all" && acks != "-1") { ["all"] } else { ["1"] };
     offer("acks", "", &acks);
     offer("enable.idempotence", "true", &["true", "false"]);
-    let min: usize = value("min.insync.replicas").and_then(|min| min.parse().ok()).unwrap_or(1);
+    let min: usize = all_values("min.insync.replicas").iter().filter_map(|min| min.parse().ok()).min().unwrap_or(1);
     let replicas = commands.iter().filter_map(|recorded| replication_factor(&recorded.command)).max().unwrap_or(0);
     for other in [min + 1, min.saturating_sub(1)].into_iter().filter(|other| (1..=replicas).contains(other)) {
         offer("min.insync.replicas", "", &[other.to_string().as_str()]);

@@ -76,12 +76,13 @@ impl Change {
         }
     }
 
-    /// The setting as the original run has it, formatted as `name=value`. `None` if that run does not set it explicitly.
+    /// The setting as the original run has it, formatted as `name=value`. `None` if that run does not set it, or has several values.
     pub fn original_setting(&self, run: &[RecordedCommand]) -> Option<String> {
         let Change::Setting { setting, .. } = self else { return None };
         let (name, _) = setting.split_once('=')?;
         let value = run.get(self.first_affected(run)?)?.command.setting(name)?;
-        Some(format!("{name}={value}"))
+        let is_uniform = run.iter().filter_map(|recorded| recorded.command.setting(name)).all(|other| other == value);
+        is_uniform.then(|| format!("{name}={value}"))
     }
 
     /// Writes the change into a scenario. Unlike in a twin, each command then waits for the previous one, however long that takes. Returns

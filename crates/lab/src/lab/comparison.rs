@@ -54,6 +54,8 @@ pub struct RunMetrics {
     pub aborted_reads: u64,
     /// Input records of a pipeline that took effect twice or not at all.
     pub wrong_effects: u64,
+    /// The faults that have not struck, and the commands that Kafka refused.
+    pub unapplied: u64,
     /// The longest time for which a partition had no leader.
     pub leaderless: Micros,
     /// The longest time without an acknowledgement.
@@ -63,8 +65,9 @@ pub struct RunMetrics {
 }
 
 impl RunMetrics {
-    pub fn from_report(report: &ClientImpactReport) -> RunMetrics {
+    fn new(report: &ClientImpactReport, world: &World) -> RunMetrics {
         RunMetrics {
+            unapplied: world.unapplied_commands().count() as u64,
             acknowledged: report.total(|tally| tally.acknowledged),
             read: report.total(|tally| tally.read),
             lost: report.lost_count(),
@@ -236,7 +239,7 @@ impl RunDigest {
             return true;
         }
         if self.until != world.now {
-            (self.until, self.metrics) = (world.now, RunMetrics::from_report(&self.account.report(world)));
+            (self.until, self.metrics) = (world.now, RunMetrics::new(&self.account.report(world), world));
             self.records.update_lost(world);
         }
         false

@@ -135,7 +135,7 @@ impl Lab {
     }
 
     /// Replays the beginning of the run to recover the facts that a long recording has dropped, and passes each fact to the callback.
-    pub(super) fn replay_dropped_facts(&self, mut hear: impl FnMut(u64, &Rc<TraceEntry>)) {
+    pub fn replay_dropped_facts(&self, mut hear: impl FnMut(u64, &Rc<TraceEntry>)) {
         let mut at = Replay::default();
         while at.world.fact_count < self.run.dropped_facts && at.step(&self.run.commands) {
             let facts = at.world.drain_facts();

@@ -38,6 +38,9 @@ pub struct AckWaits {
     pub situation: Situation,
     pub without: Micros,
     pub with: Micros,
+    /// Whether the wait with the remedy had not ended when the run did.
+    #[serde(default)]
+    pub is_ongoing: bool,
     /// How many more records the producer gives up with the remedy than without it.
     pub more_failed: u64,
 }
@@ -54,6 +57,7 @@ impl AckWaits {
 pub(super) struct Observation {
     situation: Situation,
     longest_wait: Micros,
+    is_ongoing: bool,
     failed: u64,
 }
 
@@ -72,10 +76,20 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -
         };
         let report = Schedule { meanwhile: steady_writes(traffic, producer, send), injections, ..found.clone() }.run(base)?.report();
         let own = || report.clients.iter().filter(|client| client.name == *producer).map(|client| &client.tally);
-        let longest_wait = own().filter_map(|tally| Some(tally.longest_ack_wait.as_ref()?.duration())).max().unwrap_or(0);
-        Some(Observation { situation, longest_wait, failed: own().map(|tally| tally.given_up).sum() })
+        let longest = own().filter_map(|tally| tally.longest_ack_wait.as_ref()).map(|wait| (wait.duration(), wait.is_ongoing)).max();
+        let (longest_wait, is_ongoing) = longest.unwrap_or_default();
+        Some(Observation { situation, longest_wait, is_ongoing, failed: own().map(|tally| tally.given_up).sum() })
     };
-    let measure = |(producer, send)| Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, send)).collect();
+    // Only a run shows which partition the partitioner chooses.
+    let chosen_partition = |producer: &str, send: &SendSpec| {
+        let world = Schedule { meanwhile: traffic.to_vec(), injections: Vec::new(), ..found.clone() }.run(base)?.world;
+        let mut partitions = world.ledger.recent_sends(world.client(producer)?).map(|sent| &sent.partition);
+        Some(partitions.rfind(|partition| partition.topic == send.topic)?.partition)
+    };
+    let measure = |(producer, send): (&Rc<str>, &SendSpec)| {
+        let send = SendSpec { partition: send.partition.or_else(|| chosen_partition(producer, send)), ..send.clone() };
+        Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, &send)).collect()
+    };
     writes.take(MAX_MEASURED_WRITERS).map(measure).collect()
 }
 
@@ -86,7 +100,13 @@ pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckW
         let find = |measurement: &Measurement| measurement.iter().find(|of| of.situation == situation).copied();
         let (wait, failed) = find(without).or(without.first().copied()).map_or((0, 0), |of| (of.longest_wait, of.failed));
         let with = find(with)?;
-        Some(AckWaits { situation, without: wait, with: with.longest_wait, more_failed: with.failed.saturating_sub(failed) })
+        Some(AckWaits {
+            situation,
+            without: wait,
+            with: with.longest_wait,
+            is_ongoing: with.is_ongoing,
+            more_failed: with.failed.saturating_sub(failed),
+        })
     };
     let worst = |situation| {
         let pairs = || without.iter().zip(with).filter_map(|both| pair(situation, both));

@@ -43,6 +43,7 @@ pub struct LossCountJob {
 impl LossCountJob {
     pub(super) fn new(scenario: &str, plan: &OddsPlan, runs: usize) -> Result<LossCountJob, SearchError> {
         let own = OddsSampler::new(scenario, plan, Shard::ALL)?;
+        plan.obstacle(scenario).map_or(Ok(()), |reason| Err(SearchError::NotTested(reason)))?;
         // The scenario may not be valid with the other setting.
         let other = with_opposite_acks(scenario, own.base())
             .and_then(|other| Some((other.setting, OddsSampler::new(&other.scenario, plan, Shard::ALL).ok()?)));

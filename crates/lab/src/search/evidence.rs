@@ -109,6 +109,8 @@ pub enum NotTestedReason {
     TooManyChanges,
     /// The scenario has broken the promise before the search began, and the search found no further harm.
     AlreadyBroken,
+    /// A rolling restart can't begin, because a node is down or a replica is out of sync.
+    Unhealthy,
     /// Nothing that the promise is about happened in any run.
     NotExercised,
 }
@@ -206,11 +208,7 @@ impl Evidence {
         self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
         self.has_traffic |= !self.failed_producers.is_empty();
         self.idle_lines = idle_lines(run);
-        let mut refused = run.world.unapplied_commands().filter(|of| changes_cluster(&of.line, &run.world));
-        self.refused = self.refused.take().or(refused.find_map(|of| match &of.refusal {
-            Some(Refusal::Answered(error)) => Some(RefusedLine { command: of.line.to_string(), error: error.clone() }),
-            _ => None,
-        }));
+        self.refused = self.refused.take().or_else(|| refused_line(&run.world));
         (self.initial_resets, self.initial_losses) = (run.risky_resets, count_lost_after_read(run));
         let world = &run.world;
         let has_followers =
@@ -335,6 +333,14 @@ impl Evidence {
             (self.kept_runs == 0).then_some(NotTestedReason::NotExercised)
         }
     }
+}
+
+/// A command that should have changed the cluster, also with `after` or `on`, and that Kafka has refused.
+pub(super) fn refused_line(world: &World) -> Option<RefusedLine> {
+    world.unapplied_commands().filter(|of| changes_cluster(&of.line, world)).find_map(|of| match &of.refusal {
+        Some(Refusal::Answered(error)) => Some(RefusedLine { command: of.line.to_string(), error: error.clone() }),
+        _ => None,
+    })
 }
 
 /// Whether the cluster differs from the one that the user described if Kafka has refused `command`.

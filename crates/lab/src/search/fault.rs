@@ -5,6 +5,7 @@ use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
 use crate::world::command::Command;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// The number of network hops that it takes for all brokers to react to a controlled shutdown.
@@ -222,16 +223,26 @@ impl CandidateFault {
         })
     }
 
-    /// Returns a step for each server that the scenario has left stopped or paused, which brings it back. A replica that is out of sync can
-    /// become the leader only once it is back.
+    /// Returns a step for each server that the scenario has left stopped, paused or cut off, which brings it back. A replica that is out of
+    /// sync can become the leader only once it is back.
     pub(super) fn recoveries(world: &World) -> Vec<CandidateFault> {
-        let recovery = |id: NodeId| {
-            let kind = if world.is_up(id) { FaultKind::Pause } else { FaultKind::Stop };
-            let fault = CandidateFault::of_node(world, kind, id)?;
-            Some(CandidateFault { begin: fault.end.clone(), end: Vec::new(), reaction_time: 0, ..fault })
+        let servers = Vec::from_iter(world.member_brokers().map(NodeId).chain(world.dedicated_controllers()));
+        let of_node = |node: &NodeId| {
+            let states = [
+                (FaultKind::Stop, !world.is_up(*node)),
+                (FaultKind::Pause, world.is_paused(*node)),
+                (FaultKind::Isolate, world.is_isolated(*node)),
+            ];
+            Vec::from_iter(
+                states.into_iter().filter(|(_, is_so)| *is_so).filter_map(|(kind, _)| CandidateFault::of_node(world, kind, *node)),
+            )
         };
-        let servers = world.member_brokers().map(NodeId).chain(world.dedicated_controllers());
-        servers.filter(|node| !world.is_running(node.0)).filter_map(recovery).collect()
+        let is_plain_end = |node: &NodeId| servers.contains(node) && !world.is_isolated(*node);
+        let cuts = world.network.changed_links().filter(|((a, b), link)| link.cut && is_plain_end(a) && is_plain_end(b));
+        let cuts: BTreeSet<_> = cuts.map(|((a, b), _)| (*a.min(b), *a.max(b))).collect();
+        let faults =
+            servers.iter().flat_map(of_node).chain(cuts.into_iter().map(|(a, b)| CandidateFault::of_link(world, FaultKind::Cut, a, b)));
+        faults.map(|fault| CandidateFault { begin: fault.end.clone(), end: Vec::new(), reaction_time: 0, ..fault }).collect()
     }
 
     /// Whether this is one of the [recoveries](CandidateFault::recoveries), which have no end.

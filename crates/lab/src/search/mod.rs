@@ -65,6 +65,8 @@ pub enum SearchError {
     Nodes(String),
     /// The promise line is invalid.
     Promise(Box<str>, Box<LineError>),
+    /// The runs would say nothing about the cluster.
+    NotTested(NotTestedReason),
 }
 
 impl From<ScenarioError> for SearchError {
@@ -79,6 +81,7 @@ impl fmt::Display for SearchError {
             SearchError::Scenario(error) => error.fmt(f),
             SearchError::Meanwhile(line, cause) | SearchError::Promise(line, cause) => write!(f, "{line}: {cause}"),
             SearchError::Nodes(cause) => f.write_str(cause),
+            SearchError::NotTested(reason) => write!(f, "not tested: {reason:?}"),
         }
     }
 }

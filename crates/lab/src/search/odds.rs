@@ -2,9 +2,11 @@
 //! commands. Records which runs lose a record, and when.
 
 use super::SearchError;
+use super::evidence::{Evidence, NotTestedReason, refused_line};
 use super::report::Shard;
 use super::traffic::{stream_commands, streaming_producers, user_topics};
 use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
+use crate::lab::runner;
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
 use crate::world::apply::CommandId;
@@ -19,6 +21,8 @@ use std::rc::Rc;
 const MAX_OPERATOR_DELAY: Micros = SECOND;
 /// How long a run continues after its last command, so that leaders can move and the last broker can catch up.
 const SETTLE_DURATION: Micros = 10 * SECOND;
+/// How long a cluster may take to become healthy enough for a rolling restart.
+const HEALING_DURATION: Micros = 150 * SECOND;
 /// How many random forks of a run are simulated from one instant, to decide whether a loss is already inevitable.
 pub const FORKS_PER_INSTANT: u64 = 20;
 
@@ -50,6 +54,22 @@ impl OddsPlan {
             Disruption::RackOutage(rack) => world.rack_of(NodeId(*id)).as_deref() == Some(rack),
         };
         streaming_producers(world, |replicas| replicas.len() > 1 && replicas.iter().any(fails))
+    }
+
+    /// Why the runs of this plan would not test the cluster of a scenario, if that is so.
+    pub fn obstacle(&self, scenario: &str) -> Option<NotTestedReason> {
+        let result = runner::run(scenario);
+        let refused = Evidence::of_scenario(&result).refused;
+        let mut world = result.into_world().ok()?;
+        let (deadline, mut has_healed) = (world.now + HEALING_DURATION, world.has_healed(0));
+        // Kafka answers a delayed command a moment after it is due.
+        let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
+        while (!has_healed || world.now < answered_at) && world.step_until(deadline) {
+            world.facts.clear();
+            has_healed = has_healed || world.has_healed(0);
+        }
+        let refused = refused.or_else(|| refused_line(&world)).map(NotTestedReason::Refused);
+        refused.or((self.event == Disruption::RollingRestart && !has_healed).then_some(NotTestedReason::Unhealthy))
     }
 
     fn routine(&self, world: &World) -> Routine {

@@ -5,6 +5,7 @@ use super::instants::sort_key;
 use super::run::Injection;
 use super::schedule::Schedule;
 use super::scope::Scope;
+use super::traffic::transactional_producers;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::command::{Command, When};
@@ -19,9 +20,10 @@ pub(super) fn random_schedule(scope: &Scope, meanwhile: &[Command], number: u64)
     let mut rng = Rng::stream(number, "search");
     let begin = world.now;
     let mut meanwhile = meanwhile.to_vec();
-    // Repeat each send at a random later time, while faults are active.
+    // Repeat each send at a random later time, while faults are active. A transactional producer can't send outside of its transactions.
+    let transactional = transactional_producers(world);
     for command in meanwhile.clone() {
-        if let Command::Send { .. } = &command {
+        if matches!(&command, Command::Send { producer, .. } if !transactional.contains(producer)) {
             let delay = random_delay(&mut rng, lasts);
             meanwhile.push(Command::After { delay, command: Rc::new(command) });
         }
@@ -40,7 +42,8 @@ pub(super) fn random_schedule(scope: &Scope, meanwhile: &[Command], number: u64)
         let when = When { at: begin + random_delay(&mut rng, 2 * lasts), steps: None };
         // Half of the faults are short, so that several of them fit into the time in which records are sent.
         let listed = scope.durations.get(rng.below(2 * scope.durations.len() as u64) as usize).and_then(|listed| listed.finite());
-        let longest = listed.unwrap_or(0).max(2 * lasts);
+        let limit = scope.durations.last().and_then(|last| last.finite()).unwrap_or(Micros::MAX);
+        let longest = (listed.unwrap_or(0).max(2 * lasts).min(limit) - MILLISECOND).max(0);
         strikes.push(Injection::new(when, fault, FaultDuration::For(MILLISECOND * (1 + rng.up_to(longest / MILLISECOND)))));
     }
     strikes.sort_by_cached_key(|strike| sort_key(strike.when));

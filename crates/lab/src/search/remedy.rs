@@ -3,7 +3,6 @@
 use super::partitions::controller_role;
 use super::partitions::user_topics;
 use super::schedule::Schedule;
-use super::traffic::send_of;
 use crate::kafka::config;
 use crate::kafka::protocol::Placement;
 use crate::kafka::record::{TopicPartition, is_internal};
@@ -52,11 +51,13 @@ impl Remedy {
 }
 
 /// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `world` is the
-/// scenario's end. Each variant applies its setting to every command that accepts the setting.
-pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: &Schedule) -> Vec<Remedy> {
+/// scenario's end, and `harmed` the topic that the `found` run harms. Each variant applies its setting to every command that accepts it.
+pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: &Schedule, harmed: Option<&Rc<str>>) -> Vec<Remedy> {
+    let harmed = harmed.filter(|harmed| user_topics(world).any(|topic| topic == *harmed));
+    let harmed: Vec<&Rc<str>> = user_topics(world).filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
     let settings =
-        if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise, found) };
+        if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise, &harmed) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
@@ -71,15 +72,16 @@ pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: 
         let remedy = with_replicas(&script, world, count, |other| other == topic)?;
         Some(Remedy { setting: format!("{topic}: {}", remedy.setting), ..remedy })
     });
-    let more_replicas = with_more_replicas(&script, world).into_iter().chain(internal).chain(with_replicas_everywhere(&script, world));
-    let unchanged = rewrite(&script, |command| command);
+    let more_replicas = with_more_replicas(&script, world, &harmed, settings.iter().any(|setting| setting == ACKS_ALL));
+    let more_replicas = more_replicas.into_iter().chain(internal).chain(with_replicas_everywhere(&script, world));
+    let mut known = BTreeSet::from([rewrite(&script, |command| command)]);
     let all = settings
         .into_iter()
         .map(|setting| with_settings(&script, setting))
         .chain(more_replicas.filter(|_| hits_server))
         .chain(quorum)
         .chain((*promise == Promise::ReadAll).then(|| with_share_groups_from_earliest(&script)));
-    all.filter(|remedy| remedy.scenario != unchanged).collect()
+    all.filter(|remedy| known.insert(remedy.scenario.clone())).collect()
 }
 
 /// Writes out the defaults that depend on the number of brokers. Otherwise a remedy that adds brokers would silently change them. A topic
@@ -99,7 +101,7 @@ fn with_explicit_defaults(mut script: Script, world: &World) -> Script {
 }
 
 /// The settings that protect records.
-fn safer_settings(script: &Script, world: &World, promise: &Promise, found: &Schedule) -> Vec<String> {
+fn safer_settings(script: &Script, world: &World, promise: &Promise, harmed: &[&Rc<str>]) -> Vec<String> {
     let commands = || script.steps.iter().map(|step| &step.command);
     let is_set =
         |name: &str, value: &str| commands().any(|command| command.setting(name).is_some_and(|set| set.eq_ignore_ascii_case(value)));
@@ -117,9 +119,7 @@ fn safer_settings(script: &Script, world: &World, promise: &Promise, found: &Sch
     ];
     let can_ask_for_more =
         |topic: &&Rc<str>| replication_factor(world, topic).is_some_and(|count| count as i32 > world.min_insync_replicas(topic));
-    let written: Vec<&Rc<str>> = found.meanwhile.iter().filter_map(send_of).map(|(_, send)| &send.topic).collect();
-    let harmed = user_topics(world).filter(|topic| written.is_empty() || written.contains(topic));
-    let min_isr = harmed.filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
+    let min_isr = harmed.iter().copied().filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
     let flushes = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages")) == Some("1");
     // A topic that a producer has created has the brokers' defaults.
     let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
@@ -244,10 +244,17 @@ fn with_enough_brokers(world: &World, name: &str, count: usize) -> String {
     if world.brokers.len() < count { format!("{name}={count} brokers={count}") } else { format!("{name}={count}") }
 }
 
-/// Gives the topics with the fewest replicas one more replica, and at least three. Adds brokers if there are too few.
-fn with_more_replicas(script: &Script, world: &World) -> Option<Remedy> {
-    let count = (user_topics(world).filter_map(|topic| replication_factor(world, topic)).min()? + 1).max(USUAL_REPLICATION_FACTOR);
-    with_replicas(script, world, count, |topic| !is_internal(topic))
+/// Gives the `harmed` topics one more replica, and at least three. Adds brokers if there are too few. If they lack that many and a producer
+/// `has_few_acks`, a second remedy changes both.
+fn with_more_replicas(script: &Script, world: &World, harmed: &[&Rc<str>], has_few_acks: bool) -> Vec<Remedy> {
+    let Some(fewest) = harmed.iter().filter_map(|topic| replication_factor(world, topic)).min() else { return Vec::new() };
+    let Some(alone) = with_replicas(script, world, (fewest + 1).max(USUAL_REPLICATION_FACTOR), |topic| !is_internal(topic)) else {
+        return Vec::new();
+    };
+    let changed = Script::parse(&alone.scenario).ok().filter(|_| has_few_acks && fewest < USUAL_REPLICATION_FACTOR);
+    let setting = format!("{ACKS_ALL} {}", alone.setting);
+    let both = changed.map(|changed| Remedy { setting, can_compare: false, ..with_settings(&changed, ACKS_ALL.into()) });
+    [alone].into_iter().chain(both).collect()
 }
 
 /// The internal topics that exist and have fewer replicas than usual, each with the configuration of its replication factor.
@@ -285,7 +292,11 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
             replicas.push(*id);
         }
     };
-    let scenario = rewrite(script, |mut command| {
+    // A topic that a producer has created gets its replicas from the brokers' default.
+    let is_created = |topic: &Rc<str>| is_chosen(topic) && !is_declared(script, topic) && replication_factor(world, topic) < Some(count);
+    let default = user_topics(world).any(is_created).then(|| format!("default.replication.factor={count}"));
+    let scenario = rewrite(script, |command| {
+        let mut command = default.iter().fold(command, |command, default| apply_settings(command, default));
         match &mut command {
             Command::Cluster(cluster) => {
                 cluster.brokers += added.len() as i32;

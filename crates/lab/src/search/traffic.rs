@@ -45,15 +45,21 @@ impl LateWrite {
     }
 }
 
-/// Returns a steady stream for each producer of `traffic`, to the one of its partitions with this index. A stream has no transactions.
+/// Returns a steady stream for each producer of `traffic`, to the one of its destinations with this index. A stream has no transactions, and
+/// replaces one that the producer has already.
 pub(super) fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command> {
+    let mut destinations: BTreeMap<&Rc<str>, BTreeSet<_>> = BTreeMap::new();
+    for (producer, send) in traffic.iter().filter_map(send_of) {
+        // Without a partition, the key selects it.
+        destinations.entry(producer).or_default().insert((&send.topic, send.partition, send.partition.map(own_key).or(send.key.clone())));
+    }
     let transactional = transactional_producers(world);
-    let stream = |(producer, partitions): (Rc<str>, Vec<TopicPartition>)| {
-        let TopicPartition { topic, partition } = partitions.get(index)?.clone();
-        let send = SendSpec { topic, partition: Some(partition), key: Some(own_key(partition)), value: None, count: None };
-        Some(Command::Rate { producer, rate: Rate { count: 1, per: LATE_STREAM_INTERVAL }, send })
+    let stream = |(producer, destinations): (&Rc<str>, BTreeSet<(&Rc<str>, _, _)>)| {
+        let (topic, partition, key) = destinations.into_iter().nth(index)?;
+        let send = SendSpec { topic: topic.clone(), partition, key, value: None, count: None };
+        Some(Command::Rate { producer: producer.clone(), rate: Rate { count: 1, per: LATE_STREAM_INTERVAL }, send })
     };
-    writes(traffic).into_iter().filter(|(producer, _)| !transactional.contains(producer)).filter_map(stream).collect()
+    destinations.into_iter().filter(|(producer, _)| !transactional.contains(producer)).filter_map(stream).collect()
 }
 
 /// The key of the search's records in a partition. A key that is also in another partition would put `key-order` in doubt.
@@ -66,7 +72,7 @@ pub(super) fn possible_streams(world: &World, traffic: &[Command]) -> Vec<LateWr
     let slowest = world.consumers().filter_map(|(_, consumer)| consumer.process).max().unwrap_or_default();
     let is_possible = |index: &usize| {
         let count = late_streams(world, traffic, *index).len() as Micros;
-        count > 0 && slowest.saturating_mul(2 * count) <= LATE_STREAM_INTERVAL && !has_stream(world)
+        count > 0 && slowest.saturating_mul(2 * count) <= LATE_STREAM_INTERVAL
     };
     (0..).take_while(is_possible).map(LateWrite::Stream).collect()
 }

@@ -2,7 +2,7 @@
 //! the search is then repeated with it.
 
 use super::availability::{self, AckWaits, Measurement};
-use super::evidence::SearchOutcome;
+use super::evidence::{RefusedLine, SearchOutcome};
 use super::fault::{NodeClass, NodeSelector};
 use super::remedy::{Remedy, remedies};
 use super::report::{SearchReport, SearchSpec, Shard};
@@ -61,6 +61,8 @@ pub struct RemedyTrials {
     waits_without: Vec<Measurement>,
     /// The number of records that producers give up in the found run.
     given_up_without: u64,
+    /// The line that Kafka refuses even without a remedy.
+    refused_without: Option<RefusedLine>,
     /// The classes of which some node may fail, each with all of its nodes.
     failing_classes: Vec<(NodeClass, Vec<NodeId>)>,
     /// The remedies that have not been tried on the found run yet, with their indices.
@@ -82,16 +84,20 @@ impl RemedyTrials {
             found: Schedule::default(),
             waits_without: Vec::new(),
             given_up_without: 0,
+            refused_without: None,
             failing_classes: Vec::new(),
             waiting: VecDeque::new(),
             trials: Vec::new(),
         };
         let (Some(ReportedRun { schedule: found, .. }), spec) = (&report.found, &trials.spec) else { return Ok(trials) };
         let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
-        let all = remedies(&spec.scenario, &scope.base.world, &spec.promise, found).into_iter().enumerate();
+        let run = found.run(&scope.base);
+        let harmed = run.as_ref().and_then(|run| run.verdict().worst).map(|case| case.partition.topic);
+        let all = remedies(&spec.scenario, &scope.base.world, &spec.promise, found, harmed.as_ref()).into_iter().enumerate();
         trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
         trials.waits_without = availability::measure(&scope.base, &spec.meanwhile, found);
-        trials.given_up_without = found.run(&scope.base).as_ref().map_or(0, given_up);
+        trials.given_up_without = run.as_ref().map_or(0, given_up);
+        trials.refused_without = report.evidence.refused.clone();
         let failing = NodeClass::ALL.into_iter().filter(|class| !scope.left_out.roles.contains(class));
         trials.failing_classes = failing.map(|class| (class, class.nodes(&scope.base.world))).collect();
         trials.found = found.clone();
@@ -127,11 +133,14 @@ impl RemedyTrials {
         true
     }
 
-    /// Returns `None` if the remedy makes the scenario invalid.
+    /// Returns `None` if the remedy makes the scenario invalid, or makes Kafka refuse one of its lines.
     fn begin_trial(&self, index: usize, remedy: Remedy) -> Option<(RemedyResult, FaultSearch)> {
         let meanwhile = self.spec.meanwhile.iter().map(|command| remedy.apply_to(command)).collect();
         let mut spec = SearchSpec { scenario: remedy.scenario.clone(), meanwhile, ..self.spec.clone() };
         let mut search = FaultSearch::new(spec.clone(), Shard::ALL).ok()?;
+        if search.report().evidence.refused.is_some() && self.refused_without.is_none() {
+            return None;
+        }
         // A node that the remedy adds can fail like the others of its class. Otherwise the remedy could just move the weak point to it.
         let world = &search.scope.base.world;
         let is_listed = |class| spec.nodes.contains(&NodeSelector::Role(class));

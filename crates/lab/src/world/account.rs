@@ -27,7 +27,9 @@ use super::trace::TraceEntry;
 use super::{FIRST_CLIENT, World};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
+use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::log::Log;
+use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SortedMap};
 use audit::Audit;
@@ -133,6 +135,12 @@ pub struct ClientAccounting {
     /// The nodes that were killed, except external clients whose process has ended. The other external clients were only disconnected.
     /// Each has the time of its latest kill.
     killed: BTreeMap<NodeId, Micros>,
+    /// The longest of each producer's commits that have ended.
+    longest_commits: BTreeMap<NodeId, Micros>,
+    /// The external clients whose request to join a group has failed.
+    refused_members: BTreeSet<NodeId>,
+    /// The time until which a fault delays a request.
+    delayed_until: Micros,
     unsimulated: BTreeSet<Rc<str>>,
     /// The time at which an external client last disconnected.
     last_disconnect_at: Micros,
@@ -311,6 +319,7 @@ impl ClientAccounting {
         let first_sent = self.audit.on_fact(when, entry);
         self.on_write_fact(when, entry, first_sent);
         self.count_fault(when, entry);
+        self.on_disturbed_request(entry);
         match &entry.fact {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.
             Fact::RequestFailed { error: Some(error), .. } if *error != ErrorCode::NetworkException => self.count_error(node, error.name()),
@@ -446,6 +455,20 @@ impl ClientAccounting {
         let of = self.partitions.entry(partition.clone()).or_default();
         of.history.on_overwrite(overwrite);
         of.readers.iter_mut().for_each(|(_, reader)| overwrite.rename_all(&mut reader.records));
+    }
+
+    fn on_disturbed_request(&mut self, TraceEntry { at, node, fact, .. }: &TraceEntry) {
+        let (client, api) = match fact {
+            Fact::RequestFailed { request, .. } => (*node, request),
+            Fact::FaultInjected { client, api, .. } => (*client, api),
+            _ => return,
+        };
+        if matches!(api, Api::JoinGroup | Api::ConsumerGroupHeartbeat | Api::ShareGroupHeartbeat) && self.outside.contains(&client) {
+            self.refused_members.insert(client);
+        }
+        if let Fact::FaultInjected { fault: RequestFault::Delay(CallPart::Request, by), .. } = fact {
+            self.delayed_until = self.delayed_until.max(at + by);
+        }
     }
 
     /// Notes the first fact of a fault. One command, such as `isolate`, can cause several facts.

@@ -94,6 +94,8 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::BatchRetried { partition, records, error } => write!(f, "BatchRetried {partition} records={records} error={error}"),
         Fact::ProducerIdAssigned { producer_id, epoch } => write!(f, "ProducerIdAssigned producerId={producer_id} producerEpoch={epoch}"),
         Fact::TransactionBegun { id } => write!(f, "TransactionBegun id={id}"),
+        Fact::OffsetsRequested { id } => write!(f, "OffsetsRequested id={id}"),
+        Fact::OffsetsConfirmed { id } => write!(f, "OffsetsConfirmed id={id}"),
         Fact::CommitRequested { id } => write!(f, "CommitRequested id={id}"),
         Fact::CommitConfirmed { id } => write!(f, "CommitConfirmed id={id}"),
         Fact::ResetRequested { group, .. } => write!(f, "ResetRequested group={group}"),

@@ -398,6 +398,12 @@ impl RecordLedger {
         }
     }
 
+    /// Whether a record is gone although no election has shown that yet: its partition has no leader, and no replica has it.
+    pub(super) fn is_on_no_replica(&self, cluster: &Cluster, partition: &TopicPartition, position: OffsetAndEpoch) -> bool {
+        let is_kept = |of: &PartitionLedger| !of.gone.has(position) && !of.aborted.has(position);
+        self.partitions.get(partition).is_some_and(is_kept) && self.losses(cluster, partition).gone.has(position)
+    }
+
     /// Whether the high watermark has passed a record: every replica in the ISR had it.
     pub fn is_committed(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> bool {
         self.partitions.get(partition).is_some_and(|records| records.committed.has(position))

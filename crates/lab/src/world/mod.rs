@@ -34,7 +34,7 @@ pub use cluster::{
     OutsideReply, OutsideWrite, OutsideWriteResult, ProducerNode, ShareNode, apply,
 };
 use command::Command;
-use fate::{LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
+use fate::{Fate, LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
 pub use later::UnappliedCommand;
 use later::{DeferredCommands, DueCommand};
 use roles::StruckRoles;
@@ -185,9 +185,16 @@ impl World {
         lost
     }
 
+    /// What has become of a record. Unlike the ledger alone, this also sees a loss in a partition without a leader.
+    pub fn fate(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Fate {
+        let fate = self.ledger.fate(partition, position);
+        Fate { lost: fate.lost || self.ledger.is_on_no_replica(self, partition, position), ..fate }
+    }
+
     /// If `command` starts a broker that is still shutting down, returns a command that starts it as soon as it has stopped.
     pub(crate) fn start_after_shutdown(&self, command: &Command) -> Option<Command> {
-        let Command::Start { node, .. } = command else { return None };
+        let resolved = self.roles.clone().resolve(command, &self.cluster).ok()?;
+        let [command @ Command::Start { node, .. }] = &resolved[..] else { return None };
         let id: i32 = node.to_string().parse().ok()?;
         let is_stopping = self.is_up(NodeId(id)) && self.brokers.get(&id)?.state == BrokerState::ControlledShutdown;
         Command::parse(&format!("on Stopped from={id} {command}")).ok().filter(|_| is_stopping)
@@ -338,7 +345,7 @@ impl World {
             return false;
         }
         if let Some(position) = sent.appended {
-            return self.ledger.fate(&sent.partition, position).lost;
+            return self.fate(&sent.partition, position).lost;
         }
         let carries = |request: &Request| match request {
             Request::Produce { batches, .. } => {

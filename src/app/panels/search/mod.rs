@@ -325,6 +325,13 @@ impl SearchState {
     }
 }
 
+/// Whether the screen shows another run than `run`, or one in which the user has changed the cluster after its first `commands`.
+fn has_changed_since(screen: &Screen, run: RunId, commands: usize) -> bool {
+    let session = screen.run.session.borrow();
+    let is_change = |command: &Command| !matches!(command, Command::Send { .. } | Command::Produce { .. });
+    session.runs.current_id() != run || session.player.lab.user_actions(commands).any(|(_, given)| is_change(&given.command))
+}
+
 fn in_both_languages(why: &SearchError) -> [String; 2] {
     [Lang::En, Lang::Ko].map(|lang| describe_search_error(lang, why).text())
 }
@@ -383,10 +390,8 @@ impl StartedSearch {
     }
 
     fn refresh(&mut self, is_open: bool, screen: &mut Screen) {
-        if is_open && screen.run.session.borrow().runs.current_id() == self.start.run {
-            let lab = &screen.run.session.borrow().player.lab;
-            let is_change = |command: &Command| !matches!(command, Command::Send { .. } | Command::Produce { .. });
-            self.is_outdated = lab.user_actions(self.start.commands).any(|(_, given)| is_change(&given.command));
+        if ![self.replayed, self.opened].contains(&Some(screen.run.session.borrow().runs.current_id())) {
+            self.is_outdated = has_changed_since(screen, self.start.run, self.start.commands);
         }
         if self.found.is_some() && self.lang != screen.ui.lang {
             self.open_found(screen.ui.lang);

@@ -85,10 +85,11 @@ fn odds_button(ui: &Ui) -> Html {
 /// The button that opens the search panel from other panels.
 #[function_component]
 pub(super) fn SearchEntry(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
+    let answer = view.answer.as_ref().filter(|answer| !answer.is_outdated && answer.promise == Promise::NothingLost);
     html! {
         <section class="panel">
             <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Search))}>{ ui.translate(Word::CanItLose) }</button>
-            <p class="dim">{ view.answer.as_ref().map_or_else(|| ui.translate(Word::CanItLoseWhy).to_owned(), |answer| headline(ui, answer)) }</p>
+            <p class="dim">{ answer.map_or_else(|| ui.translate(Word::CanItLoseWhy).to_owned(), |answer| headline(ui, answer)) }</p>
         </section>
     }
 }
@@ -125,6 +126,9 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
                         <p>{ found_in_copy_note(ui.lang, at) }</p>
                     }
                 } else if let Some(report) = report.filter(|_| *is_done) {
+                    if *promise != Promise::NothingLost {
+                        <p>{ rich(&describe_search_start(ui.lang, promise, at)) }</p>
+                    }
                     <p>{ describe_search_evidence(ui.lang, report) }{ " " }{ describe_cases_tried(ui.lang, tried) }</p>
                     if !unwritten.is_empty() {
                         <p>{ rich(&untested_topics_warning(ui.lang, &unwritten)) }</p>

@@ -66,7 +66,7 @@ pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, partition: &TopicPart
     Some(RecordPanel {
         partition: partition.clone(),
         position,
-        fate: world.ledger.fate(partition, position),
+        fate: world.fate(partition, position),
         replicas: column.replicas.len(),
         leader: column.leader.filter(|leader| on.contains(leader)),
         stored_on: on,

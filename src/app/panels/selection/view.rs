@@ -125,7 +125,7 @@ pub(crate) fn read(
         Some(Selected::Why(question)) => Some(question.clone().resolve_send_to_record(world)),
         _ => None,
     };
-    let is_lost = matches!(question, Some(WhyTarget::Record(partition, position)) if world.ledger.fate(&partition, position).lost);
+    let is_lost = matches!(question, Some(WhyTarget::Record(partition, position)) if world.fate(&partition, position).lost);
     SelectionView {
         offers_comparison: is_lost && !cluster.has_outside_clients(),
         selected: selected.cloned(),

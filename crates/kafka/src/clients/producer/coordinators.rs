@@ -53,8 +53,10 @@ impl Producer {
         while self.waiting.is_empty()
             && let Some((number, call)) = transactions.calls.pop_front()
         {
-            let before = transactions.status;
-            transactions.begin_call(number, call);
+            let (before, adds_offsets) = (transactions.status, matches!(call, TransactionCall::SendOffsets(_)));
+            if transactions.begin_call(number, call) && adds_offsets {
+                out.fact(Fact::OffsetsRequested { id: transactions.id.clone() });
+            }
             match transactions.status {
                 status if status == before => {}
                 TransactionStatus::InTransaction => out.fact(Fact::TransactionBegun { id: transactions.id.clone() }),
@@ -166,8 +168,10 @@ impl Producer {
         let Some(transactions) = &mut self.transactions else { return true };
         match ended {
             RequestOutcome::Success => {
-                if handler.kind == (TxnRequestKind::End { commit: true }) {
-                    out.fact(Fact::CommitConfirmed { id: transactions.id.clone() });
+                match handler.kind {
+                    TxnRequestKind::End { commit: true } => out.fact(Fact::CommitConfirmed { id: transactions.id.clone() }),
+                    TxnRequestKind::CommitOffsets(_) => out.fact(Fact::OffsetsConfirmed { id: transactions.id.clone() }),
+                    _ => {}
                 }
                 transactions.finish(&handler, None)
             }
@@ -318,7 +322,9 @@ impl Producer {
             TransactionStatus::Aborting => (Exception::TransactionAborted, false),
             _ => return,
         };
-        let dropped: Vec<_> = self.accumulator.batches().filter(|(_, b)| all || b.base_sequence < 0).map(|(id, _)| id).collect();
+        // Kafka assigns a sequence only once it is connected (`Sender.sendProducerData`). Here, a batch gets one with the attempt to connect.
+        let dropped = self.accumulator.batches().filter(|(_, b)| all || b.base_sequence < 0 || b.requests.is_empty());
+        let dropped: Vec<_> = dropped.map(|(id, _)| id).collect();
         for id in dropped {
             self.drop_batch(now, id, reason, out);
         }

@@ -168,7 +168,8 @@ impl TransactionManager {
     }
 
     /// Starts a transactional API call. The call completes immediately unless it needs a request to a coordinator.
-    pub(super) fn begin_call(&mut self, number: u64, call: TransactionCall) {
+    /// Returns whether the call has to wait for its result.
+    pub(super) fn begin_call(&mut self, number: u64, call: TransactionCall) -> bool {
         let result = match call {
             TransactionCall::Init => self.begin_transition(TransactionStatus::Initializing, TxnRequestKind::InitProducerId),
             TransactionCall::Begin => self.begin().map(|()| None),
@@ -180,12 +181,14 @@ impl TransactionManager {
                 self.begin_transition(TransactionStatus::Aborting, TxnRequestKind::End { commit: false })
             }
         };
+        let is_pending = matches!(result, Ok(Some(_)));
         let waits_for = match result {
             Ok(Some(result)) => result,
             Ok(None) => self.completed_result(None),
             Err(exception) => self.completed_result(Some(exception)),
         };
         self.waits.insert(number, waits_for);
+        is_pending
     }
 
     fn completed_result(&mut self, exception: Option<Exception>) -> ResultId {

@@ -34,6 +34,7 @@ struct PartitionLeader {
 pub(super) struct Leaders {
     partitions: SortedMap<TopicPartition, PartitionLeader>,
     reachability: Reachability,
+    known_clients: BTreeSet<NodeId>,
     /// The longest outage that has ended.
     longest: Findings,
 }
@@ -101,6 +102,7 @@ impl Leaders {
         let paused = running.iter().copied().filter(|node| world.is_paused(*node)).collect();
         let cuts = world.network.changed_links().filter(|(_, link)| link.cut).map(|(ends, _)| *ends).collect();
         let mut leaders = Leaders { reachability: Reachability { running, paused, cuts, controller: None }, ..Leaders::default() };
+        leaders.known_clients.extend(world.clients.keys());
         for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name)) {
             for (index, registration) in (0..).zip(&topic.partitions) {
                 let partition = TopicPartition::new(name, index);
@@ -125,7 +127,9 @@ impl Leaders {
         // Only brokers report their start. A client is known from its first fact on.
         let named = if let Fact::LinkCut { to, .. } = fact { *to } else { *node };
         for client in [*node, named].into_iter().filter(|node| node.0 >= FIRST_CLIENT) {
-            if self.reachability.running.insert(client) {
+            // The link of a client that is down can fail too.
+            let is_link = matches!(fact, Fact::LinkCut { .. } | Fact::LinkSlowed { .. } | Fact::LinkHealed { .. });
+            if (self.known_clients.insert(client) || !is_link) && self.reachability.running.insert(client) {
                 self.update_all(now);
             }
         }

@@ -65,11 +65,19 @@ pub(super) struct ReaderProgress {
     furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
     pub(super) owner: Option<NodeId>,
+    /// When that member released the partition, and when the group then first got an assignment without it.
+    released_at: Option<Micros>,
+    passed_over_at: Option<Micros>,
 }
 
 impl ReaderProgress {
     pub(super) fn new(since: Micros) -> ReaderProgress {
         ReaderProgress { since, ..ReaderProgress::default() }
+    }
+
+    /// The time until which a group that has unsubscribed is known to have wanted the partition.
+    pub(super) fn subscribed_until(&self) -> Option<Micros> {
+        self.passed_over_at.or(self.released_at)
     }
 
     /// Notes that these records were read. Returns those among them whose offsets had been read before.
@@ -486,8 +494,10 @@ impl ClientAccounting {
         self.join(node, Some(group));
         let is_shared = self.shared.contains(group);
         let started_at = if partitions.is_empty() { at } else { self.starting.remove(&node).unwrap_or(at) };
+        let client = ReportedClient::Group(group.clone());
+        let readers = self.partitions.iter_mut().filter_map(|(_, of)| of.readers.get_mut(&client));
+        readers.filter(|reader| reader.released_at.is_some()).for_each(|reader| _ = reader.passed_over_at.get_or_insert(at));
         if self.outside.contains(&node) && !partitions.is_empty() {
-            let client = ReportedClient::Group(group.clone());
             let readers = self.partitions.iter_mut().filter_map(|(_, of)| of.readers.get_mut(&client));
             readers.filter(|reader| reader.owner == Some(node)).for_each(|reader| reader.is_given_up = true);
         }
@@ -499,6 +509,7 @@ impl ClientAccounting {
             let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
             let reader = readers.entry(group).or_insert_with(|| ReaderProgress::new(started_at));
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
+            (reader.released_at, reader.passed_over_at) = (None, None);
             let next = reader.next;
             if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
                 self.release(at, former, |other| other == partition);
@@ -520,6 +531,8 @@ impl ClientAccounting {
         let client = ReportedClient::Consumer(node);
         let (is_independent, may_have_finished) = (is_independent(&self.groups, &client), self.is_unassigned_external(&client));
         for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
+            let owned = of.readers.iter_mut().filter(|(_, reader)| reader.owner == Some(node));
+            owned.for_each(|(_, reader)| _ = reader.released_at.get_or_insert(at));
             let reader = of.readers.remove(&client).filter(|reader| !(may_have_finished && reader.was_caught_up));
             if let Some(ReaderProgress { waits_since: Some(since), next, .. }) = reader {
                 self.tallies.add_unread(&client, is_independent, next.unwrap_or(0), ClientWait::new(Some(partition), since, at));

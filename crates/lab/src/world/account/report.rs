@@ -88,6 +88,8 @@ pub struct ClientStats {
     pub acknowledged: u64,
     /// Records that were sent with acks=0.
     pub sent_without_ack: u64,
+    /// Those of them that are not stored.
+    pub missing_without_ack: u64,
     pub read: u64,
     /// The number of retried records, by error. A record is retried after a rejection or a missing response.
     pub retried: SortedMap<&'static str, u64>,

@@ -3,13 +3,16 @@
 use super::finding::{Finding, WorstCase};
 use super::reads::{ReaderProgress, is_independent};
 use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWait, Coverage, Note, ReportedClient};
+use super::writes::no_partition;
 use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::group::state::GroupState;
+use crate::kafka::protocol::{Api, Request};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::kafka::zookeeper::ZOOKEEPER;
+use crate::sim::network::NetworkLink;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::SubscriptionSpec;
@@ -45,6 +48,13 @@ impl ClientAccounting {
             let case = WorstCase { client: Some(client), ..WorstCase::of_record(&partition, -1, None, now) };
             tallies.findings.add(Finding::NeverStarted, 1, Some(case));
         }
+        // The cluster does not learn the topics of a member that it never admits.
+        for node in
+            self.refused_members.iter().filter(|node| !self.groups.contains_key(node) && self.partitions.values().any(|of| of.end > 0))
+        {
+            let case = WorstCase { client: Some(ReportedClient::Consumer(*node)), ..WorstCase::of_record(&no_partition(), -1, None, now) };
+            tallies.findings.add(Finding::NeverStarted, 1, Some(case));
+        }
         self.holes.cases(world).for_each(|hole| tallies.findings.add(Finding::Gap, 1, Some(hole)));
         let coverage = Coverage {
             partitions: self.leaders.report(now, &mut tallies.findings),
@@ -53,7 +63,8 @@ impl ClientAccounting {
             ..Coverage::default()
         };
         let offline: Vec<TopicPartition> = self.leaders.outages(now).map(|outage| outage.partition).collect();
-        let cut: BTreeSet<NodeId> = world.network.changed_links().filter(|(_, link)| link.cut).flat_map(|((a, b), _)| [*a, *b]).collect();
+        let cut: BTreeSet<NodeId> =
+            world.network.changed_links().filter(|(_, link)| is_blocked(link)).flat_map(|((a, b), _)| [*a, *b]).collect();
         let cut_leader = |partition: &TopicPartition| {
             let leader = world.leader(partition).filter(|leader| cut.contains(&NodeId(*leader)))?;
             Some(world.brokers.get(&leader)?.replicas.get(partition)?.high_watermark)
@@ -116,6 +127,14 @@ impl ClientAccounting {
         self.has_offline(world.now) || self.partitions.keys().any(|partition| is_about_to_be_deposed(world, partition))
     }
 
+    /// The time at which the last write that a fault or a slow link delays will reach its broker.
+    pub fn last_arrival(&self, world: &World) -> Micros {
+        let is_write = |request: &Request| matches!(request.api(), Api::Produce | Api::EndTxn | Api::OffsetCommit | Api::TxnOffsetCommit);
+        let writes =
+            world.messages().filter(|(flight, request, _)| !flight.held && self.outside.contains(&flight.from) && is_write(request));
+        writes.map(|(flight, ..)| flight.arrives_at).fold(self.delayed_until, Micros::max)
+    }
+
     /// The time at which the user's application ended, if all external clients are gone. The cluster runs on after a test, and they do
     /// not wait during that time.
     fn application_end(&self, world: &World) -> Option<Micros> {
@@ -142,7 +161,14 @@ impl ClientAccounting {
                 let is_done = reader.is_done || (matches!(client, ReportedClient::Group(_)) && reader.owner.is_some_and(has_stopped));
                 // A reader that has gone back waits only for the records that it has never read.
                 let offset = offset.max(reader.read_to);
-                let waits_since = reader.waits_since.filter(|_| !is_done && offset < of.end && !has_finished());
+                let waits_since = reader.waits_since.filter(|_| !is_done && offset < of.end);
+                if let Some(since) = waits_since.filter(|_| has_finished()) {
+                    let until = reader.subscribed_until().filter(|until| *until > since);
+                    until
+                        .into_iter()
+                        .for_each(|to| tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, to)));
+                    continue;
+                }
                 let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.owner };
                 let is_in_flight = |since| now - since <= SECOND && node.is_some_and(|node| world.is_up(node));
                 let is_left = is_done && reader.next.is_some_and(|next| next < of.end);
@@ -229,18 +255,26 @@ impl ClientAccounting {
     }
 }
 
-/// Whether a partition's leader is cut off from ZooKeeper or a controller, so that its session may expire.
+/// Whether a link is cut, or so slow that timeouts may expire.
+fn is_blocked(link: &NetworkLink) -> bool {
+    link.cut || link.latency > SECOND
+}
+
+fn are_apart(world: &World, one: NodeId, other: NodeId) -> bool {
+    is_blocked(&world.network.link(one, other)) || is_blocked(&world.network.link(other, one))
+}
+
+/// Whether a partition's leader is cut off from ZooKeeper, the active controller or most controllers, so that its session may expire.
 fn is_about_to_be_deposed(world: &World, partition: &TopicPartition) -> bool {
     let Some(leader) = world.leader(partition).map(NodeId) else { return false };
-    let mut cuts = world.network.changed_links().filter(|(_, link)| link.cut).flat_map(|((a, b), _)| [(*a, *b), (*b, *a)]);
-    cuts.any(|(one, other)| one == leader && (other == ZOOKEEPER || world.controllers.contains_key(&other.0)))
+    let lost = || world.controllers.iter().filter(|(id, _)| are_apart(world, leader, NodeId(**id)));
+    are_apart(world, leader, ZOOKEEPER) || lost().any(|(_, of)| of.is_active) || lost().count() * 2 > world.controllers.len()
 }
 
 /// Whether the links between a partition's leader and one of its followers work.
 fn reaches_follower(world: &World, partition: &TopicPartition) -> bool {
     let Some(state) = world.metadata().and_then(|image| image.partition(partition)) else { return false };
-    let is_cut = |from, to| world.network.link(NodeId(from), NodeId(to)).cut;
-    state.replicas.iter().any(|id| *id != state.leader && !is_cut(*id, state.leader) && !is_cut(state.leader, *id))
+    state.replicas.iter().any(|id| *id != state.leader && !are_apart(world, NodeId(*id), NodeId(state.leader)))
 }
 
 /// Whether a group runs, and none of its members subscribes to the topic any more.

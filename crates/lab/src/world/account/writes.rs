@@ -147,11 +147,10 @@ impl ClientAccounting {
                     self.count_error(node, error.name());
                 }
             }
-            Fact::CommitRequested { id } => _ = self.committing.entry((node, id.clone())).or_insert(at),
+            Fact::CommitRequested { id } | Fact::OffsetsRequested { id } => _ = self.committing.entry((node, id.clone())).or_insert(at),
+            Fact::OffsetsConfirmed { .. } => _ = self.end_commits(when, |producer, _| producer == node),
             Fact::CommitConfirmed { id } => {
-                if let Some(from) = self.committing.remove(&(node, id.clone())) {
-                    self.tallies.add_producer_wait(Finding::CommitDelay, node, from..at, Some(when.fact));
-                }
+                self.end_commits(when, |producer, other| producer == node && other == id);
                 // A client that can't reach a coordinator sends no EndTxn, so the commit may have begun right after the last ack.
                 if let Some(from) = self.transaction_acks.remove(&(node, id.clone())).filter(|_| !self.faults.is_empty()) {
                     self.tallies.add_producer_wait(Finding::HeldBack, node, from..at, Some(when.fact));
@@ -162,12 +161,15 @@ impl ClientAccounting {
             Fact::TransactionBegun { id } | Fact::TransactionDecided { id, commit: false, .. } => {
                 // An external client that begins anew has given up on its commit.
                 let has_given_up = self.outside.contains(&node) && self.committing.contains_key(&(node, id.clone()));
-                self.tallies.findings.add(Finding::TransactionFailed, u64::from(has_given_up), None);
-                self.committing.retain(|(_, other), _| other != id);
+                let is_aborted =
+                    !self.end_commits(when, |_, other| other == id).is_empty() && matches!(fact, Fact::TransactionDecided { .. });
+                self.tallies.findings.add(Finding::TransactionFailed, u64::from(has_given_up || is_aborted), None);
                 self.transaction_acks.retain(|(_, other), _| other != id);
             }
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
-                self.committing.retain(|(producer, _), _| *producer != node);
+                for wait in self.end_commits(when, |producer, _| producer == node) {
+                    self.tallies.add_pending(node, &wait);
+                }
                 for (_, wait) in self.ack_waits(at).into_iter().filter(|(waiting, _)| *waiting == node) {
                     self.tallies.add_pending(node, &wait);
                     self.tallies.add_ack_wait(node, wait, Some(when.fact));
@@ -177,6 +179,19 @@ impl ClientAccounting {
             }
             _ => {}
         }
+    }
+
+    /// Ends the commits, of transactions or of their offsets, that `which` selects by producer and transactional id. Returns their waits.
+    fn end_commits(&mut self, when: FactAt, which: impl Fn(NodeId, &Rc<str>) -> bool) -> Vec<ClientWait> {
+        let mut waits = Vec::new();
+        for ((node, _), from) in self.committing.iter().filter(|((node, id), _)| which(*node, id)) {
+            self.tallies.add_producer_wait(Finding::CommitDelay, *node, *from..when.at, Some(when.fact));
+            let longest = self.longest_commits.entry(*node).or_default();
+            *longest = (*longest).max(when.at - from);
+            waits.push(ClientWait::new(None, *from, when.at));
+        }
+        self.committing.retain(|(node, id), _| !which(*node, id));
+        waits
     }
 
     /// Handles the acknowledgement of `count` records. It ends the producer's series of failures in this partition.
@@ -227,6 +242,11 @@ impl ClientAccounting {
             tallies.add_ack_wait(node, if world.is_up(node) { wait.ongoing() } else { wait }, None);
         }
         self.committing.iter().for_each(|((node, _), from)| tallies.add_producer_wait(Finding::CommitDelay, *node, *from..now, None));
+        // After `max.block.ms`, the call throws a `TimeoutException`, even if the commit succeeds later.
+        let ongoing = self.committing.iter().map(|((node, _), from)| (*node, now - from));
+        let mut waits = ongoing.chain(self.longest_commits.iter().map(|(node, wait)| (*node, *wait)));
+        let has_timed_out = waits.any(|(node, wait)| world.producer(node).is_some_and(|of| wait >= of.client.config().max_block));
+        tallies.findings.add(Finding::TransactionFailed, u64::from(has_timed_out), None);
         let delayed = self.delayed_starts.iter().filter(|node| self.outside.contains(node));
         let delayed = delayed.filter(|node| self.tallies.clients.contains_key(&ReportedClient::Producer(**node)));
         tallies.findings.add(Finding::DelayedStart, delayed.count() as u64, None);
@@ -274,6 +294,6 @@ fn continues_series(failures: &ClientWait, wait: Range<Micros>) -> bool {
 }
 
 /// Stands for the partition of a wait that has none. A producer without metadata has not chosen one yet.
-fn no_partition() -> TopicPartition {
+pub(super) fn no_partition() -> TopicPartition {
     TopicPartition::new(&"".into(), -1)
 }

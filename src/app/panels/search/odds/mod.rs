@@ -4,8 +4,8 @@
 mod view;
 
 use super::found::FoundRun;
-use super::open_run;
 use super::pace::TimeEstimator;
+use super::{has_changed_since, open_run};
 use crate::app::act::{Act, OddsAct, RailPage, TimeAct};
 use crate::app::browser::worker::Worker;
 use crate::app::screen::Screen;
@@ -19,7 +19,7 @@ use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::job::{JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, TrialOutcome};
 use kafka_playground::search::schedule::ReportedRun;
-use kafka_playground::search::traffic::has_stream;
+use kafka_playground::search::traffic::{has_stream, transactional_producers};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Lang;
 use kafka_playground::text::odds::{chart_title, describe_result, point_of_no_return_caption, point_of_no_return_label, run_name};
@@ -56,6 +56,7 @@ impl Default for OddsState {
 struct OddsJob {
     /// The formatted time at which the simulated runs start to diverge.
     at: Rc<str>,
+    run: RunId,
     commands: usize,
     /// The names of the producers that send in the runs.
     senders: Rc<str>,
@@ -131,6 +132,7 @@ impl OddsState {
         self.error = None;
         self.job = Some(OddsJob {
             at: format_run_time(lab.now()),
+            run: screen.run.session.borrow().runs.current_id(),
             commands: lab.applied_count(),
             senders: sender_names(&self.plan, lab.world()),
             counts: Rc::default(),
@@ -173,11 +175,19 @@ impl OddsState {
         if screen.open.page != RailPage::Odds {
             return;
         }
+        let is_shown = |begun: &OddsJob| begun.opened.as_ref().is_some_and(|opened| opened.is_shown(screen));
+        if self.job.as_ref().is_some_and(|begun| !is_shown(begun) && has_changed_since(screen, begun.run, begun.commands)) {
+            (self.job, self.worker) = (None, None);
+        }
         let view = {
             let world = screen.run.session.borrow();
             let world = world.player.lab.world();
             let racks: BTreeSet<&str> = world.brokers.values().filter_map(|broker| broker.rack.as_deref()).collect();
             let racks = racks.into_iter().map(|rack| Disruption::RackOutage(rack.to_owned()));
+            let events: Vec<Disruption> = [Disruption::RollingRestart].into_iter().chain(racks).collect();
+            if self.job.is_none() && !events.contains(&self.plan.event) {
+                self.plan.event = Disruption::RollingRestart;
+            }
             let has_stream = has_stream(world);
             if self.job.is_none() && !has_stream {
                 self.plan.rate.get_or_insert(DEFAULT_RECORDS_PER_SECOND);
@@ -185,7 +195,8 @@ impl OddsState {
             OddsView {
                 has_stream,
                 plan: self.plan.clone(),
-                events: [Disruption::RollingRestart].into_iter().chain(racks).collect(),
+                events,
+                transactional: transactional_producers(world).join(", ").into(),
                 senders: sender_names(&self.plan, world),
                 refused: self.error.as_ref().map(|why| lang.select(why).to_owned().into()),
                 answer: self.job.as_ref().map(OddsJob::result_view),

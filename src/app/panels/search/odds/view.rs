@@ -7,6 +7,7 @@ use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::odds::{Disruption, OddsPlan};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Word;
+use kafka_playground::text::describe_untested_transactions;
 use kafka_playground::text::odds::{
     confidence_interval_label, describe_conditions, describe_point_of_no_return, describe_records_per_run, describe_result,
     disruption_label, outcome_label, progress_label, send_rate_label,
@@ -28,13 +29,23 @@ pub(super) struct OddsView {
     pub(super) has_stream: bool,
     /// The names of the producers that send during the operation. Empty if there are none.
     pub(super) senders: Rc<str>,
+    /// The names of the producers with transactions, which send nothing.
+    pub(super) transactional: Rc<str>,
     pub(super) refused: Option<AttrValue>,
     pub(super) answer: Option<OddsResultView>,
 }
 
 impl Default for OddsView {
     fn default() -> OddsView {
-        OddsView { plan: OddsPlan::RESTART, events: Vec::new(), has_stream: false, senders: Rc::default(), refused: None, answer: None }
+        OddsView {
+            plan: OddsPlan::RESTART,
+            events: Vec::new(),
+            has_stream: false,
+            senders: Rc::default(),
+            transactional: Rc::default(),
+            refused: None,
+            answer: None,
+        }
     }
 }
 
@@ -71,7 +82,7 @@ pub(super) fn OddsPanel(ViewProps { ui, view }: &ViewProps<OddsView>) -> Html {
 }
 
 fn plan_form(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
-    let OddsView { plan, events, has_stream, senders, refused, .. } = view;
+    let OddsView { plan, events, has_stream, senders, transactional, refused, .. } = view;
     let oninput = {
         let (form, events) = (form.clone(), events.clone());
         ui.filter_callback(move |_: InputEvent| {
@@ -100,8 +111,11 @@ fn plan_form(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
                     <legend>{ ui.translate(Word::SentMeanwhile) }{ " " }<span class="kicker">{ &**senders }</span></legend>
                     { for RATES.iter().filter(|rate| rate.is_some() || *has_stream).map(sent) }
                 </fieldset>
-            } else {
+            } else if transactional.is_empty() {
                 <p class="bad">{ ui.translate(Word::NothingToLose) }</p>
+            }
+            if !transactional.is_empty() {
+                <p class="dim">{ rich(&describe_untested_transactions(ui.lang, transactional)) }</p>
             }
             if let Some(refused) = refused {
                 <p class="bad" role="alert">{ refused }</p>

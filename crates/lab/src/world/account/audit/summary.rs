@@ -237,6 +237,9 @@ impl TopicAudit {
                 summary.tallies.findings.add(Finding::WriteFailed, u64::from(ended_at.is_some()), Some(case.clone()));
                 summary.tallies.findings.add_wait(Finding::WriteDelay, WorstCase { to: ended_at.unwrap_or(now), ..case });
             } else if !is_stored && (now - attempt.when.at > IN_FLIGHT_DURATION || !summary.world.is_up(attempt.sender)) {
+                summary
+                    .tallies
+                    .count(&case.partition, Some(ReportedClient::Producer(attempt.sender)), |tally| tally.missing_without_ack += 1);
                 summary.tallies.findings.add(Finding::MissingWithoutAck, 1, Some(case));
             }
         }
