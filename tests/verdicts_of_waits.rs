@@ -151,3 +151,23 @@ fn a_record_waits_until_its_group_unsubscribes() {
     assert_verdict(&format!("{start} · kill c · {write} · consumer d topics=u group=g · wait 10s"), "read-within 20s", late);
     assert_verdict(&format!("{start} · {leave} · wait 10s · {write}"), "read-within 20s", (Kept, None));
 }
+
+#[test]
+fn a_group_wants_a_topic_from_its_subscription_until_it_unsubscribes() {
+    // Why: only the coordinator's members at the end of the run counted, and a wait began only with the assignment.
+    let start = "cluster brokers=1 · topic t replicas=1 · topic u replicas=1 · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest · produce p t value=a · wait 10s";
+    let late = (Broken, Some(Finding::ReadDelay));
+    let crashed = format!("{start} · consumer d topics=u group=g · wait 10s · kill c · produce p t value=b · wait 100s");
+    assert_verdict(&crashed, "read-all", (NotTested, Some(Finding::Unread)));
+    assert_verdict(&crashed, "read-within 20s", late);
+    for (lines, expected) in [
+        ("subscribe c topics=t,u · isolate c · produce p u value=b · wait 100s · heal · wait 30s", late),
+        ("close c · partitions t 2 · producer q · produce q t partition=1 value=b · wait 100s · start c · wait 10s", late),
+        ("kill c · produce p t value=b · wait 100s · reset g t-0@0 · start c · wait 10s", late),
+        ("subscribe c topics=u · wait 10s · produce p t value=b · wait 100s · close c", (Kept, None)),
+        ("consumer d assign=t-0 auto.offset.reset=earliest · wait 1s · close d", (Kept, None)),
+    ] {
+        assert_verdict(&format!("{start} · {lines}"), "read-within 20s", expected);
+    }
+}

@@ -140,7 +140,7 @@ kinds! { Fact, FACTS, fact_name:
     RecordSent RecordAcknowledged BatchSent BatchAcknowledged RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset PartitionsRevoked PartitionsAssigned
     PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty OffsetsCommitted RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced HighWatermarkLearned BecameLeader BecameFollower RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
-    SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
+    SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
     BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
     BrokerFenced DirectoriesOffline BrokerUnfenced ShutdownStarted SessionEnded BrokerNodeExists ControllerElected ControllerResigned
     BrokerUnregistered LeaderElected IsrChanged TopicCreated TopicDeleted PartitionsAdded ConfigChanged ConfigNotSimulated AdminRefused Started
@@ -208,6 +208,13 @@ const SCENES: &[&str] = &[
      produce all t partition=0 value=c
      fail 3 t-0
      delete t",
+    // The offsets of a transaction.
+    "cluster brokers=1 seed=1
+     topic t replicas=1
+     producer p transactional.id=p
+     consumer c assign=t-0 group=g
+     begin p
+     offsets p c",
     // A request that fails with an injected error.
     "cluster brokers=1 seed=1
      topic t replicas=1

@@ -347,11 +347,13 @@ pub enum Fact {
     ConnectionLost { to: NodeId, why: CallError },
     /// A fault was injected into a client's request.
     FaultInjected { api: Api, client: NodeId, fault: RequestFault },
-    // ---- further facts of producers; new variants come last, so that stored worlds stay readable
-    /// A simulated producer asked to add a group's offsets to its transaction.
+    // ---- further facts of clients; new variants come last, so that stored worlds stay readable
+    /// A producer asked to add a group's offsets to its transaction.
     OffsetsRequested { id: Rc<str> },
-    /// A simulated producer learned that its transaction includes these offsets.
+    /// A producer learned that its transaction includes these offsets.
     OffsetsConfirmed { id: Rc<str> },
+    /// A simulated consumer wants to read these topics for a group, from its start or after a `subscribe` command.
+    Subscribed { group: Rc<str>, topics: Vec<Topic> },
 }
 
 /// The entity that a fact is about.
@@ -517,9 +519,10 @@ impl Fact {
             | Fact::RebalanceStarted { group, .. }
             | Fact::GroupStable { group, .. }
             | Fact::GroupEmpty { group } => (Some(FactSubject::Group(group)), FactKind::Cluster),
-            Fact::OffsetsCommitted { group, .. } | Fact::ReadsForGroup { group, .. } | Fact::ResetRequested { group, .. } => {
-                (Some(FactSubject::Group(group)), FactKind::Detail)
-            }
+            Fact::OffsetsCommitted { group, .. }
+            | Fact::ReadsForGroup { group, .. }
+            | Fact::Subscribed { group, .. }
+            | Fact::ResetRequested { group, .. } => (Some(FactSubject::Group(group)), FactKind::Detail),
             Fact::TransactionBegun { id } | Fact::TransactionFailed { id, .. } | Fact::TransactionDecided { id, .. } => {
                 (Some(FactSubject::Transaction(id)), FactKind::Records)
             }

@@ -104,6 +104,7 @@ impl Fact {
             | Fact::CommitRequested { id: _ }
             | Fact::CommitConfirmed { id: _ }
             | Fact::ConsumerStarted
+            | Fact::Subscribed { group: _, topics: _ }
             | Fact::ReadsForGroup { group: _, partitions: _ }
             | Fact::ResetRequested { group: _, offsets: _ }
             | Fact::TransactionFailed { id: _, error: _, fatal: _ }

@@ -12,6 +12,7 @@ mod lane;
 mod leaders;
 mod reads;
 mod report;
+mod subscriptions;
 mod summary;
 mod writes;
 
@@ -135,6 +136,9 @@ pub struct ClientAccounting {
     /// The nodes that were killed, except external clients whose process has ended. The other external clients were only disconnected.
     /// Each has the time of its latest kill.
     killed: BTreeMap<NodeId, Micros>,
+    subscriptions: subscriptions::Subscriptions,
+    /// The producers whose entry in `committing` is for the offsets of a transaction, and not for its end.
+    adding_offsets: BTreeSet<NodeId>,
     /// The longest of each producer's commits that have ended.
     longest_commits: BTreeMap<NodeId, Micros>,
     /// The external clients whose request to join a group has failed.
@@ -215,6 +219,9 @@ impl ClientAccounting {
                 reader.next = shared.map(|shared| shared.records().last().map_or(shared.start_offset(), |record| record.offset + 1));
                 account.partition(world, &partition).readers.insert(ReportedClient::Group(share.group.clone()), reader);
             }
+        }
+        for (node, client) in world.clients.iter().filter(|(node, _)| world.is_up(**node)) {
+            client.subscription().into_iter().for_each(|(group, topics)| account.on_subscribed(world.now, *node, group, topics));
         }
         let groups: Vec<Rc<str>> = account.groups.values().flatten().cloned().collect();
         for group in groups {
@@ -333,6 +340,7 @@ impl ClientAccounting {
             Fact::TransactionDecided { by: TransactionEndReason::TimedOut, .. } => {
                 self.tallies.findings.add(Finding::TransactionFailed, 1, None)
             }
+            Fact::Subscribed { group, topics } => self.on_subscribed(at, node, group, topics),
             Fact::PartitionsAdded { topic, from, to } => self.on_partitions_added(at, topic, *from..*to),
             // The records of a simulated consumer without a group wait for its restart.
             Fact::Killed if !self.outside.contains(&node) && !self.groups.contains_key(&node) => _ = self.killed.insert(node, at),
@@ -393,6 +401,7 @@ impl ClientAccounting {
                 self.release(at, node, |_| true);
                 if entry.fact != Fact::Killed {
                     self.on_assigning_consumer_left(node);
+                    self.on_subscriber_closed(node);
                 }
                 if self.outside.contains(&node) {
                     self.last_disconnect_at = at;

@@ -100,6 +100,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::CommitConfirmed { id } => write!(f, "CommitConfirmed id={id}"),
         Fact::ResetRequested { group, .. } => write!(f, "ResetRequested group={group}"),
         Fact::ReadsForGroup { group, .. } => write!(f, "ReadsForGroup group={group}"),
+        Fact::Subscribed { group, topics } => write!(f, "Subscribed group={group} topics={}", topics.join(",")),
         Fact::ConsumerStarted => f.write_str("ConsumerStarted"),
         Fact::TransactionFailed { id, error, fatal } => write!(f, "TransactionFailed id={id} error={error} fatal={fatal}"),
         Fact::TransactionExtended { id, partitions: p, began } => {

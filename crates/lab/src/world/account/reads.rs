@@ -34,7 +34,7 @@ pub(super) struct ReaderProgress {
     /// Whether the group left after reading everything, so that new records count as unread only if it comes back.
     pub(super) is_done: bool,
     /// Whether an external owner has got an assignment without this partition. If no other member takes it, the group has unsubscribed.
-    is_given_up: bool,
+    pub(super) is_given_up: bool,
     /// The next offset to read, or `None` until the position is known.
     pub(super) next: Option<i64>,
     /// One past the highest offset ever read.
@@ -65,19 +65,15 @@ pub(super) struct ReaderProgress {
     furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
     pub(super) owner: Option<NodeId>,
-    /// When that member released the partition, and when the group then first got an assignment without it.
-    released_at: Option<Micros>,
-    passed_over_at: Option<Micros>,
+    /// When that member released the partition.
+    pub(super) released_at: Option<Micros>,
+    /// The end of the log when the simulated consumers of a group stopped subscribing to the topic.
+    pub(super) unsubscribed_at_offset: Option<i64>,
 }
 
 impl ReaderProgress {
     pub(super) fn new(since: Micros) -> ReaderProgress {
         ReaderProgress { since, ..ReaderProgress::default() }
-    }
-
-    /// The time until which a group that has unsubscribed is known to have wanted the partition.
-    pub(super) fn subscribed_until(&self) -> Option<Micros> {
-        self.passed_over_at.or(self.released_at)
     }
 
     /// Notes that these records were read. Returns those among them whose offsets had been read before.
@@ -258,6 +254,10 @@ impl ClientAccounting {
             if is_reset && *offset < reader.read_to {
                 (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
                 reader.records = reader.records.within(0..*offset);
+                // The records that it has never read have waited until now.
+                if let Some((since, next)) = reader.waits_since.zip(reader.next) {
+                    self.tallies.add_unread(&ReportedClient::Group(group.clone()), true, next, ClientWait::new(Some(partition), since, at));
+                }
             }
         }
     }
@@ -324,7 +324,7 @@ impl ClientAccounting {
         for (client, reader) in of.readers.iter_mut() {
             // An owner that has not asked for its position yet has read nothing.
             let next = reader.next.or(reader.owner.map(|_| reader.committed));
-            let has_more = !reader.is_done && next.is_some_and(|next| next < of.end);
+            let has_more = !reader.is_done && reader.unsubscribed_at_offset.is_none() && next.is_some_and(|next| next < of.end);
             match reader.waits_since {
                 None if has_more => {
                     (reader.waits_since, reader.was_caught_up) = (Some(at), reader.last.is_none_or(|(_, read_at)| read_at < at))
@@ -495,8 +495,6 @@ impl ClientAccounting {
         let is_shared = self.shared.contains(group);
         let started_at = if partitions.is_empty() { at } else { self.starting.remove(&node).unwrap_or(at) };
         let client = ReportedClient::Group(group.clone());
-        let readers = self.partitions.iter_mut().filter_map(|(_, of)| of.readers.get_mut(&client));
-        readers.filter(|reader| reader.released_at.is_some()).for_each(|reader| _ = reader.passed_over_at.get_or_insert(at));
         if self.outside.contains(&node) && !partitions.is_empty() {
             let readers = self.partitions.iter_mut().filter_map(|(_, of)| of.readers.get_mut(&client));
             readers.filter(|reader| reader.owner == Some(node)).for_each(|reader| reader.is_given_up = true);
@@ -505,11 +503,11 @@ impl ClientAccounting {
             if !is_shared {
                 self.audit.on_assigned(node, self.outside.contains(&node), group, partition);
             }
-            let group = ReportedClient::Group(group.clone());
+            let since = self.subscriptions.since(group, partition).unwrap_or(started_at);
             let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
-            let reader = readers.entry(group).or_insert_with(|| ReaderProgress::new(started_at));
+            let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(since));
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
-            (reader.released_at, reader.passed_over_at) = (None, None);
+            reader.released_at = None;
             let next = reader.next;
             if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
                 self.release(at, former, |other| other == partition);
@@ -533,9 +531,13 @@ impl ClientAccounting {
         for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
             let owned = of.readers.iter_mut().filter(|(_, reader)| reader.owner == Some(node));
             owned.for_each(|(_, reader)| _ = reader.released_at.get_or_insert(at));
-            let reader = of.readers.remove(&client).filter(|reader| !(may_have_finished && reader.was_caught_up));
-            if let Some(ReaderProgress { waits_since: Some(since), next, .. }) = reader {
+            let Some(ReaderProgress { waits_since: Some(since), next, was_caught_up, .. }) = of.readers.remove(&client) else { continue };
+            if !(may_have_finished && was_caught_up) {
                 self.tallies.add_unread(&client, is_independent, next.unwrap_or(0), ClientWait::new(Some(partition), since, at));
+            } else if self.link_faults.contains_key(&node) && at - since > SECOND {
+                // Its fetches may never have arrived.
+                let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, next.unwrap_or(0), None, at) };
+                self.tallies.findings.add(Finding::PendingReads, 1, Some(case));
             }
         }
     }

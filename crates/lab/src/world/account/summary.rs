@@ -19,6 +19,7 @@ use crate::world::command::SubscriptionSpec;
 use crate::world::fate::{Losses, OffsetAndEpoch};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 /// A client that sends the same request this many times in a row is probably stuck.
 const MIN_REPORTED_REPEATS: u64 = 1_000;
@@ -148,13 +149,15 @@ impl ClientAccounting {
         for (partition, of, now) in existing.chain(self.deleted.iter().map(|of| (&of.partition, &of.account, of.at))) {
             for (client, reader) in &of.readers {
                 let has_stopped = |node| !self.is_member(node) && world.outside_client(node).is_some_and(|of| of.has_finished(partition));
-                let has_finished = || match client {
-                    ReportedClient::Consumer(node) => has_stopped(*node),
-                    ReportedClient::Group(group) => reader.was_caught_up && has_unsubscribed(world, group, &partition.topic),
-                    ReportedClient::Producer(_) => false,
-                };
                 // A simulated consumer is expected to come back.
                 let is_external = reader.owner.is_some_and(|owner| self.outside.contains(&owner));
+                let has_finished = || match client {
+                    ReportedClient::Consumer(node) => has_stopped(*node),
+                    ReportedClient::Group(group) => {
+                        is_external && reader.was_caught_up && has_no_subscriber(world, group, &partition.topic)
+                    }
+                    ReportedClient::Producer(_) => false,
+                };
                 let ended_at = ended_at.filter(|_| is_external && is_independent(&self.groups, client));
                 let (offset, is_independent) = (reader.next.unwrap_or(reader.committed), is_independent(&self.groups, client));
                 // A consumer with `assign` can't tell its group that it is done, other than by no longer fetching.
@@ -162,16 +165,16 @@ impl ClientAccounting {
                 // A reader that has gone back waits only for the records that it has never read.
                 let offset = offset.max(reader.read_to);
                 let waits_since = reader.waits_since.filter(|_| !is_done && offset < of.end);
-                if let Some(since) = waits_since.filter(|_| has_finished()) {
-                    let until = reader.subscribed_until().filter(|until| *until > since);
-                    until
-                        .into_iter()
-                        .for_each(|to| tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, to)));
-                    continue;
+                let has_finished = waits_since.is_some() && has_finished();
+                if let Some((since, to)) = waits_since.zip(reader.released_at).filter(|(since, to)| has_finished && since < to) {
+                    tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, to));
                 }
+                // A member that has left or crashed has not unsubscribed.
+                let is_done = is_done || (has_finished && !reader.is_given_up && matches!(client, ReportedClient::Group(_)));
+                let waits_since = waits_since.filter(|_| !has_finished);
                 let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.owner };
                 let is_in_flight = |since| now - since <= SECOND && node.is_some_and(|node| world.is_up(node));
-                let is_left = is_done && reader.next.is_some_and(|next| next < of.end);
+                let is_left = is_done && reader.next.is_some_and(|next| next < reader.unsubscribed_at_offset.unwrap_or(of.end));
                 if is_left || (is_independent && waits_since.is_some_and(|since| !is_in_flight(since))) {
                     let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
                     tallies.findings.add(Finding::PendingReads, 1, Some(case));
@@ -210,8 +213,9 @@ impl ClientAccounting {
                 SubscriptionSpec::Topics(topics) => topics.contains(&partition.topic),
                 SubscriptionSpec::Partitions(partitions) => partitions.contains(partition),
             };
+            let has_read = self.tallies.clients.get(&ReportedClient::Consumer(*node)).is_some_and(|tally| tally.read > 0);
             // A consumer that has had its assignment and was closed is not expected to come back.
-            let is_expected = world.is_up(*node) || self.killed.contains_key(node) || self.starting.contains_key(node);
+            let is_expected = world.is_up(*node) || self.killed.contains_key(node) || (self.starting.contains_key(node) && !has_read);
             let deleted = self.deleted.iter().filter(|of| of.starting.contains(node)).map(|of| (&of.partition, &of.account));
             let has_started = |reader: &ReaderProgress| reader.next.is_some() || reader.owner.is_some();
             for (partition, of) in self.partitions.iter().filter(|_| is_expected).chain(deleted) {
@@ -278,12 +282,18 @@ fn reaches_follower(world: &World, partition: &TopicPartition) -> bool {
 }
 
 /// Whether a group runs, and none of its members subscribes to the topic any more.
-pub(super) fn has_unsubscribed(world: &World, group: &str, topic: &Topic) -> bool {
+fn has_no_subscriber(world: &World, group: &str, topic: &Topic) -> bool {
     let known = world.coordinator(group).and_then(|id| world.brokers.get(&id)?.groups.group(group));
     known.is_some_and(|known| known.state() == GroupState::Stable && !known.is_subscribed_to(topic))
 }
 
 impl Summary<'_> {
+    /// The offset up to which a group wants to read a partition, if it has unsubscribed from its topic.
+    pub(super) fn wanted_until(&self, group: &Rc<str>, partition: &TopicPartition, deleted_at: Option<Micros>) -> Option<i64> {
+        let reader = self.partition_account(partition, deleted_at)?.readers.get(&ReportedClient::Group(group.clone()))?;
+        reader.unsubscribed_at_offset.or((reader.is_given_up && has_no_subscriber(self.world, group, &partition.topic)).then_some(0))
+    }
+
     /// Counts the records that a partition has lost since the accounting began.
     pub(super) fn add_losses(&mut self, partition: &TopicPartition, losses: &Losses) {
         let (world, now, account) = (self.world, self.now, self.account);

@@ -218,6 +218,7 @@ impl Cluster {
                         None
                     }
                 });
+                self.report_subscription(node);
                 Ok(done.map(|error| self.answer_later(vec![error.to_string()])))
             }
             Command::Poll { consumer, on } => {
@@ -640,6 +641,7 @@ impl Cluster {
         };
         self.open(node, ClientNode::Consumer(consumer));
         self.add_fact(node, Fact::ConsumerStarted);
+        self.report_subscription(node);
         if let (SubscriptionSpec::Partitions(partitions), Some(group)) = (subscription, group) {
             self.add_fact(node, Fact::ReadsForGroup { group, partitions: partitions.clone() });
         }
@@ -662,7 +664,14 @@ impl Cluster {
             node,
             ClientNode::Share(ShareNode { name: name.clone(), configs: configs.clone(), group: group.clone(), topics, client }),
         );
+        self.report_subscription(node);
         Ok(None)
+    }
+
+    fn report_subscription(&mut self, node: NodeId) {
+        if let Some((group, topics)) = self.clients.get(&node).and_then(ClientNode::subscription) {
+            self.add_fact(node, Fact::Subscribed { group: group.clone(), topics: topics.to_vec() });
+        }
     }
 
     /// The cluster's interned copy of a topic name, if it has one. Comparing a shared string with itself is cheap.

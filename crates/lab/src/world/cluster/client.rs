@@ -63,6 +63,15 @@ pub struct ShareNode {
 }
 
 impl ClientNode {
+    /// The group and the topics of a simulated consumer that subscribes to topics.
+    pub(crate) fn subscription(&self) -> Option<(&Rc<str>, &[Rc<str>])> {
+        match self {
+            ClientNode::Consumer(ConsumerNode { group: Some(group), subscription: SubscriptionSpec::Topics(topics), .. })
+            | ClientNode::Share(ShareNode { group, topics, .. }) => Some((group, topics)),
+            _ => None,
+        }
+    }
+
     /// The client's configuration, or `None` for an external client.
     pub(crate) fn configs(&self) -> Option<(Scope, &Configs)> {
         match self {

@@ -13,7 +13,7 @@ use crate::world::World;
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
-use crate::world::account::summary::{Summary, has_unsubscribed};
+use crate::world::account::summary::Summary;
 use crate::world::fate::Losses;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::rc::Rc;
@@ -447,10 +447,11 @@ impl<'a> Fates<'a> {
         behind.add_all(&unread.within(position..i64::MAX).intersection(&self.acknowledged));
         // The group has passed these records, and will have skipped them if their transaction commits.
         behind.add_all(&from_start(&self.open).intersection(&self.stored).without(&read).within(0..position));
+        let behind = behind.within(0..summary.wanted_until(group, partition, self.deleted_at).unwrap_or(i64::MAX));
         let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
         let is_reading = progress.is_share_group || progress.members.last().is_some_and(|owner| world.is_up(*owner));
         let is_in_flight = is_reading && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
-        if !behind.is_empty() && !is_in_flight && !has_unsubscribed(world, group, &partition.topic) {
+        if !behind.is_empty() && !is_in_flight {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
         }
         // A client drops the records in its buffer when it goes back, and can't fetch them again once they are lost.

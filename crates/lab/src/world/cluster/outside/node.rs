@@ -195,6 +195,7 @@ impl OutsideNode {
                 let begun = before.is_none().then(|| Fact::TransactionBegun { id: id.clone() });
                 return begun.into_iter().chain([Fact::CommitRequested { id: id.clone() }]).collect();
             }
+            Request::Group(GroupRequest::TxnOffsetCommit { id, .. }) => return vec![Fact::OffsetsRequested { id: id.clone() }],
             Request::Transaction(TransactionRequest::EndTxn { id, .. } | TransactionRequest::InitProducerId { id, .. }) => {
                 self.transactions.remove(id);
             }
@@ -399,6 +400,11 @@ impl OutsideNode {
 
     fn on_group_response(&mut self, request: &GroupRequest, response: &GroupResponse) -> Option<Fact> {
         match (request, response) {
+            (GroupRequest::TxnOffsetCommit { id, .. }, GroupResponse::OffsetCommit(results))
+                if results.iter().all(|(_, of)| of.is_none()) =>
+            {
+                return Some(Fact::OffsetsConfirmed { id: id.clone() });
+            }
             (GroupRequest::SyncGroup { member_id, generation, .. }, GroupResponse::SyncGroup { error: ErrorCode::None, assignment }) => {
                 let (partitions, _) = decode_assignment(assignment, &[]).filter(|_| self.group.is_some())?;
                 return self.on_assignment(member_id, *generation, partitions);
