@@ -18,6 +18,7 @@ mod questions;
 mod scene;
 mod search;
 mod search_coverage;
+mod search_remedies;
 mod search_traffic;
 mod search_verdicts;
 mod space_time;

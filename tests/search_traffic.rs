@@ -1,5 +1,5 @@
 //! Tests that the search's own traffic reaches every partition, and every state of a group, in which a promise can break, and that
-//! its results and remedies describe what was run.
+//! its results describe what was run.
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
 use kafka_playground::lab::player::Player;
@@ -8,7 +8,7 @@ use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
-use kafka_playground::text::search::{describe_late_writes, describe_no_violation, describe_remedy_cost, describe_remedy_result};
+use kafka_playground::text::search::{describe_late_writes, describe_no_violation, describe_remedy_result};
 use kafka_playground::world::command::{Command, Promise};
 
 const TWO_PAIRS: &str = "cluster brokers=4\ntopic t replicas=1,2/3,4\nproducer p\nwait 1s\n";
@@ -116,25 +116,6 @@ fn an_all_clear_for_a_time_limit_gives_the_longest_wait() {
 }
 
 #[test]
-fn the_cost_of_a_remedy_includes_the_records_that_fail() {
-    // Why: without retries, a higher minimum ISR does not only delay writes.
-    let scenario = "cluster brokers=2\ntopic t replicas=1,2\nproducer p retries=0\nwait 8s\n";
-    let lasts = vec![FaultDuration::For(15 * SECOND)];
-    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::PowerLoss], 2) }));
-    assert!(describe_remedy_cost(Lang::En, remedy(&all, "min.insync.replicas=2")).contains("gives up on up to"));
-    assert!(!describe_remedy_cost(Lang::En, remedy(&all, "flush.messages=1")).contains("gives up"));
-}
-
-#[test]
-fn a_remedy_that_adds_brokers_changes_only_what_it_names() {
-    // Why: a third broker also gave the transaction log a third replica, and the replicas of the user's topic got the credit.
-    let scenario = "cluster brokers=2\ntopic t replicas=1,2\nproducer p transactional.id=x\nwait 10s\n";
-    let all = remedies(&search(SearchSpec { promise: Promise::WriteWithin(30 * SECOND), ..spec(scenario, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(false));
-    assert_eq!(remedy(&all, "transaction.state.log.replication.factor=3 replication.factor=3 brokers=3").helps(), Some(true));
-}
-
-#[test]
 fn a_wait_that_outlasts_a_retention_is_no_all_clear() {
     // Why: the fault fell between two periodic checks. Three minutes later, the same fault made the group skip records.
     let headline = |cluster: &str, topic: &str, reset: &str| {
@@ -166,15 +147,6 @@ fn a_broker_that_is_down_can_come_back() {
     let report = search(spec(&format!("cluster brokers=2 elr=off\nwait 1s\nstop 2\n{topic}\nproducer p\n"), &[FaultKind::Kill], 2));
     let steps = report.found.expect("a loss").steps;
     assert!(steps.iter().any(|step| step.line == "start 2"), "{steps:?}");
-}
-
-#[test]
-fn a_remedy_puts_its_replicas_on_running_brokers() {
-    // Why: the third replica went to the one broker that is down, and so seemed not to help.
-    let scenario = "cluster brokers=4\nwait 1s\nstop 3\ntopic t leader=1 replicas=1,2 isr=1,2\nproducer p\n";
-    let lasts = vec![FaultDuration::For(15 * SECOND)];
-    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::LoseDisk], 2) }));
-    assert_eq!(remedy(&all, "replication.factor=3").replay, SearchOutcome::Kept);
 }
 
 #[test]
@@ -218,19 +190,6 @@ fn the_waiting_lines_of_a_scenario_are_not_passed_over() {
     let with = |line| search(spec(&format!("{TWO_PAIRS}after 1s {line}\n"), &[FaultKind::Kill], 1));
     assert!(describe_no_violation(Lang::En, &with("reassign t-0 4,5")).contains("Kafka refused"));
     assert_eq!(with("producer q acks=1").left_out.stopped_producers, ["q"]);
-}
-
-#[test]
-fn a_higher_minimum_isr_reaches_the_topic_that_is_harmed() {
-    // Why: the remedy changed no line for a topic that a producer had created, and took its value from a topic that was idle.
-    let created = "cluster brokers=2 default.replication.factor=2\nproducer p acks=1\nproduce p t value=a\nwait 2s\n";
-    let idle =
-        "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\ntopic u replicas=1,2,3\nproducer p acks=1\nproduce p t value=a\n";
-    for (scenario, setting) in [(created, "acks=all min.insync.replicas=2"), (idle, "acks=all min.insync.replicas=3")] {
-        let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
-        let cost = describe_remedy_cost(Lang::En, remedy(&all, setting));
-        assert!(cost.contains("60."), "writes wait while a follower is down for a minute: {cost}");
-    }
 }
 
 #[test]
@@ -278,26 +237,44 @@ fn a_broker_that_is_cut_off_can_come_back() {
 }
 
 #[test]
-fn more_replicas_reach_the_topic_that_is_harmed() {
-    // Why: they did not reach a topic that a producer had created, took their number from an idle one, and never came with acks=all.
-    let within = Promise::WriteWithin(30 * SECOND);
-    for (scenario, promise, kind, setting) in [
-        ("cluster brokers=1\nproducer p\n", Promise::OnlineWithin(30 * SECOND), FaultKind::Stop, "replication.factor=3 brokers=3"),
-        (
-            "cluster brokers=4\ntopic t replicas=1,2,3 min.insync.replicas=3\ntopic u replicas=4\nproducer p\n",
-            within,
-            FaultKind::Stop,
-            "replication.factor=4",
-        ),
-        (
-            "cluster brokers=3\ntopic t replicas=1\nproducer p acks=1\n",
-            Promise::NothingLost,
-            FaultKind::LoseDisk,
-            "acks=all replication.factor=3",
-        ),
-    ] {
-        let (scenario, lasts) = (format!("{scenario}produce p t value=a\nwait 2s\n"), vec![FaultDuration::For(50 * SECOND)]);
-        let all = remedies(&search(SearchSpec { promise, lasts, ..spec(&scenario, &[kind], 1) }));
-        assert_eq!(remedy(&all, setting).replay, SearchOutcome::Kept, "{setting}");
+fn a_client_that_is_slow_to_close_comes_back() {
+    // Why: its restart was refused while it was still closing, and the search blamed the cluster for the unread records.
+    let scenario =
+        "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 1s\n";
+    let (nodes, lasts) = (vec![NodeSelector::from("c".to_owned())], vec![FaultDuration::For(SECOND)]);
+    let report = search(SearchSpec { promise: Promise::ReadWithin(30 * SECOND), nodes, lasts, ..spec(scenario, &[FaultKind::Stop], 1) });
+    assert!(!describe_no_violation(Lang::En, &report).contains("did not recover") && report.found.is_none(), "{:?}", report.outcome());
+}
+
+#[test]
+fn a_long_duration_is_tried_even_if_the_cluster_has_settled() {
+    // Why: it was listed, but a shorter one stood for it. The offsets of an idle group expire only after many minutes.
+    let consumer = |name, topic| format!("consumer {name} topics={topic} group={name} auto.offset.reset=earliest\n");
+    let scenario = format!(
+        "cluster brokers=1 offsets.retention.minutes=5\ntopic t replicas=1\ntopic u replicas=1\nproducer p\n{}{}wait 5s\n\
+         produce p u value=x\nwait 8s\n",
+        consumer("c", "t"),
+        consumer("d", "u")
+    );
+    let (nodes, meanwhile) = (vec![NodeSelector::from("d".to_owned())], vec![Command::parse("send p t").expect("a command")]);
+    let lasts = [60, 1_200].map(|seconds| FaultDuration::For(seconds * SECOND)).into();
+    let report = search(SearchSpec { promise: Promise::ReadOnce, nodes, meanwhile, lasts, ..spec(&scenario, &[FaultKind::Stop], 1) });
+    assert_eq!(report.outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn it_matters_which_replica_hosts_the_active_controller() {
+    // Why: one of these partitions stood for the other, so the result depended on their order.
+    for replicas in ["1,2/2,1", "2,1/1,2"] {
+        let scenario = format!("cluster brokers=3 combined=1,2,3\ntopic t replicas={replicas}\nproducer p acks=1\nwait 8s\n");
+        assert_eq!(search(spec(&scenario, &[FaultKind::Cut], 0)).evidence.written, ["t-0", "t-1"]);
     }
+}
+
+#[test]
+fn a_share_consumer_can_crash_before_its_acknowledgement() {
+    // Why: the simulated one sends it in the step of its poll, so no crash made it get a record again.
+    let scenario = "cluster brokers=1\ntopic t replicas=1\nconfig group=s share.auto.offset.reset=earliest\nproducer p\n\
+                    share s topics=t group=s\nwait 12s\nproduce p t value=x\nwait 5s\n";
+    assert_eq!(outcome(scenario, Promise::ReadOnce, FaultKind::Kill, "s"), SearchOutcome::Broken);
 }

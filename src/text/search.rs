@@ -194,6 +194,9 @@ pub fn describe_violation(lang: Lang, promised: &Promise, run: &ReportedRun) -> 
     };
     let enough = match &run.kinds[..] {
         [_] if run.schedule.fails_a_rack() => lang.pick("The failure of one rack is enough.", "랙 하나의 장애로도 발생합니다.").to_owned(),
+        [_] if run.schedule.has_recovery() => {
+            lang.pick("The return of a node is enough.", "노드 하나가 돌아오기만 해도 발생합니다.").to_owned()
+        }
         [] => lang.pick("It happens without any fault.", "장애가 없어도 발생합니다.").to_owned(),
         [FaultKind::Slow] => lang.pick("A slow link is enough.", "링크 하나만 느려져도 발생합니다.").to_owned(),
         [FaultKind::Stop] => lang.pick("A planned restart is enough.", "계획된 재시작 한 번으로도 발생합니다.").to_owned(),
@@ -535,6 +538,7 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
     };
     let longer: Vec<String> = tried.waits.iter().filter(|waits| waits.is_longer()).map(longer).collect();
     let (en, ko) = match longer.len() {
+        0 if tried.waits.is_empty() => ("Cost: not measured.", "대가: 측정하지 못했습니다."),
         0 => (
             "Cost: writes waited no longer in the %1 situation|s measured.",
             "대가: 측정한 %1가지 상황에서 쓰기 대기 시간이 늘지 않았습니다.",

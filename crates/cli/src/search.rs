@@ -226,7 +226,7 @@ fn odds_obstacle(scenario: &str) -> Option<String> {
     let has_acks_0 = streams().any(|(_, producer)| producer.client.config().acks == 0);
     let reason = has_acks_0.then_some(NotTestedReason::NoAcksRequested { missing: 0 });
     let reason = reason.or((!producers.is_empty()).then_some(NotTestedReason::ProducersFailed { producers }));
-    if let Some(reason) = reason.or_else(|| OddsPlan::RESTART.obstacle(scenario)) {
+    if let Some(reason) = OddsPlan::RESTART.obstacle(scenario).or(reason) {
         Some(describe_not_tested(Lang::En, &reason))
     } else if !search::traffic::has_stream(&world) || report.total(|tally| tally.acknowledged) == 0 {
         Some("no producer keeps sending during the restarts".to_owned())

@@ -91,6 +91,8 @@ fn only_a_complete_search_with_records_at_risk_exits_with_0() {
         ("topic t replication=5", "Not tested: Kafka refused"),
         ("producer q\nisolate q\nrate q orders 1/s", "Not tested: even without a fault, no record of q"),
         ("stop 3", "Not tested: a rolling restart waits"),
+        ("cut 1 2", "Not tested: a rolling restart waits"),
+        ("after 1s reassign orders-0 2,3,4", "Not tested: Kafka refused"),
     ] {
         std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\n{lines}\n")).expect("a scenario");
         check("odds odds.txt --runs 2", 1, reason);

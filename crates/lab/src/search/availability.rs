@@ -4,6 +4,7 @@ use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::traffic::{self, after};
+use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::{Command, Rate, SendSpec, When};
 use serde::{Deserialize, Serialize};
@@ -64,8 +65,8 @@ pub(super) struct Observation {
 /// The observations of one producer that writes to one topic, in each situation that can occur.
 pub(super) type Measurement = Vec<Observation>;
 
-/// Measures the first few producers and topics of `traffic`. `found` gives the faults.
-pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -> Vec<Measurement> {
+/// Measures the first few producers and topics of `traffic`. `found` gives the faults, and `harmed` the partition that they harm.
+pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, harmed: Option<&TopicPartition>) -> Vec<Measurement> {
     let (base, mut known) = (&base.with_new_account(), BTreeSet::new());
     let writes = traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic)));
     let wait = |situation, producer: &Rc<str>, send: &SendSpec| {
@@ -87,7 +88,8 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule) -
         Some(partitions.rfind(|partition| partition.topic == send.topic)?.partition)
     };
     let measure = |(producer, send): (&Rc<str>, &SendSpec)| {
-        let send = SendSpec { partition: send.partition.or_else(|| chosen_partition(producer, send)), ..send.clone() };
+        let harmed = harmed.filter(|harmed| harmed.topic == send.topic).map(|harmed| harmed.partition);
+        let send = SendSpec { partition: harmed.or(send.partition).or_else(|| chosen_partition(producer, send)), ..send.clone() };
         Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, &send)).collect()
     };
     writes.take(MAX_MEASURED_WRITERS).map(measure).collect()

@@ -61,15 +61,15 @@ impl OddsPlan {
         let result = runner::run(scenario);
         let refused = Evidence::of_scenario(&result).refused;
         let mut world = result.into_world().ok()?;
-        let (deadline, mut has_healed) = (world.now + HEALING_DURATION, world.has_healed(0));
-        // Kafka answers a delayed command a moment after it is due.
+        let deadline = world.now + HEALING_DURATION;
+        // Kafka answers a delayed command a moment after it is due, and a cut link shrinks an ISR only later.
         let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
-        while (!has_healed || world.now < answered_at) && world.step_until(deadline) {
+        let may_change = |world: &World| world.now < answered_at || world.network.changed_links().any(|(_, link)| link.cut);
+        while (!world.has_healed(0) || may_change(&world)) && world.step_until(deadline) {
             world.facts.clear();
-            has_healed = has_healed || world.has_healed(0);
         }
         let refused = refused.or_else(|| refused_line(&world)).map(NotTestedReason::Refused);
-        refused.or((self.event == Disruption::RollingRestart && !has_healed).then_some(NotTestedReason::Unhealthy))
+        refused.or((self.event == Disruption::RollingRestart && !world.has_healed(0)).then_some(NotTestedReason::Unhealthy))
     }
 
     fn routine(&self, world: &World) -> Routine {

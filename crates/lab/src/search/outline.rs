@@ -11,6 +11,7 @@ use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::network::{Flight, FlightBody};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::world::command::Promise;
 use crate::world::fate::SendStatus;
 use crate::world::{ClientNode, World};
 use std::collections::BTreeSet;
@@ -48,6 +49,9 @@ pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
         for sent in world.ledger.recent_sends(node).filter(|sent| scope.partitions.contains(&sent.partition)) {
             let is_retried = sent.status == SendStatus::Sent { retried: true };
             (std::mem::discriminant(&sent.status), is_retried, sent.appended.map(|at| (at.epoch, at.offset))).hash(&mut state);
+        }
+        if let (ClientNode::Share(share), Promise::ReadOnce) = (client, &scope.promise) {
+            share.client.received().buffered().last().map(|record| (&record.partition, record.offset)).hash(&mut state);
         }
         if let ClientNode::Consumer(consumer) = client {
             let positions = consumer.client.positions().filter(|(partition, _)| scope.partitions.contains(*partition));

@@ -211,7 +211,7 @@ impl<'a> Classifier<'a> {
         let mut links: Vec<u64> = own.filter_map(|((from, to), link)| Some(hash((peer(*from)?, peer(*to)?, link)))).collect();
         links.sort_unstable();
         let broker = world.brokers.get(&id).map(|of| (of.state, of.disk.latency, of.replicas.get(partition).map(|of| of.fetch_failed)));
-        hash((world.is_up(node), world.is_paused(node), broker, properties, dynamic, links))
+        hash((world.is_up(node), world.is_paused(node), controller_role(world, node), broker, properties, dynamic, links))
     }
 
     /// Returns `None` for a link to a broker without a replica, which the partition does not use.

@@ -360,7 +360,15 @@ fn apply_settings(command: Command, settings: &str) -> Command {
     match command {
         Command::After { delay, command } => Command::After { delay, command: inner(command) },
         Command::On { occurrence, times, command } => Command::On { occurrence, times, command: inner(command) },
-        command => Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(command), apply)),
+        command => {
+            let changed = Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(command.clone()), apply));
+            // Share consumers, and those of the consumer protocol, refuse some settings that the others need.
+            if matches!(command, Command::Consumer { .. } | Command::Share { .. }) && changed.config_error().is_some() {
+                command
+            } else {
+                changed
+            }
+        }
     }
 }
 

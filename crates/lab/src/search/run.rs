@@ -99,7 +99,9 @@ pub(super) struct SearchRun {
     settling_time: Option<Micros>,
     /// The same time for a run without active faults, if the scenario has left a fault or a reassignment behind.
     initial_settling_time: Option<Micros>,
-    /// Whether the run goes on only because of that.
+    /// How long a fault must have lasted before it can stand for all longer ones.
+    min_fault_age: Micros,
+    /// Whether the run goes on only because of the initial settling time.
     is_settling: bool,
     /// The commands that were applied when the search began.
     traffic: Rc<[Command]>,
@@ -149,6 +151,7 @@ impl SearchRun {
             changed_at: world.now,
             settling_time: promise.time_limit().is_none().then(|| durations::settling_time(&world)),
             initial_settling_time: (!is_at_rest(&world)).then(|| durations::settling_time(&world)),
+            min_fault_age: 0,
             is_settling: false,
             traffic: Rc::new([]),
             commands: Vec::new(),
@@ -167,6 +170,12 @@ impl SearchRun {
     /// Lets the run continue the accounting of its scenario, so that it sees the harm that begins there and ends in the search.
     pub(super) fn continue_account(&mut self, earlier: ClientAccounting, checked: u64) {
         (self.account, self.checked_before) = (earlier, checked);
+    }
+
+    /// Makes sure that faults reach each of these durations. The user may have chosen one to outlast a retention time.
+    pub(super) fn require_durations(&mut self, durations: &[FaultDuration]) {
+        self.min_fault_age =
+            durations.iter().filter_map(|lasts| lasts.finite()).filter(|lasts| *lasts > self.recovery_timeout).max().unwrap_or(0);
     }
 
     /// A copy of the run that counts only what happens from now on.
@@ -256,6 +265,9 @@ impl SearchRun {
         if *self.promise == Promise::StoredOnce && fault.kind >= FaultKind::Kill {
             self.lose_unsent_acks(&fault.nodes);
         }
+        if *self.promise == Promise::ReadOnce && fault.kind == FaultKind::Kill {
+            self.lose_unsent_share_acks(&fault.nodes);
+        }
         // A rack also fails if some of its nodes are down already.
         if fault.begin.iter().filter(|one| self.apply(one).is_ok()).count() == 0 {
             return false;
@@ -279,9 +291,24 @@ impl SearchRun {
         let world = &self.world;
         let acks = world.messages().filter(|(_, request, response)| matches!(request, Request::Produce { .. }) && response.is_some());
         let unsent = acks.map(|(flight, ..)| flight).filter(|flight| flight.sent_at == world.now && brokers.contains(&flight.from));
-        for (client, server) in BTreeSet::from_iter(unsent.map(|flight| (flight.to, flight.from))) {
+        self.lose(CallPart::Response, unsent.map(|flight| (flight.to, flight.from)).collect());
+    }
+
+    /// Loses the requests that share consumers among `nodes` have sent in this very instant. A real one can crash between a poll and its
+    /// acknowledgement, but a simulated one does both in one step.
+    fn lose_unsent_share_acks(&mut self, nodes: &[NodeId]) {
+        let world = &self.world;
+        let is_share_consumer = |node| nodes.contains(&node) && world.share_consumers().any(|(other, _)| *other == node);
+        let unsent =
+            world.messages().map(|(flight, ..)| flight).filter(|flight| flight.sent_at == world.now && is_share_consumer(flight.from));
+        self.lose(CallPart::Request, unsent.map(|flight| (flight.from, flight.to)).collect());
+    }
+
+    /// Loses a part of the oldest call between each client and server.
+    fn lose(&mut self, part: CallPart, calls: BTreeSet<(NodeId, NodeId)>) {
+        for (client, server) in calls {
             let call = RequestSelector { client: self.world.node_name(client), server: self.world.node_name(server), nth: 1 };
-            _ = self.apply(&Command::Fault { fault: RequestFault::Lose(CallPart::Response), call: Some(call) });
+            _ = self.apply(&Command::Fault { fault: RequestFault::Lose(part), call: Some(call) });
         }
     }
 
@@ -316,8 +343,12 @@ impl SearchRun {
     /// Ends a fault now. Its commands may be refused because of another fault: a paused broker that was killed cannot resume.
     pub(super) fn end_fault(&mut self, index: usize) {
         self.active.retain(|active| *active != index);
-        for command in &self.injections[index].fault.clone().end {
-            _ = self.apply(&self.postponed_start(command).unwrap_or_else(|| command.clone()));
+        let fault = self.injections[index].fault.clone();
+        let closing = fault.nodes.iter().find(|node| !self.can_end(index) && self.world.clients.contains_key(node));
+        for command in &fault.end {
+            let after_close =
+                closing.and_then(|node| Command::parse(&format!("on Stopped from={} {command}", self.world.name(*node))).ok());
+            _ = self.apply(&after_close.or_else(|| self.postponed_start(command)).unwrap_or_else(|| command.clone()));
         }
     }
 
@@ -407,6 +438,7 @@ impl SearchRun {
         let mut streams = world.producers().filter_map(|(_, producer)| producer.rate.as_ref());
         self.settling_time.is_some_and(|time| world.now >= self.changed_at.max(self.calm_at) + time)
             && !self.active.is_empty()
+            && self.active_faults().all(|active| world.now - active.when.at > self.min_fault_age)
             && self.active.iter().all(|index| self.prolonged.contains(index) || self.injections[*index].lasts == FaultDuration::Forever)
             && !self.account.has_waited_since(world.now - PROMPT_DURATION)
             && streams.all(|stream| stream.rate.per <= PROMPT_DURATION * Micros::from(stream.rate.count))

@@ -61,6 +61,11 @@ impl Schedule {
         self.injections.iter().any(|injection| injection.fault.rack.is_some())
     }
 
+    /// Whether one of the steps ends a fault that the scenario has left behind.
+    pub fn has_recovery(&self) -> bool {
+        self.injections.iter().any(|injection| injection.fault.is_recovery())
+    }
+
     /// A key that sorts the mildest schedule first: by the number of faults, whether a rack fails, the kinds, the durations, and whether
     /// it needs a stream.
     pub(super) fn severity(&self) -> impl Ord + use<> {

@@ -50,7 +50,8 @@ pub(super) struct Scope {
 
 impl Scope {
     /// Resolves `spec` for the run `base` at the end of its scenario, and fills in the spec's default traffic and durations.
-    pub(super) fn new(base: SearchRun, spec: &mut SearchSpec) -> Result<Scope, SearchError> {
+    pub(super) fn new(mut base: SearchRun, spec: &mut SearchSpec) -> Result<Scope, SearchError> {
+        base.require_durations(&spec.lasts);
         let (world, follows_readers) = (&base.world, base.follows_readers);
         let nodes = fault::resolve_nodes(world, &spec.nodes).map_err(SearchError::Nodes)?;
         let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));

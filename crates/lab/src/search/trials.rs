@@ -11,6 +11,7 @@ use super::schedule::{ReportedRun, Schedule};
 use super::scope::Scope;
 use super::traffic::send_of;
 use super::{FaultSearch, SearchError};
+use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
 use crate::world::command::Promise;
 use serde::{Deserialize, Serialize};
@@ -58,6 +59,8 @@ impl RemedyResult {
 pub struct RemedyTrials {
     spec: SearchSpec,
     found: Schedule,
+    /// The partition that the found run harms.
+    harmed: Option<TopicPartition>,
     waits_without: Vec<Measurement>,
     /// The number of records that producers give up in the found run.
     given_up_without: u64,
@@ -82,6 +85,7 @@ impl RemedyTrials {
         let mut trials = RemedyTrials {
             spec,
             found: Schedule::default(),
+            harmed: None,
             waits_without: Vec::new(),
             given_up_without: 0,
             refused_without: None,
@@ -92,10 +96,12 @@ impl RemedyTrials {
         let (Some(ReportedRun { schedule: found, .. }), spec) = (&report.found, &trials.spec) else { return Ok(trials) };
         let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
         let run = found.run(&scope.base);
-        let harmed = run.as_ref().and_then(|run| run.verdict().worst).map(|case| case.partition.topic);
-        let all = remedies(&spec.scenario, &scope.base.world, &spec.promise, found, harmed.as_ref()).into_iter().enumerate();
+        trials.harmed = run.as_ref().and_then(|run| run.verdict().worst).map(|case| case.partition);
+        let harmed = trials.harmed.as_ref();
+        let all =
+            remedies(&spec.scenario, &scope.base.world, &spec.promise, found, harmed.map(|harmed| &harmed.topic)).into_iter().enumerate();
         trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
-        trials.waits_without = availability::measure(&scope.base, &spec.meanwhile, found);
+        trials.waits_without = availability::measure(&scope.base, &spec.meanwhile, found, harmed);
         trials.given_up_without = run.as_ref().map_or(0, given_up);
         trials.refused_without = report.evidence.refused.clone();
         let failing = NodeClass::ALL.into_iter().filter(|class| !scope.left_out.roles.contains(class));
@@ -177,7 +183,10 @@ impl RemedyTrials {
             cases: 0,
             depends_on_timing: false,
             longest_wait: 0,
-            waits: availability::compare(&self.waits_without, &availability::measure(base, &search.report().question.meanwhile, &found)),
+            waits: availability::compare(
+                &self.waits_without,
+                &availability::measure(base, &search.report().question.meanwhile, &found, self.harmed.as_ref()),
+            ),
         };
         Some((result, search))
     }

@@ -1,0 +1,86 @@
+//! Tests that a remedy changes what it names, and that its cost is measured where the harm is.
+
+use crate::search_verdicts::{remedies, remedy, search, spec};
+use kafka_playground::search::evidence::SearchOutcome;
+use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
+use kafka_playground::search::report::SearchSpec;
+use kafka_playground::sim::SECOND;
+use kafka_playground::text::Lang;
+use kafka_playground::text::search::describe_remedy_cost;
+use kafka_playground::world::command::Promise;
+
+#[test]
+fn the_cost_of_a_remedy_includes_the_records_that_fail() {
+    // Why: without retries, a higher minimum ISR does not only delay writes.
+    let scenario = "cluster brokers=2\ntopic t replicas=1,2\nproducer p retries=0\nwait 8s\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::PowerLoss], 2) }));
+    assert!(describe_remedy_cost(Lang::En, remedy(&all, "min.insync.replicas=2")).contains("gives up on up to"));
+    assert!(!describe_remedy_cost(Lang::En, remedy(&all, "flush.messages=1")).contains("gives up"));
+}
+
+#[test]
+fn a_remedy_that_adds_brokers_changes_only_what_it_names() {
+    // Why: a third broker also gave the transaction log a third replica, and the replicas of the user's topic got the credit.
+    let scenario = "cluster brokers=2\ntopic t replicas=1,2\nproducer p transactional.id=x\nwait 10s\n";
+    let all = remedies(&search(SearchSpec { promise: Promise::WriteWithin(30 * SECOND), ..spec(scenario, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(false));
+    assert_eq!(remedy(&all, "transaction.state.log.replication.factor=3 replication.factor=3 brokers=3").helps(), Some(true));
+}
+
+#[test]
+fn a_remedy_puts_its_replicas_on_running_brokers() {
+    // Why: the third replica went to the one broker that is down, and so seemed not to help.
+    let scenario = "cluster brokers=4\nwait 1s\nstop 3\ntopic t leader=1 replicas=1,2 isr=1,2\nproducer p\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::LoseDisk], 2) }));
+    assert_eq!(remedy(&all, "replication.factor=3").replay, SearchOutcome::Kept);
+}
+
+#[test]
+fn a_higher_minimum_isr_reaches_the_topic_that_is_harmed() {
+    // Why: the remedy changed no line for a topic that a producer had created, and took its value from a topic that was idle.
+    let created = "cluster brokers=2 default.replication.factor=2\nproducer p acks=1\nproduce p t value=a\nwait 2s\n";
+    let idle =
+        "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\ntopic u replicas=1,2,3\nproducer p acks=1\nproduce p t value=a\n";
+    for (scenario, setting) in [(created, "acks=all min.insync.replicas=2"), (idle, "acks=all min.insync.replicas=3")] {
+        let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
+        let cost = describe_remedy_cost(Lang::En, remedy(&all, setting));
+        assert!(cost.contains("60."), "writes wait while a follower is down for a minute: {cost}");
+    }
+}
+
+#[test]
+fn more_replicas_reach_the_topic_that_is_harmed() {
+    // Why: they did not reach a topic that a producer had created, took their number from an idle one, and never came with acks=all.
+    let within = Promise::WriteWithin(30 * SECOND);
+    for (scenario, promise, kind, setting) in [
+        ("cluster brokers=1\nproducer p\n", Promise::OnlineWithin(30 * SECOND), FaultKind::Stop, "replication.factor=3 brokers=3"),
+        (
+            "cluster brokers=4\ntopic t replicas=1,2,3 min.insync.replicas=3\ntopic u replicas=4\nproducer p\n",
+            within,
+            FaultKind::Stop,
+            "replication.factor=4",
+        ),
+        (
+            "cluster brokers=3\ntopic t replicas=1\nproducer p acks=1\n",
+            Promise::NothingLost,
+            FaultKind::LoseDisk,
+            "acks=all replication.factor=3",
+        ),
+    ] {
+        let (scenario, lasts) = (format!("{scenario}produce p t value=a\nwait 2s\n"), vec![FaultDuration::For(50 * SECOND)]);
+        let all = remedies(&search(SearchSpec { promise, lasts, ..spec(&scenario, &[kind], 1) }));
+        assert_eq!(remedy(&all, setting).replay, SearchOutcome::Kept, "{setting}");
+    }
+}
+
+#[test]
+fn a_consumer_that_refuses_a_setting_does_not_keep_it_from_the_others() {
+    // Why: the only remedy that works was dropped, because a share consumer has no `auto.offset.reset`.
+    let scenario = "cluster brokers=1\ntopic t replicas=1\nconfig group=s share.auto.offset.reset=earliest\nproducer p\n\
+                    consumer c topics=t group=g\nshare s topics=t group=s\nwait 8s\n";
+    let (nodes, lasts) = (vec![NodeSelector::from("c".to_owned())], vec![FaultDuration::For(SECOND)]);
+    let all = remedies(&search(SearchSpec { promise: Promise::ReadAll, nodes, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "auto.offset.reset=earliest").replay, SearchOutcome::Kept);
+}
