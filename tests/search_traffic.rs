@@ -182,6 +182,9 @@ fn a_topic_with_a_short_retention_is_examined_separately() {
     let scenario = "cluster brokers=1\ntopic a replicas=1\ntopic b replicas=1 retention.ms=30000\ntopic c replicas=1 retention.ms=86400000\n\
                     producer p\n";
     assert_eq!(search(spec(scenario, &[FaultKind::Kill], 0)).evidence.written, ["a-0", "b-0"]);
+    let inherited =
+        "cluster brokers=1 log.flush.interval.messages=1\ntopic a replicas=1\ntopic b replicas=1 flush.messages=1000000\nproducer p\n";
+    assert_eq!(search(spec(inherited, &[FaultKind::Kill], 0)).evidence.written, ["a-0", "b-0"]);
 }
 
 #[test]

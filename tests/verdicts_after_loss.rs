@@ -63,3 +63,18 @@ fn an_equal_record_does_not_make_up_for_a_lost_one() {
     assert_says(&server.open_recording(), &["NOT TESTED  No acknowledged record is lost", "orders-0@0 was acknowledged and is gone"]);
     assert!(!server.open_recording().review().has_passed());
 }
+
+#[test]
+fn a_producer_does_not_inherit_the_transaction_of_its_name() {
+    // Why: its records counted as aborted, so their loss went unreported.
+    let scenario = "cluster brokers=2 · topic t replicas=1,2 · producer p transactional.id=x · begin p · produce p t value=a · abort p \
+        · close p · producer p acks=1 · produce p t value=b · wait 1s · cut 1 2 · produce p t value=c · kill 1 · wait 20s";
+    assert_eq!(assert_verdict(scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+}
+
+#[test]
+fn a_seek_right_after_a_restart_is_no_lost_commit() {
+    // Why: the group had resumed from its committed offset, and was said to have resumed from an earlier one.
+    let restart = "produce p t value=a count=5 · wait 1s · close c · start c · wait 10s";
+    assert_verdict(&format!("{CLUSTER} · {CONSUMER} · {restart} · seek c t-0 0 · wait 5s"), "read-once", (Kept, None));
+}

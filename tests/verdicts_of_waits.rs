@@ -166,6 +166,8 @@ fn a_group_wants_a_topic_from_its_subscription_until_it_unsubscribes() {
         ("close c · partitions t 2 · producer q · produce q t partition=1 value=b · wait 100s · start c · wait 10s", late),
         ("kill c · produce p t value=b · wait 100s · reset g t-0@0 · start c · wait 10s", late),
         ("subscribe c topics=u · wait 10s · produce p t value=b · wait 100s · close c", (Kept, None)),
+        ("subscribe c topics=u · wait 10s · partitions t 2 · producer q · produce q t partition=1 value=b · wait 100s", (Kept, None)),
+        ("subscribe c topics=u · wait 10s · produce p t value=b · subscribe c topics=t · kill c · wait 100s", late),
         ("consumer d assign=t-0 auto.offset.reset=earliest · wait 1s · close d", (Kept, None)),
     ] {
         assert_verdict(&format!("{start} · {lines}"), "read-within 20s", expected);

@@ -149,6 +149,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "실행이나 프로듀서가 끝날 때 레코드 %0개의 결과가 없었습니다. 첫 레코드는 %3|이 %1에 보낸 것입니다.",
         ),
         Finding::PendingReads => ("%3 had not read %1 when the run ended.", "실행이 끝날 때 %3|은 %1|을 아직 읽지 않았습니다."),
+        Finding::OpenDuplicate => (
+            "%0 record|s will be stored twice if an open transaction commits.",
+            "열려 있는 트랜잭션이 커밋되면 레코드 %0개가 중복 저장됩니다.",
+        ),
         Finding::NeverStarted => {
             ("%3 never began to read %1, which has records.", "%1에 레코드가 있는데도 %3|은 읽기를 시작하지 못했습니다.")
         }

@@ -283,6 +283,10 @@ pub fn early_acks_warning(lang: Lang) -> &'static str {
 /// Says why a search has not tested its promise. The text continues "Not tested:".
 pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
     let plain = |en, ko| say(lang, en, ko, &[]);
+    let cause = |faults: &[String]| match faults {
+        [] => plain("even without a further fault", "추가 장애가 없어도").text(),
+        _ => say(lang, "with “%0”", "‘%0’ 때문에", &[Arg::Text(&format_list(faults))]).text(),
+    };
     let text = match reason {
         NotTestedReason::Refused(line) => {
             say(lang, "Kafka refused “%0” with %1", "Kafka가 ‘%0’ 명령을 거부함(%1)", &[Arg::Text(&line.command), Arg::Text(&line.error)])
@@ -357,15 +361,15 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::RetentionExceeded { faults, setting } => say(
             lang,
-            "with “%0”, a consumer fell behind, and %1 was exceeded. Only the time of Kafka’s periodic check decides whether that does harm",
-            "‘%0’ 때문에 컨슈머가 뒤처진 사이 %1 한도를 넘음. 피해가 생길지는 Kafka의 주기적 검사 시점에 달려 있음",
-            &[Arg::Text(&format_list(faults)), Arg::Text(setting)],
+            "%0, a consumer fell behind, and %1 was exceeded. Only the time of Kafka’s periodic check decides whether that does harm",
+            "%0 컨슈머가 뒤처진 사이 %1 한도를 넘음. 피해가 생길지는 Kafka의 주기적 검사 시점에 달려 있음",
+            &[Arg::Text(&cause(faults)), Arg::Text(setting)],
         ),
         NotTestedReason::OfflineTooLong { faults, partition } => say(
             lang,
-            "with “%0”, %1 was offline for longer than the promised time. A record that is stored just before that waits as long",
-            "‘%0’ 때문에 %1 파티션이 정한 시간보다 오래 오프라인이었음. 그 직전에 저장된 레코드는 그만큼 기다리게 됨",
-            &[Arg::Text(&format_list(faults)), Arg::Text(partition)],
+            "%0, %1 was offline for longer than the promised time. A record that is stored just before that waits as long",
+            "%0 %1 파티션이 정한 시간보다 오래 오프라인이었음. 그 직전에 저장된 레코드는 그만큼 기다리게 됨",
+            &[Arg::Text(&cause(faults)), Arg::Text(partition)],
         ),
         NotTestedReason::UnorderedRetry { faults } => say(
             lang,

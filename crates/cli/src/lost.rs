@@ -6,7 +6,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::why::{WhyTarget, cause_chain, lost_at};
 use kafka_playground::sim::EPOCH;
-use kafka_playground::text::report::{describe_unapplied, format_cause_step, verdict_lines};
+use kafka_playground::text::report::{describe_note, describe_unapplied, format_cause_step, verdict_lines};
 use kafka_playground::text::{self, Lang};
 use kafka_playground::world::World;
 use kafka_playground::world::command::Promise;
@@ -25,7 +25,9 @@ pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
     // The file may have other promises, so this is not the place for a report's headline.
     if review.report.lost.is_empty() {
         let unapplied = review.unapplied.iter().map(|(line, error)| describe_unapplied(Lang::En, line, error.as_ref()).text());
-        let mut lines = review.verdicts.iter().flat_map(|verdict| verdict_lines(Lang::En, verdict, lab.world())).chain(unapplied);
+        let notes = review.report.notes.iter().map(|note| describe_note(Lang::En, note).text());
+        let mut lines =
+            review.verdicts.iter().flat_map(|verdict| verdict_lines(Lang::En, verdict, lab.world())).chain(unapplied).chain(notes);
         lines.try_for_each(|line| writeln!(out, "{}", line.trim_start()))?;
         writeln!(out, "`kafka-playground report` checks the other promises.")?;
     }

@@ -1,4 +1,5 @@
-//! Compares the verdicts of reports with those of the independent checker in `tests/checker`, in random runs.
+//! Compares the verdicts of reports with those of the independent checker in `tests/checker`, in random runs, and with those that
+//! are known for some applications.
 
 use super::languages;
 use super::languages::Language::{Go, Java, Node, Python};
@@ -22,6 +23,8 @@ pub(super) fn run(simulated_runs: u32, stock_runs: u32) -> Result<(), String> {
         python
     };
     build::run_command("checking the verdicts on simulated clients", &mut checker("simulated.py", simulated_runs))?;
+    languages::install(&[(Python, "verdicts.py")])?;
+    build::run_command("checking the verdicts on known applications", Python.command("verdicts.py").arg(&program))?;
     if stock_runs == 0 {
         return Ok(());
     }

@@ -25,7 +25,7 @@ pub struct LogConfig {
     /// Determines when an append flushes the log.
     pub flush: FlushPolicy,
     /// `flush.ms`: the time after which the background flusher flushes the log.
-    pub(super) flush_interval: Micros,
+    pub flush_interval: Micros,
     pub(super) retention: RetentionConfig,
     /// The compaction settings, or `None` if `cleanup.policy` does not contain `compact`.
     pub(super) compaction: Option<CompactionConfig>,

@@ -244,6 +244,8 @@ impl Evidence {
         }
         self.longest_wait = self.longest_wait.max(verdict.longest_wait());
         if run.injections.is_empty() {
+            // No fault is to blame for a wait or an outage that the scenario has had.
+            self.near_miss = self.near_miss.take().or_else(|| overrun_in(run, &verdict.promise));
             return;
         }
         self.idle_lines.retain(|line| idle_lines(run).contains(line));
@@ -266,17 +268,13 @@ impl Evidence {
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
-            Promise::ReadAll | Promise::ReadOnce | Promise::ReadWithin(_) => match run.exceeded_retention() {
-                Some(setting) => Some(NotTestedReason::RetentionExceeded { faults, setting: setting.to_owned() }),
-                None => Some(NotTestedReason::OfflineTooLong { faults, partition: run.long_outage(promise.time_limit()?)?.to_string() }),
-            },
             Promise::StoredOnce if run.retries.can_duplicate => Some(NotTestedReason::UnrecognizedRetry { faults }),
             Promise::KeyOrder if run.retries.can_reorder => Some(NotTestedReason::UnorderedRetry { faults }),
             // After a fault that lasts for good, no later record may succeed either.
             Promise::KeyOrder if run.retries.has_failure && (run.active.is_empty() || run.retries.has_ack_after_failure) => {
                 Some(NotTestedReason::FailedRecord { faults })
             }
-            _ => None,
+            _ => overrun_in(run, promise),
         }
     }
 
@@ -354,6 +352,17 @@ fn changes_cluster(command: &Command, world: &World) -> bool {
         Command::Config { .. } | Command::Partitions { .. } | Command::Reassign { .. } => true,
         Command::After { command, .. } | Command::On { command, .. } => changes_cluster(command, world),
         _ => false,
+    }
+}
+
+/// A wait or an outage in `run` that was long enough to break a promise about reading, and did not by chance.
+fn overrun_in(run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
+    match (run.exceeded_retention(), promise) {
+        (Some(setting), _) => Some(NotTestedReason::RetentionExceeded { faults: fault_names(run), setting: setting.to_owned() }),
+        (None, Promise::ReadWithin(limit)) => {
+            Some(NotTestedReason::OfflineTooLong { partition: run.long_outage(*limit)?.to_string(), faults: fault_names(run) })
+        }
+        (None, _) => None,
     }
 }
 

@@ -62,9 +62,9 @@ impl OddsPlan {
         let refused = Evidence::of_scenario(&result).refused;
         let mut world = result.into_world().ok()?;
         let deadline = world.now + HEALING_DURATION;
-        // Kafka answers a delayed command a moment after it is due, and a cut link shrinks an ISR only later.
+        // Kafka answers a delayed command a moment after it is due, and a cut or slow link shrinks an ISR only later.
         let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
-        let may_change = |world: &World| world.now < answered_at || world.network.changed_links().any(|(_, link)| link.cut);
+        let may_change = |world: &World| world.now < answered_at || world.network.changed_links().next().is_some();
         while (!world.has_healed(0) || may_change(&world)) && world.step_until(deadline) {
             world.facts.clear();
         }

@@ -8,7 +8,7 @@ use crate::kafka::fault::partition_matches_name;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::NodeId;
+use crate::sim::{MILLISECOND, NodeId};
 use crate::world::World;
 use crate::world::command::{Command, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +16,9 @@ use std::rc::Rc;
 
 /// No run of a search reaches a limit of this many milliseconds, bytes or records.
 const UNREACHED_LIMIT: i64 = 1_000_000;
+
+/// `flush.messages`, `flush.ms`, `retention.ms` and `retention.bytes` of a topic, if a run can reach them.
+type Limits = [Option<i64>; 4];
 
 /// A fault as one partition sees it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,6 +64,8 @@ pub(super) struct PartitionClass {
     mentions: Vec<(bool, Vec<usize>)>,
     /// The topic's own configurations that can make a difference.
     configs: Vec<(Rc<str>, Rc<str>)>,
+    /// A large value can also override a small one of the brokers, so the class has these as they apply.
+    limits: Limits,
     faults: BTreeSet<Exposure>,
     readers: BTreeSet<Reader>,
     /// The position, in the list of replicas, of a producer's transaction coordinator. Only `class_for` sets it.
@@ -88,6 +93,7 @@ pub(super) struct Classifier<'a> {
     world: &'a World,
     faults_by_node: BTreeMap<NodeId, Vec<&'a CandidateFault>>,
     readers: BTreeMap<TopicPartition, BTreeSet<Reader>>,
+    limits: BTreeMap<&'a Rc<str>, Limits>,
     /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
     deferred_words: Vec<(String, Vec<NodeId>)>,
 }
@@ -135,7 +141,13 @@ impl<'a> Classifier<'a> {
             let names = Command::parse(&format!("isolate {}", word.rsplit('=').next().unwrap_or(word))).map(|command| command.nodes());
             (word.to_owned(), names.iter().flatten().flat_map(|name| world.nodes(name)).collect())
         };
+        let limits = |topic| {
+            let of = world.brokers.values().next()?.read_log_config(topic);
+            let values = [of.flush.messages, of.flush_interval / MILLISECOND, of.retention_ms().unwrap_or(-1), of.retention_bytes()];
+            Some((topic, values.map(|value| (0..UNREACHED_LIMIT).contains(&value).then_some(value))))
+        };
         Classifier {
+            limits: user_topics(world).filter_map(limits).collect(),
             world,
             faults_by_node,
             readers,
@@ -183,6 +195,7 @@ impl<'a> Classifier<'a> {
             conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
             mentions: self.deferred_words.iter().map(mention).collect(),
             configs: configs.filter(|(name, value)| can_matter(name, value)).map(|(name, value)| (name.clone(), value.clone())).collect(),
+            limits: self.limits.get(&partition.topic).copied().unwrap_or_default(),
             faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
             transaction_coordinator: None,

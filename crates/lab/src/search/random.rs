@@ -23,7 +23,7 @@ pub(super) fn random_schedule(scope: &Scope, meanwhile: &[Command], number: u64)
     // Repeat each send at a random later time, while faults are active. A transactional producer can't send outside of its transactions.
     let transactional = transactional_producers(world);
     for command in meanwhile.clone() {
-        if matches!(&command, Command::Send { producer, .. } if !transactional.contains(producer)) {
+        if scope.allows_repetition && matches!(&command, Command::Send { producer, .. } if !transactional.contains(producer)) {
             let delay = random_delay(&mut rng, lasts);
             meanwhile.push(Command::After { delay, command: Rc::new(command) });
         }

@@ -3,6 +3,7 @@
 use super::partitions::controller_role;
 use super::partitions::user_topics;
 use super::schedule::Schedule;
+use super::scope::Scope;
 use crate::kafka::config;
 use crate::kafka::protocol::Placement;
 use crate::kafka::record::{TopicPartition, is_internal};
@@ -46,18 +47,18 @@ pub struct Remedy {
 impl Remedy {
     /// Applies the settings to a command that follows the scenario, such as one that restarts a client.
     pub(super) fn apply_to(&self, command: &Command) -> Command {
-        apply_settings(command.clone(), &self.setting)
+        change_command(command.clone(), &|command| apply_settings(command, &self.setting))
     }
 }
 
-/// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `world` is the
-/// scenario's end, and `harmed` the topic that the `found` run harms. Each variant applies its setting to every command that accepts it.
-pub(super) fn remedies(scenario: &str, world: &World, promise: &Promise, found: &Schedule, harmed: Option<&Rc<str>>) -> Vec<Remedy> {
+/// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `harmed` is the
+/// topic that the `found` run harms. Each variant applies its setting to every command that accepts it.
+pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: Option<&Rc<str>>) -> Vec<Remedy> {
+    let (world, promise) = (&scope.base.world, &scope.promise);
     let harmed = harmed.filter(|harmed| user_topics(world).any(|topic| topic == *harmed));
     let harmed: Vec<&Rc<str>> = user_topics(world).filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
-    let settings =
-        if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, world, promise, &harmed) };
+    let settings = if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, scope, &harmed) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
@@ -101,11 +102,14 @@ fn with_explicit_defaults(mut script: Script, world: &World) -> Script {
 }
 
 /// The settings that protect records.
-fn safer_settings(script: &Script, world: &World, promise: &Promise, harmed: &[&Rc<str>]) -> Vec<String> {
+fn safer_settings(script: &Script, scope: &Scope, harmed: &[&Rc<str>]) -> Vec<String> {
+    let (world, promise) = (&scope.base.world, &scope.promise);
     let commands = || script.steps.iter().map(|step| &step.command);
     let is_set =
         |name: &str, value: &str| commands().any(|command| command.setting(name).is_some_and(|set| set.eq_ignore_ascii_case(value)));
-    let producers = || world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer.client.config());
+    // A producer may start only during the search.
+    let running = || [world, &scope.trial.world].into_iter().flat_map(|world| world.producers().filter(|(node, _)| world.is_up(**node)));
+    let producers = || running().map(|(_, producer)| producer.client.config());
     let consumers = || commands().filter(|command| *promise != Promise::NothingLost && matches!(command, Command::Consumer { .. }));
     let consumer_lacks =
         |name: &str, value: &str| consumers().any(|command| command.setting(name).is_none_or(|set| !set.eq_ignore_ascii_case(value)));
@@ -351,24 +355,23 @@ fn with_settings(script: &Script, settings: String) -> Remedy {
 }
 
 fn apply_settings(command: Command, settings: &str) -> Command {
-    let inner = |command: Rc<Command>| Rc::new(apply_settings(Rc::unwrap_or_clone(command), settings));
     let apply = |command: Rc<Command>, setting: &str| {
         let min_isr = |command: &Command| command.setting(MIN_ISR).and_then(|value| value.parse::<i32>().ok());
         let changed = Change::setting(setting).apply_to(&command).ok().flatten();
         changed.filter(|changed| min_isr(changed) >= min_isr(&command)).unwrap_or(command)
     };
+    let changed = Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(command.clone()), apply));
+    // Share consumers, and those of the consumer protocol, refuse some settings that the others need.
+    if matches!(command, Command::Consumer { .. } | Command::Share { .. }) && changed.config_error().is_some() { command } else { changed }
+}
+
+/// Applies `change` to a command, or to the one that it defers.
+fn change_command(command: Command, change: &impl Fn(Command) -> Command) -> Command {
+    let inner = |command: Rc<Command>| Rc::new(change_command(Rc::unwrap_or_clone(command), change));
     match command {
         Command::After { delay, command } => Command::After { delay, command: inner(command) },
         Command::On { occurrence, times, command } => Command::On { occurrence, times, command: inner(command) },
-        command => {
-            let changed = Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(command.clone()), apply));
-            // Share consumers, and those of the consumer protocol, refuse some settings that the others need.
-            if matches!(command, Command::Consumer { .. } | Command::Share { .. }) && changed.config_error().is_some() {
-                command
-            } else {
-                changed
-            }
-        }
+        command => change(command),
     }
 }
 
@@ -376,7 +379,7 @@ fn apply_settings(command: Command, settings: &str) -> Command {
 fn rewrite(script: &Script, change: impl Fn(Command) -> Command) -> String {
     let mut text = String::new();
     for step in &script.steps {
-        let command = change(step.command.clone());
+        let command = change_command(step.command.clone(), &change);
         // Writing into a String cannot fail.
         _ = match step.when {
             Some(when) => writeln!(text, "{when} {command}"),

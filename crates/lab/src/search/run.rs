@@ -100,7 +100,7 @@ pub(super) struct SearchRun {
     /// The same time for a run without active faults, if the scenario has left a fault or a reassignment behind.
     initial_settling_time: Option<Micros>,
     /// How long a fault must have lasted before it can stand for all longer ones.
-    min_fault_age: Micros,
+    pub(super) min_fault_age: Micros,
     /// Whether the run goes on only because of the initial settling time.
     is_settling: bool,
     /// The commands that were applied when the search began.
@@ -170,12 +170,6 @@ impl SearchRun {
     /// Lets the run continue the accounting of its scenario, so that it sees the harm that begins there and ends in the search.
     pub(super) fn continue_account(&mut self, earlier: ClientAccounting, checked: u64) {
         (self.account, self.checked_before) = (earlier, checked);
-    }
-
-    /// Makes sure that faults reach each of these durations. The user may have chosen one to outlast a retention time.
-    pub(super) fn require_durations(&mut self, durations: &[FaultDuration]) {
-        self.min_fault_age =
-            durations.iter().filter_map(|lasts| lasts.finite()).filter(|lasts| *lasts > self.recovery_timeout).max().unwrap_or(0);
     }
 
     /// A copy of the run that counts only what happens from now on.

@@ -10,6 +10,7 @@ use super::{SearchError, durations, traffic};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::world::World;
 use crate::world::command::{Command, Promise};
 use crate::world::error::LineError;
 use std::collections::BTreeSet;
@@ -30,6 +31,8 @@ pub(super) struct Scope {
     pub(super) durations: Vec<FaultDuration>,
     /// The timeouts of the cluster and its clients, in ascending order.
     pub(super) timeouts: Vec<Micros>,
+    /// Whether further records leave the meaning of the promise unchanged.
+    pub(super) allows_repetition: bool,
     /// How long after a fault the traffic can be repeated. Empty if it is more than sends and their transactions.
     late_writes: Vec<Micros>,
     /// The streams that can follow a single fault. `nothing-lost` needs none: a record's fate depends only on the state that it meets.
@@ -51,15 +54,16 @@ pub(super) struct Scope {
 impl Scope {
     /// Resolves `spec` for the run `base` at the end of its scenario, and fills in the spec's default traffic and durations.
     pub(super) fn new(mut base: SearchRun, spec: &mut SearchSpec) -> Result<Scope, SearchError> {
-        base.require_durations(&spec.lasts);
         let (world, follows_readers) = (&base.world, base.follows_readers);
         let nodes = fault::resolve_nodes(world, &spec.nodes).map_err(SearchError::Nodes)?;
         let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
         let roles = NodeClass::ALL.into_iter().filter(|role| is_left_out(role.nodes(world))).collect();
         let mut faults = CandidateFault::all(world, &spec.kinds, &nodes);
         let mut recoveries = CandidateFault::recoveries(world);
-        let is_matched = |name: &&String| faults.iter().chain(&recoveries).any(|of| of.is_excluded_by(world, std::slice::from_ref(*name)));
-        let unmatched = spec.spared.iter().filter(|name| !is_matched(name)).cloned().collect();
+        let racks = world.racks().into_iter().map(|rack| format!("rack {rack}"));
+        let places: BTreeSet<String> = nodes.iter().map(|node| world.name(*node).to_string()).chain(racks).collect();
+        let excludes = |name: &String| faults.iter().chain(&recoveries).any(|of| of.is_excluded_by(world, std::slice::from_ref(name)));
+        let unmatched = spec.spared.iter().filter(|name| !places.contains(*name) && !excludes(name)).cloned().collect();
         faults.retain(|fault| !fault.is_excluded_by(world, &spec.spared));
         recoveries.retain(|step| !step.is_excluded_by(world, &spec.spared));
 
@@ -74,7 +78,7 @@ impl Scope {
         }
         // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.
         let (trial, has_untried_changes) = run_trial(&base, &mut spec.meanwhile, is_default && allows_repetition)?;
-        let with_traffic = start(base.clone(), &spec.meanwhile)?;
+        let mut with_traffic = start(base.clone(), &spec.meanwhile)?;
         let partitions = followed_partitions(&classifier, &trial, &spec.meanwhile);
         let mut brokers = brokers_of(&trial.world, &partitions);
         brokers.extend(brokers_of(world, &partitions));
@@ -91,7 +95,9 @@ impl Scope {
             faults.extend(recoveries.into_iter().filter(is_relevant));
         }
 
-        let stopped_producers = trial.world.producers().filter(|(node, _)| !world.is_running(node.0));
+        let latest_send = |world: &World, node| world.ledger.recent_sends(node).next_back().map(|sent| sent.record);
+        let has_sent = |node| latest_send(&trial.world, node) != latest_send(world, node);
+        let stopped_producers = trial.world.producers().filter(|(node, _)| !world.is_running(node.0) && !has_sent(**node));
         let left_out = LeftOut {
             kinds,
             unmatched,
@@ -102,10 +108,13 @@ impl Scope {
             stopped_producers: stopped_producers.map(|(_, of)| of.name.to_string()).collect(),
         };
         let timeouts = durations::timeouts(&trial.world);
+        let with_promise: BTreeSet<Micros> = timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
+        let default_durations = durations::default_durations(&Vec::from_iter(with_promise));
+        // The user may have chosen a duration to outlast a retention time, so no shorter one can stand for it.
+        let own = spec.lasts.iter().filter(|lasts| !default_durations.contains(lasts));
+        with_traffic.min_fault_age = own.filter_map(|lasts| lasts.finite()).max().unwrap_or(0);
         if spec.lasts.is_empty() {
-            let with_promise: BTreeSet<Micros> =
-                timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
-            spec.lasts = durations::default_durations(&Vec::from_iter(with_promise));
+            spec.lasts = default_durations;
             let must_end = !faults.is_empty() && !faults.iter().any(|fault| fault.can_be_permanent(world));
             spec.lasts.retain(|lasts| lasts.finite().is_some() || !must_end);
         }
@@ -119,7 +128,9 @@ impl Scope {
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
         let (promise, durations, faults) = (spec.promise.clone(), spec.lasts.clone(), faults.into_iter().map(Rc::new).collect());
+        base.min_fault_age = with_traffic.min_fault_age;
         Ok(Scope {
+            allows_repetition,
             promise,
             faults,
             durations,

@@ -72,7 +72,7 @@ pub(super) fn possible_streams(world: &World, traffic: &[Command]) -> Vec<LateWr
     let slowest = world.consumers().filter_map(|(_, consumer)| consumer.process).max().unwrap_or_default();
     let is_possible = |index: &usize| {
         let count = late_streams(world, traffic, *index).len() as Micros;
-        count > 0 && slowest.saturating_mul(2 * count) <= LATE_STREAM_INTERVAL
+        count > 0 && slowest.saturating_mul(2 * count) <= LATE_STREAM_INTERVAL && (slowest == 0 || !has_stream(world))
     };
     (0..).take_while(is_possible).map(LateWrite::Stream).collect()
 }

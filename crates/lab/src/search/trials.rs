@@ -98,8 +98,7 @@ impl RemedyTrials {
         let run = found.run(&scope.base);
         trials.harmed = run.as_ref().and_then(|run| run.verdict().worst).map(|case| case.partition);
         let harmed = trials.harmed.as_ref();
-        let all =
-            remedies(&spec.scenario, &scope.base.world, &spec.promise, found, harmed.map(|harmed| &harmed.topic)).into_iter().enumerate();
+        let all = remedies(&spec.scenario, &scope, found, harmed.map(|harmed| &harmed.topic)).into_iter().enumerate();
         trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
         trials.waits_without = availability::measure(&scope.base, &spec.meanwhile, found, harmed);
         trials.given_up_without = run.as_ref().map_or(0, given_up);

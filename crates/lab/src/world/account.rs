@@ -137,8 +137,8 @@ pub struct ClientAccounting {
     /// Each has the time of its latest kill.
     killed: BTreeMap<NodeId, Micros>,
     subscriptions: subscriptions::Subscriptions,
-    /// The producers whose entry in `committing` is for the offsets of a transaction, and not for its end.
-    adding_offsets: BTreeSet<NodeId>,
+    /// The entries of `committing` that are for the offsets of a transaction, and not for its end.
+    adding_offsets: BTreeSet<(NodeId, Rc<str>)>,
     /// The longest of each producer's commits that have ended.
     longest_commits: BTreeMap<NodeId, Micros>,
     /// The external clients whose request to join a group has failed.

@@ -278,7 +278,9 @@ impl RecordLedger {
                 if let Some(position) = position {
                     let records = records_of(&mut self.partitions, partition);
                     records.acknowledge(position.into(), log);
-                    let transaction = self.transactions.iter_mut().find(|((producer, _), _)| *producer == node);
+                    // An earlier producer with the same name may have had another transactional id.
+                    let id = cluster.producer(node).and_then(|producer| producer.client.config().transactional_id.as_ref());
+                    let transaction = self.transactions.iter_mut().find(|((producer, other), _)| *producer == node && Some(other) == id);
                     match transaction.map(|(_, transaction)| transaction) {
                         Some(transaction) if transaction.aborted => records.abort(position.into()),
                         Some(transaction) => transaction.acknowledged.push((partition.clone(), position.into())),

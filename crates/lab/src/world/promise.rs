@@ -110,7 +110,7 @@ impl Promise {
         match self {
             Promise::NothingLost => (&[F::Lost, F::Discarded, F::LostInCompaction], &F::LOSS_DOUBTS),
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated, F::DivergedReplicas]),
-            Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
+            Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
             Promise::ReadAll => (
                 &[F::Skipped],

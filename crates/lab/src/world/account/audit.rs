@@ -211,6 +211,10 @@ impl Audit {
             return None;
         }
         let node = *node;
+        // The next simulated producer with this name may have no transactions.
+        if matches!(fact, Fact::Killed | Fact::Stopped) && !self.senders.contains(&node) {
+            self.producer_transactions.retain(|(producer, _), _| *producer != node);
+        }
         match fact {
             Fact::RecordSent { record, partition, key, .. } => {
                 self.topic(partition).records.on_simulated_send(

@@ -67,6 +67,8 @@ pub enum Finding {
     UncertainLoss,
     /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
     EqualContents,
+    /// Records are stored twice if a transaction that is still open commits.
+    OpenDuplicate,
     /// The contents of an external client's records were not recorded.
     UnknownContents,
     /// A compacted partition has records whose keys were not recorded, and a new leader, which may have missed a tombstone or a marker.

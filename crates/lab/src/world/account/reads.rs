@@ -209,7 +209,7 @@ impl ClientAccounting {
         if !owner.is_some_and(|owner| self.is_member(owner) && is_reading(owner))
             && let Some(reader) = self.group_reader(&group, partition)
         {
-            (reader.owner, reader.is_done) = (Some(node), false);
+            (reader.owner, reader.is_done, reader.unsubscribed_at_offset) = (Some(node), false, None);
         }
     }
 
@@ -277,8 +277,12 @@ impl ClientAccounting {
     pub(super) fn on_partitions_added(&mut self, at: Micros, topic: &Topic, indexes: Range<i32>) {
         let readers = self.partitions.get(&TopicPartition::new(topic, 0)).into_iter().flat_map(|of| &of.readers);
         let groups = readers.filter(|(client, reader)| matches!(client, ReportedClient::Group(_)) && !reader.is_done);
-        let readers: SortedMap<_, _> =
-            groups.map(|(client, _)| (client.clone(), ReaderProgress { next: Some(0), ..ReaderProgress::new(at) })).collect();
+        let new = |of: &ReaderProgress| ReaderProgress {
+            next: Some(0),
+            unsubscribed_at_offset: of.unsubscribed_at_offset.map(|_| 0),
+            ..ReaderProgress::new(at)
+        };
+        let readers: SortedMap<_, _> = groups.map(|(client, reader)| (client.clone(), new(reader))).collect();
         for index in indexes {
             self.partitions.entry(TopicPartition::new(topic, index)).or_default().readers = readers.clone();
         }
@@ -468,7 +472,7 @@ impl ClientAccounting {
                 let case = WorstCase { partition: partition.clone(), offset, client: Some(client), from: stored.at, to: at, fact: None };
                 self.tallies.findings.add_wait(Finding::ReadDelay, case);
             }
-            reader.is_resuming |= reset;
+            reader.is_resuming = if reset { to < reader.committed } else { reader.is_resuming };
             if starts_anew && reader.was_caught_up {
                 (reader.since, reader.waits_since) = (at, None);
             }
@@ -508,6 +512,7 @@ impl ClientAccounting {
             let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(since));
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
             reader.released_at = None;
+            reader.unsubscribed_at_offset.take_if(|_| self.outside.contains(&node));
             let next = reader.next;
             if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
                 self.release(at, former, |other| other == partition);

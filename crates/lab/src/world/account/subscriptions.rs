@@ -11,13 +11,17 @@ use std::rc::Rc;
 pub(super) struct Subscriptions {
     /// The group and the topics of each consumer that has not been closed. One that was killed is expected to come back.
     consumers: BTreeMap<NodeId, (Rc<str>, Vec<Topic>)>,
-    /// The time at which each group subscribed to each topic.
-    since: BTreeMap<(Rc<str>, Topic), Micros>,
+    /// The time at which each group subscribed to each topic, or `None` if it has unsubscribed since.
+    since: BTreeMap<(Rc<str>, Topic), Option<Micros>>,
 }
 
 impl Subscriptions {
     pub(super) fn since(&self, group: &Rc<str>, partition: &TopicPartition) -> Option<Micros> {
-        self.since.get(&(group.clone(), partition.topic.clone())).copied()
+        self.since.get(&(group.clone(), partition.topic.clone())).copied()?
+    }
+
+    pub(super) fn has_ended(&self, group: &Rc<str>, partition: &TopicPartition) -> bool {
+        self.since.get(&(group.clone(), partition.topic.clone())) == Some(&None)
     }
 
     /// Replaces the subscription of a consumer. Returns its former group, with the topics that no consumer of that group wants any more.
@@ -33,14 +37,17 @@ impl Subscriptions {
 impl ClientAccounting {
     pub(super) fn on_subscribed(&mut self, at: Micros, node: NodeId, group: &Rc<str>, topics: &[Topic]) {
         for topic in topics {
-            self.subscriptions.since.entry((group.clone(), topic.clone())).or_insert(at);
+            self.subscriptions.since.entry((group.clone(), topic.clone())).or_default().get_or_insert(at);
         }
         for reader in readers(&mut self.partitions, group, topics) {
             // What was written while the group did not want the topic is not late.
             reader.since = if reader.unsubscribed_at_offset.take().is_some() { at } else { reader.since };
         }
+        for partition in Vec::from_iter(self.partitions.keys().filter(|partition| topics.contains(&partition.topic)).cloned()) {
+            self.update_reader_waits(at, &partition);
+        }
         let Some((group, topics)) = self.subscriptions.replace(node, Some((group.clone(), topics.to_vec()))) else { return };
-        self.subscriptions.since.retain(|(other, topic), _| *other != group || !topics.contains(topic));
+        self.subscriptions.since.extend(topics.iter().map(|topic| ((group.clone(), topic.clone()), None)));
         let client = ReportedClient::Group(group);
         for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| topics.contains(&partition.topic)) {
             let Some(reader) = of.readers.get_mut(&client) else { continue };

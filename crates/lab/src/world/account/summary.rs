@@ -49,9 +49,13 @@ impl ClientAccounting {
             let case = WorstCase { client: Some(client), ..WorstCase::of_record(&partition, -1, None, now) };
             tallies.findings.add(Finding::NeverStarted, 1, Some(case));
         }
-        // The cluster does not learn the topics of a member that it never admits.
-        for node in
-            self.refused_members.iter().filter(|node| !self.groups.contains_key(node) && self.partitions.values().any(|of| of.end > 0))
+        // The cluster does not learn the topics of a consumer that it never admits. Other members, such as Connect workers, read nothing.
+        let is_consumer = |node: &&NodeId| world.outside_client(**node).is_some_and(|client| client.group.is_some());
+        for node in self
+            .refused_members
+            .iter()
+            .filter(is_consumer)
+            .filter(|node| !self.groups.contains_key(node) && self.partitions.values().any(|of| of.end > 0))
         {
             let case = WorstCase { client: Some(ReportedClient::Consumer(*node)), ..WorstCase::of_record(&no_partition(), -1, None, now) };
             tallies.findings.add(Finding::NeverStarted, 1, Some(case));
@@ -290,7 +294,8 @@ fn has_no_subscriber(world: &World, group: &str, topic: &Topic) -> bool {
 impl Summary<'_> {
     /// The offset up to which a group wants to read a partition, if it has unsubscribed from its topic.
     pub(super) fn wanted_until(&self, group: &Rc<str>, partition: &TopicPartition, deleted_at: Option<Micros>) -> Option<i64> {
-        let reader = self.partition_account(partition, deleted_at)?.readers.get(&ReportedClient::Group(group.clone()))?;
+        let reader = self.partition_account(partition, deleted_at).and_then(|of| of.readers.get(&ReportedClient::Group(group.clone())));
+        let Some(reader) = reader else { return self.account.subscriptions.has_ended(group, partition).then_some(0) };
         reader.unsubscribed_at_offset.or((reader.is_given_up && has_no_subscriber(self.world, group, &partition.topic)).then_some(0))
     }
 

@@ -148,18 +148,18 @@ impl ClientAccounting {
                 }
             }
             Fact::CommitRequested { id } => {
-                self.adding_offsets.remove(&node);
+                self.adding_offsets.remove(&(node, id.clone()));
                 self.committing.entry((node, id.clone())).or_insert(at);
             }
             Fact::OffsetsRequested { id } => {
-                self.adding_offsets.insert(node);
+                self.adding_offsets.insert((node, id.clone()));
                 self.committing.entry((node, id.clone())).or_insert(at);
             }
-            Fact::OffsetsConfirmed { id } if self.adding_offsets.remove(&node) => {
+            Fact::OffsetsConfirmed { id } if self.adding_offsets.remove(&(node, id.clone())) => {
                 self.end_commits(when, |producer, other| producer == node && other == id);
             }
             // The first batch of an external client's transaction can follow its offsets.
-            Fact::TransactionBegun { .. } if self.adding_offsets.contains(&node) && self.outside.contains(&node) => {}
+            Fact::TransactionBegun { id } if self.adding_offsets.contains(&(node, id.clone())) && self.outside.contains(&node) => {}
             Fact::CommitConfirmed { id } => {
                 self.end_commits(when, |producer, other| producer == node && other == id);
                 // A client that can't reach a coordinator sends no EndTxn, so the commit may have begun right after the last ack.
@@ -199,10 +199,10 @@ impl ClientAccounting {
             self.tallies.add_producer_wait(Finding::CommitDelay, *node, *from..when.at, Some(when.fact));
             let longest = self.longest_commits.entry(*node).or_default();
             *longest = (*longest).max(when.at - from);
-            self.adding_offsets.remove(node);
             waits.push(ClientWait::new(None, *from, when.at));
         }
         self.committing.retain(|(node, id), _| !which(*node, id));
+        self.adding_offsets.retain(|(node, id)| !which(*node, id));
         waits
     }
 

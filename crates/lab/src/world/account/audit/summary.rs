@@ -180,7 +180,10 @@ impl TopicAudit {
             let is_repeat = move |copy: &&StoredCopy| copies.iter().any(|other| was_read(other) && is_before_in_log(other, copy));
             copies.iter().filter(move |copy| is_read_and_lost(copy)).filter(is_repeat).map(|copy| (copy, true))
         });
-        for (copy, is_certain) in self.records.extra_copies(&counts).chain(lost_duplicates) {
+        let is_final = |copy: &StoredCopy| counts(copy) && fates.get(&copy.partition).is_some_and(|of| !of.open.has(copy.position));
+        let open_duplicates = self.records.extra_copies(&counts).count() - self.records.extra_copies(&is_final).count();
+        summary.tallies.findings.add(Finding::OpenDuplicate, open_duplicates as u64, None);
+        for (copy, is_certain) in self.records.extra_copies(&is_final).chain(lost_duplicates) {
             let case = case(copy);
             if is_certain {
                 summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.stored_twice += 1);

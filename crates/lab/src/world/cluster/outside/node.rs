@@ -182,7 +182,8 @@ impl OutsideNode {
                     let Some(read) = self.read_mut(partition) else { continue };
                     let is_idle = read.answered_at.is_some_and(|at| now - at > MAX_FETCH_INTERVAL);
                     let starts_again = !has_group && read.is_caught_up && is_idle;
-                    if read.next.is_none() || offset > read.furthest || starts_again {
+                    let was_out_of_range = read.failure == Some(OutsideFailure::Refused(ErrorCode::OffsetOutOfRange));
+                    if read.next.is_none() || offset > read.furthest || starts_again || was_out_of_range {
                         told.push(Fact::PositionReset { partition: partition.clone(), offset });
                     }
                     *read = OutsideRead { next: Some(offset), furthest: read.furthest.max(offset), ..OutsideRead::default() };
@@ -310,6 +311,14 @@ impl OutsideNode {
                 Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }),
                 Response::Transaction(TransactionResponse::Producer { error: ErrorCode::None, .. }),
             ) => return Some(Fact::CommitConfirmed { id: id.clone() }),
+            // The abort came from a zombie with the same client id, so the transaction of its successor goes on.
+            (
+                Request::Transaction(TransactionRequest::EndTxn { id, commit: false, .. }),
+                Response::Transaction(TransactionResponse::Producer {
+                    error: ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch,
+                    ..
+                }),
+            ) => _ = self.transactions.entry(id.clone()).or_insert(TransactionState::Open),
             (Request::Group(request), Response::Group(response)) => return self.on_group_response(request, response),
             (Request::Share(ShareRequest::Heartbeat { member_id, .. }), Response::Share(response)) => {
                 if let ShareResponse::Heartbeat { epoch: epoch @ 0.., assignment, .. } = &**response

@@ -152,9 +152,10 @@ fn find_overlapping_commits(
             let repeated = commit.reading_from.max(start)..after;
             let (finding, offsets) = if repeated.is_empty() { (Finding::UncertainEffect, after..before) } else { (went_back, repeated) };
             input.report(findings, finding, offsets, commit);
-        } else if (commit.is_reread || commit.follows_other_producer) && duplicating.contains(&commit.producer_id) {
-            input.report(findings, Finding::EffectTwice, reread, commit);
         } else if commit.is_reread || (commit.follows_other_producer && *has_overlapping_readers) {
+            let finding = if duplicating.contains(&commit.producer_id) { Finding::EffectTwice } else { Finding::UncertainEffect };
+            input.report(findings, finding, reread, commit);
+        } else if commit.follows_other_producer && duplicating.contains(&commit.producer_id) {
             input.report(findings, Finding::UncertainEffect, reread, commit);
         }
     }

@@ -1,0 +1,176 @@
+"""Applications for which a report once gave the wrong verdict. `verdicts.py PROGRAM` serves a cluster to each, and checks its verdict."""
+
+import os
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+
+CLUSTER = "cluster brokers=3\ntopic orders replicas=1,2,3\ntopic other replicas=1,2,3\n"
+CASES = {}
+
+
+def case(promise, outcome):
+    return lambda function: CASES.setdefault(function.__name__, (function, promise, outcome))
+
+
+def command(line):
+    urllib.request.urlopen(os.environ["PLAYGROUND_URL"] + "/command", line.encode()).read()
+
+
+def settings(name, more):
+    named = {key.replace("_", "."): value for key, value in more.items()}
+    return {"bootstrap.servers": os.environ["BOOTSTRAP_SERVERS"], "client.id": name, "log_level": 0, **named}
+
+
+def producer(name="p", **more):
+    client = Producer(settings(name, more))
+    if "transactional_id" in more:
+        client.init_transactions()
+    return client
+
+
+def consumer(name="c", topic="orders", **more):
+    client = Consumer(settings(name, {"group_id": "g", "auto_offset_reset": "earliest", "enable_auto_commit": False, **more}))
+    if topic:
+        client.subscribe([topic])
+    return client
+
+
+def write(client, *values, topic="orders"):
+    for value in values:
+        client.produce(topic, key="k", value=value)
+    assert client.flush(30) == 0
+
+
+def read(client, count, seconds=30):
+    """Returns the next `count` records, or those that come in time."""
+    records, deadline = [], time.time() + seconds
+    while len(records) < count and time.time() < deadline:
+        if (record := client.poll(0.05)) and not record.error():
+            records.append(record)
+    return records
+
+
+@case("read-once", "BROKEN")
+def a_reset_after_an_offset_out_of_range_is_no_seek():
+    write(producer(), "a", "b")
+    reader = consumer()
+    read(reader, 2)
+    reader.commit(asynchronous=False)
+    command("on Fetch orders from=c error OFFSET_OUT_OF_RANGE")
+    assert len(read(reader, 2)) == 2
+
+
+@case("read-within 2s", "NOT TESTED")
+def a_consumer_that_is_cut_off_has_not_finished():
+    writer, reader = producer(), consumer(topic=None)
+    reader.assign([TopicPartition("orders", 0, 0)])
+    write(writer, "a")
+    read(reader, 2, seconds=3)
+    command("isolate c")
+    write(writer, "b")
+    read(reader, 1, seconds=4)
+
+
+@case("read-all", "NOT TESTED")
+def a_group_that_is_never_admitted_has_not_read_everything():
+    command("on JoinGroup audit times=always error COORDINATOR_NOT_AVAILABLE")
+    write(producer(), "a")
+    refused = consumer("audit", group_id="audit")
+    read(consumer(), 1)
+    read(refused, 1, seconds=2)
+
+
+@case("write-within 2s", "BROKEN")
+def the_wait_for_the_offsets_of_a_transaction_counts():
+    group, writer = consumer(topic=None).consumer_group_metadata(), producer(transactional_id="t")
+    command("on TxnOffsetCommit delay response 3s")
+    writer.begin_transaction()
+    writer.send_offsets_to_transaction([TopicPartition("other", 0, 0)], group)
+    write(writer, "a")
+    writer.commit_transaction()
+
+
+@case("write-within 30s", "kept")
+def transactional_producers_can_share_a_client_id():
+    group = consumer(topic=None).consumer_group_metadata()
+    command("on TxnOffsetCommit times=always delay response 50ms")
+
+    def work(writer, topic):
+        for number in range(10):
+            writer.begin_transaction()
+            writer.produce("other", key=topic, value=str(number))
+            writer.send_offsets_to_transaction([TopicPartition(topic, 0, 0)], group)
+            writer.commit_transaction()
+
+    threads = [threading.Thread(target=work, args=(producer(transactional_id=id, linger_ms=100), id)) for id in ("orders", "other")]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+
+
+@case("effect-once", "NOT TESTED")
+def equal_outputs_of_two_instances_prove_no_repetition():
+    for instance in ("first", "second"):
+        write(producer("source"), f"{instance}-a", f"{instance}-b")
+        reader, writer = consumer("app"), producer("app", transactional_id=instance)
+        for _ in range(2):
+            [record] = read(reader, 1)
+            writer.begin_transaction()
+            writer.produce("other", key="k", value="shipped")
+            writer.send_offsets_to_transaction([TopicPartition("orders", 0, record.offset() + 1)], reader.consumer_group_metadata())
+            writer.commit_transaction()
+        reader.close()
+
+
+@case("no-aborted-read", "kept")
+def the_abort_of_a_zombie_does_not_end_the_transaction_of_its_successor():
+    instances = []
+    for value in ("old", "new"):
+        instances.append(producer(transactional_id="t"))
+        instances[-1].begin_transaction()
+        write(instances[-1], value)
+    try:
+        instances[0].abort_transaction(10)
+    except KafkaException:
+        pass
+    instances[1].commit_transaction()
+    read(consumer(isolation_level="read_committed"), 1)
+
+
+@case("stored-once", "NOT TESTED")
+def a_copy_in_an_open_transaction_is_no_duplicate_yet():
+    for name in ("crashing", "successor"):
+        writer = producer(name, transactional_id=name)
+        writer.begin_transaction()
+        write(writer, "a")
+        if name == "crashing":
+            command("kill crashing")
+    writer.commit_transaction()
+
+
+def check(name):
+    _, promise, outcome = CASES[name]
+    with tempfile.TemporaryDirectory() as folder:
+        scenario = Path(folder, "scenario.txt")
+        scenario.write_text(f"{CLUSTER}promise {promise}\n")
+        words = [sys.argv[1], "serve", scenario, "--page", "0", "--", sys.executable, __file__, "--case", name]
+        report = subprocess.run(words, capture_output=True, text=True, env={**os.environ, "TMPDIR": folder})
+    is_right = f"\n  {outcome} " in report.stdout and "The command" not in report.stdout
+    print(f"ok     {name}" if is_right else f"WRONG  {name}: expected {outcome}\n{report.stdout}{report.stderr}", flush=True)
+    return is_right
+
+
+if sys.argv[1] == "--case":
+    CASES[sys.argv[2]][0]()
+    os._exit(0)  # Like a crash, so that no client leaves its group or ends its transaction.
+with ThreadPoolExecutor(4) as pool:
+    sys.exit(0 if all(list(pool.map(check, CASES))) else 1)
