@@ -71,10 +71,3 @@ fn a_producer_does_not_inherit_the_transaction_of_its_name() {
         · close p · producer p acks=1 · produce p t value=b · wait 1s · cut 1 2 · produce p t value=c · kill 1 · wait 20s";
     assert_eq!(assert_verdict(scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
 }
-
-#[test]
-fn a_seek_right_after_a_restart_is_no_lost_commit() {
-    // Why: the group had resumed from its committed offset, and was said to have resumed from an earlier one.
-    let restart = "produce p t value=a count=5 · wait 1s · close c · start c · wait 10s";
-    assert_verdict(&format!("{CLUSTER} · {CONSUMER} · {restart} · seek c t-0 0 · wait 5s"), "read-once", (Kept, None));
-}

@@ -68,6 +68,21 @@ def a_reset_after_an_offset_out_of_range_is_no_seek():
     assert len(read(reader, 2)) == 2
 
 
+@case("read-once", "kept")
+def a_seek_right_after_a_restart_is_no_lost_commit():
+    write(producer(), "a", "b")
+    reader = consumer()
+    read(reader, 2)
+    reader.commit(asynchronous=False)
+    reader.close()
+    reader = consumer()
+    while not reader.assignment():
+        read(reader, 1, seconds=1)
+    read(reader, 1, seconds=3)
+    reader.seek(TopicPartition("orders", 0, 0))
+    assert len(read(reader, 2)) == 2
+
+
 @case("read-within 2s", "NOT TESTED")
 def a_consumer_that_is_cut_off_has_not_finished():
     writer, reader = producer(), consumer(topic=None)

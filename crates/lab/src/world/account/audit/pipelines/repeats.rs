@@ -156,7 +156,8 @@ fn find_overlapping_commits(
             let finding = if duplicating.contains(&commit.producer_id) { Finding::EffectTwice } else { Finding::UncertainEffect };
             input.report(findings, finding, reread, commit);
         } else if commit.follows_other_producer && duplicating.contains(&commit.producer_id) {
-            input.report(findings, Finding::UncertainEffect, reread, commit);
+            // With new input, the outputs may be equal by nature.
+            input.report(findings, if after == before { Finding::EffectTwice } else { Finding::UncertainEffect }, reread, commit);
         }
     }
 }
