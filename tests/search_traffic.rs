@@ -281,3 +281,12 @@ fn a_share_consumer_can_crash_before_its_acknowledgement() {
                     share s topics=t group=s\nwait 12s\nproduce p t value=x\nwait 5s\n";
     assert_eq!(outcome(scenario, Promise::ReadOnce, FaultKind::Kill, "s"), SearchOutcome::Broken);
 }
+
+#[test]
+fn records_are_written_after_a_slow_shutdown() {
+    // Why: with a distant controller, the follower copied all of the traffic before it left, so no run had a record to lose.
+    let scenario = "cluster brokers=2 unclean.leader.election.enable=true\ntopic t replicas=1,2\nproducer p\nproduce p t value=a\n\
+                    slow 1 3001 latency=50ms\nslow 2 3001 latency=50ms\nwait 5s\n";
+    let lasts = [15, 50].map(|seconds| FaultDuration::For(seconds * SECOND)).into();
+    assert_eq!(search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::Stop], 2) }).outcome(), SearchOutcome::Broken);
+}

@@ -148,9 +148,10 @@ impl Scope {
     }
 
     /// How long after this fault the traffic can be repeated. If a write that meets a silent node waits until the cluster has
-    /// reacted, a later write is stored in the same way. Waits and reads can differ.
+    /// reacted, a later write is stored in the same way. Waits and reads can differ. A broker that shuts down cleanly is not silent: it
+    /// may replicate all of the traffic before it leaves.
     pub(super) fn late_writes_after(&self, fault: &CandidateFault) -> &[Micros] {
-        let silences_node = matches!(fault.kind, FaultKind::Stop | FaultKind::Pause | FaultKind::Isolate | FaultKind::Kill);
+        let silences_node = matches!(fault.kind, FaultKind::Pause | FaultKind::Isolate | FaultKind::Kill);
         let outwaits = |config: &ProducerConfig| {
             config.transactional_id.is_none()
                 && config.retries == i32::MAX
