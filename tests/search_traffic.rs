@@ -290,3 +290,19 @@ fn records_are_written_after_a_slow_shutdown() {
     let lasts = [15, 50].map(|seconds| FaultDuration::For(seconds * SECOND)).into();
     assert_eq!(search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::Stop], 2) }).outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn a_fault_can_strike_while_a_commit_is_on_its_way() {
+    // Why: it was tried only once the commit was replicated. A stalled commit holds up the heartbeats, and the member is removed.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1\ntopic t replicas=1,2,3\nproducer p\n\
+                    consumer c topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 auto.commit.interval.ms=30000\nwait 15s\n";
+    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::For(50 * SECOND)]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_transaction_that_outlives_its_timeout_is_no_all_clear() {
+    // Why: it fell between two checks of its coordinator. Three seconds later, the same crash aborted it.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p transactional.id=x transaction.timeout.ms=5000\nwait 7s\n";
+    assert_ne!(outcome(scenario, Promise::WriteWithin(60 * SECOND), FaultKind::Kill, "brokers"), SearchOutcome::Kept);
+}

@@ -365,6 +365,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0 컨슈머가 뒤처진 사이 %1 한도를 넘음. 피해가 생길지는 Kafka의 주기적 검사 시점에 달려 있음",
             &[Arg::Text(&cause(faults)), Arg::Text(setting)],
         ),
+        NotTestedReason::TransactionTooLong { faults } => say(
+            lang,
+            "%0, a transaction took longer than transaction.timeout.ms. Only the time of Kafka’s periodic check decides whether it is aborted",
+            "%0 트랜잭션이 transaction.timeout.ms보다 오래 걸림. 중단될지는 Kafka의 주기적 검사 시점에 달려 있음",
+            &[Arg::Text(&cause(faults))],
+        ),
         NotTestedReason::OfflineTooLong { faults, partition } => say(
             lang,
             "%0, %1 was offline for longer than the promised time. A record that is stored just before that waits as long",

@@ -3,14 +3,14 @@
 use super::past::{Incident, StateHistory};
 use super::record::Resource;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
-use std::collections::BTreeMap;
+use crate::sim::SortedMap;
 use std::rc::Rc;
 
 /// `min.insync.replicas` of a topic over time.
 #[derive(Clone, Debug)]
 pub(crate) struct MinIsr<'a> {
     /// The values of single brokers. A partition obeys that of its leader.
-    of_brokers: BTreeMap<i32, &'a StateHistory<Option<Rc<str>>>>,
+    of_brokers: SortedMap<i32, &'a StateHistory<Option<Rc<str>>>>,
     topic: Option<&'a StateHistory<Option<Rc<str>>>>,
     default: Option<&'a StateHistory<Option<Rc<str>>>>,
 }

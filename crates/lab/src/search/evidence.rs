@@ -84,6 +84,10 @@ pub enum NotTestedReason {
         faults: Vec<String>,
         setting: String,
     },
+    /// With these faults, a transaction outlived its timeout, but no periodic check fell into that time.
+    TransactionTooLong {
+        faults: Vec<String>,
+    },
     /// With these faults, a partition was offline for longer than a record may wait for its readers. It had no unread record by chance.
     OfflineTooLong {
         faults: Vec<String>,
@@ -355,12 +359,15 @@ fn changes_cluster(command: &Command, world: &World) -> bool {
     }
 }
 
-/// A wait or an outage in `run` that was long enough to break a promise about reading, and did not by chance.
+/// A wait or an outage in `run` that was long enough to break the promise, and did not by chance.
 fn overrun_in(run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
     match (run.exceeded_retention(), promise) {
         (Some(setting), _) => Some(NotTestedReason::RetentionExceeded { faults: fault_names(run), setting: setting.to_owned() }),
         (None, Promise::ReadWithin(limit)) => {
             Some(NotTestedReason::OfflineTooLong { partition: run.long_outage(*limit)?.to_string(), faults: fault_names(run) })
+        }
+        (None, Promise::WriteWithin(_)) => {
+            run.has_exceeded_transaction_timeout().then(|| NotTestedReason::TransactionTooLong { faults: fault_names(run) })
         }
         (None, _) => None,
     }

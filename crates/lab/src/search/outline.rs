@@ -7,7 +7,7 @@ use super::run::SearchRun;
 use super::scope::Scope;
 use crate::kafka::broker::replica::ReplicaRole;
 use crate::kafka::metadata::MetadataImage;
-use crate::kafka::protocol::{Request, Response};
+use crate::kafka::protocol::{Api, Request, Response};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::network::{Flight, FlightBody};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
@@ -83,7 +83,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     let mut messages: Vec<_> =
         messages(scope, world).map(|(flight, api, is_response)| (flight.from, flight.to, api, is_response, flight.held)).collect();
     messages.sort_unstable();
-    (messages, writes_in_flight(world, run.injections.is_empty())).hash(&mut state);
+    (messages, writes_in_flight(run)).hash(&mut state);
     world.network.changed_links().for_each(|link| link.hash(&mut state));
     let mut faults = BTreeSet::new();
     for active in run.active_faults() {
@@ -102,21 +102,26 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     state.finish()
 }
 
-/// A message that a producer's write has to wait for.
+/// A message that a producer's write, or a consumer's commit, has to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum WriteMessage {
     Produce,
     Open,
     Accept,
+    OffsetCommit,
 }
 
-/// The produce requests that are on their way, as sender, receiver and kind. With `handshakes`, also the messages that open a producer's
-/// connection, because TCP repeats those more slowly.
-pub(super) fn writes_in_flight(world: &World, handshakes: bool) -> Vec<(NodeId, NodeId, WriteMessage)> {
+/// The produce requests that are on their way, as sender, receiver and kind. Before the first fault, also the messages that open a
+/// producer's connection, because TCP repeats those more slowly, and commits, because a stalled one holds up the consumer's heartbeats.
+pub(super) fn writes_in_flight(run: &SearchRun) -> Vec<(NodeId, NodeId, WriteMessage)> {
+    let (world, is_first) = (&run.world, run.injections.is_empty());
     let kind = |flight: &Flight<Request, Response>| match &flight.body {
         FlightBody::Request { request, .. } if matches!(**request, Request::Produce { .. }) => Some(WriteMessage::Produce),
-        FlightBody::Open if handshakes && world.producer(flight.from).is_some() => Some(WriteMessage::Open),
-        FlightBody::Accept if handshakes && world.producer(flight.to).is_some() => Some(WriteMessage::Accept),
+        FlightBody::Request { request, .. } if is_first && run.follows_readers && request.api() == Api::OffsetCommit => {
+            Some(WriteMessage::OffsetCommit)
+        }
+        FlightBody::Open if is_first && world.producer(flight.from).is_some() => Some(WriteMessage::Open),
+        FlightBody::Accept if is_first && world.producer(flight.to).is_some() => Some(WriteMessage::Accept),
         _ => None,
     };
     let mut writes: Vec<_> = world.network.flights().filter_map(|flight| Some((flight.from, flight.to, kind(flight)?))).collect();

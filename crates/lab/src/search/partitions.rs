@@ -8,7 +8,7 @@ use crate::kafka::fault::partition_matches_name;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::{MILLISECOND, NodeId};
+use crate::sim::{MILLISECOND, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::command::{Command, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
@@ -93,7 +93,7 @@ pub(super) struct Classifier<'a> {
     world: &'a World,
     faults_by_node: BTreeMap<NodeId, Vec<&'a CandidateFault>>,
     readers: BTreeMap<TopicPartition, BTreeSet<Reader>>,
-    limits: BTreeMap<&'a Rc<str>, Limits>,
+    limits: SortedMap<&'a Rc<str>, Limits>,
     /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
     deferred_words: Vec<(String, Vec<NodeId>)>,
 }

@@ -1,5 +1,6 @@
 //! Answers "What would have saved it?" by listing the settings that operators commonly change to prevent data loss. Not all of them help.
 
+use super::hash::hash;
 use super::partitions::controller_role;
 use super::partitions::user_topics;
 use super::schedule::Schedule;
@@ -75,14 +76,14 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
     });
     let more_replicas = with_more_replicas(&script, world, &harmed, settings.iter().any(|setting| setting == ACKS_ALL));
     let more_replicas = more_replicas.into_iter().chain(internal).chain(with_replicas_everywhere(&script, world));
-    let mut known = BTreeSet::from([rewrite(&script, |command| command)]);
+    let mut known = BTreeSet::from([hash(rewrite(&script, |command| command))]);
     let all = settings
         .into_iter()
         .map(|setting| with_settings(&script, setting))
         .chain(more_replicas.filter(|_| hits_server))
         .chain(quorum)
         .chain((*promise == Promise::ReadAll).then(|| with_share_groups_from_earliest(&script)));
-    all.filter(|remedy| known.insert(remedy.scenario.clone())).collect()
+    all.filter(|remedy| known.insert(hash(&remedy.scenario))).collect()
 }
 
 /// Writes out the defaults that depend on the number of brokers. Otherwise a remedy that adds brokers would silently change them. A topic

@@ -519,6 +519,18 @@ impl SearchRun {
         read.find(|partition| self.account.longest_outage(partition, self.world.now) > limit)
     }
 
+    /// Whether a transactional producer has waited for longer than its `transaction.timeout.ms`. Its coordinator checks that only every
+    /// ten seconds.
+    pub(super) fn has_exceeded_transaction_timeout(&self) -> bool {
+        let mut transactional = self.world.producers().filter(|(_, of)| of.client.config().transactional_id.is_some());
+        transactional.any(|(node, of)| {
+            let report = self.report();
+            let ack_wait =
+                report.client(&ReportedClient::Producer(*node)).and_then(|tally| Some(tally.longest_ack_wait.as_ref()?.duration()));
+            ack_wait.unwrap_or(0).max(report.findings.longest(Finding::CommitDelay)) > of.client.config().transaction_timeout
+        })
+    }
+
     /// The name of a retention setting that a reader's wait has exceeded, if its expiry would break the promise. Brokers check retention
     /// only every few minutes, so the run may have fallen between two checks.
     pub(super) fn exceeded_retention(&self) -> Option<&'static str> {

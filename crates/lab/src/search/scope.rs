@@ -61,7 +61,7 @@ impl Scope {
         let mut faults = CandidateFault::all(world, &spec.kinds, &nodes);
         let mut recoveries = CandidateFault::recoveries(world);
         let racks = world.racks().into_iter().map(|rack| format!("rack {rack}"));
-        let places: BTreeSet<String> = nodes.iter().map(|node| world.name(*node).to_string()).chain(racks).collect();
+        let places: Vec<String> = nodes.iter().map(|node| world.name(*node).to_string()).chain(racks).collect();
         let excludes = |name: &String| faults.iter().chain(&recoveries).any(|of| of.is_excluded_by(world, std::slice::from_ref(name)));
         let unmatched = spec.spared.iter().filter(|name| !places.contains(*name) && !excludes(name)).cloned().collect();
         faults.retain(|fault| !fault.is_excluded_by(world, &spec.spared));

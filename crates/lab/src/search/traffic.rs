@@ -3,7 +3,7 @@
 pub use super::partitions::user_topics;
 use super::partitions::{Classifier, PartitionClass};
 use crate::kafka::record::TopicPartition;
-use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::command::{Command, Promise, Rate, SendSpec};
 use crate::world::{ProducerNode, World};
 use serde::{Deserialize, Serialize};
@@ -48,18 +48,18 @@ impl LateWrite {
 /// Returns a steady stream for each producer of `traffic`, to the one of its destinations with this index. A stream has no transactions, and
 /// replaces one that the producer has already.
 pub(super) fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command> {
-    let mut destinations: BTreeMap<&Rc<str>, BTreeSet<_>> = BTreeMap::new();
-    for (producer, send) in traffic.iter().filter_map(send_of) {
+    let (transactional, mut destinations) = (transactional_producers(world), SortedMap::<&Rc<str>, Vec<SendSpec>>::new());
+    for (producer, send) in traffic.iter().filter_map(send_of).filter(|(producer, _)| !transactional.contains(producer)) {
         // Without a partition, the key selects it.
-        destinations.entry(producer).or_default().insert((&send.topic, send.partition, send.partition.map(own_key).or(send.key.clone())));
+        let destination = SendSpec { key: send.partition.map(own_key).or(send.key.clone()), value: None, count: None, ..send.clone() };
+        let known = destinations.entry(producer).or_default();
+        known.extend((!known.contains(&destination)).then_some(destination));
     }
-    let transactional = transactional_producers(world);
-    let stream = |(producer, destinations): (&Rc<str>, BTreeSet<(&Rc<str>, _, _)>)| {
-        let (topic, partition, key) = destinations.into_iter().nth(index)?;
-        let send = SendSpec { topic: topic.clone(), partition, key, value: None, count: None };
+    let stream = |(producer, destinations): (&Rc<str>, Vec<SendSpec>)| {
+        let send = destinations.into_iter().nth(index)?;
         Some(Command::Rate { producer: producer.clone(), rate: Rate { count: 1, per: LATE_STREAM_INTERVAL }, send })
     };
-    destinations.into_iter().filter(|(producer, _)| !transactional.contains(producer)).filter_map(stream).collect()
+    destinations.into_iter().filter_map(stream).collect()
 }
 
 /// The key of the search's records in a partition. A key that is also in another partition would put `key-order` in doubt.

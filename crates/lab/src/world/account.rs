@@ -135,12 +135,12 @@ pub struct ClientAccounting {
     outside: BTreeSet<NodeId>,
     /// The nodes that were killed, except external clients whose process has ended. The other external clients were only disconnected.
     /// Each has the time of its latest kill.
-    killed: BTreeMap<NodeId, Micros>,
+    killed: SortedMap<NodeId, Micros>,
     subscriptions: subscriptions::Subscriptions,
     /// The entries of `committing` that are for the offsets of a transaction, and not for its end.
     adding_offsets: BTreeSet<(NodeId, Rc<str>)>,
     /// The longest of each producer's commits that have ended.
-    longest_commits: BTreeMap<NodeId, Micros>,
+    longest_commits: SortedMap<NodeId, Micros>,
     /// The external clients whose request to join a group has failed.
     refused_members: BTreeSet<NodeId>,
     /// The time until which a fault delays a request.

@@ -4,15 +4,14 @@ use super::report::{ClientWait, ReportedClient};
 use super::{ClientAccounting, PartitionAccount, ReaderProgress};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Subscriptions {
     /// The group and the topics of each consumer that has not been closed. One that was killed is expected to come back.
-    consumers: BTreeMap<NodeId, (Rc<str>, Vec<Topic>)>,
+    consumers: SortedMap<NodeId, (Rc<str>, Vec<Topic>)>,
     /// The time at which each group subscribed to each topic, or `None` if it has unsubscribed since.
-    since: BTreeMap<(Rc<str>, Topic), Option<Micros>>,
+    since: SortedMap<(Rc<str>, Topic), Option<Micros>>,
 }
 
 impl Subscriptions {
