@@ -126,13 +126,14 @@ pub fn max_duration_label(lang: Lang, lasts: Micros) -> String {
     say(lang, "up to %0", "최대 %0", &[Arg::Text(&text)]).text()
 }
 
-/// Says how many cases were tried, and how many of them broke the promise.
+/// Says how many cases were tried, and how many of them broke the promise. It does not say that the others kept it, because a run can
+/// end without a verdict.
 fn outcome(lang: Lang, promised: &Promise, tried: u64, broken: u64) -> String {
     let (tried, lost) = (case_count_label(lang, tried), format_thousands(broken));
     let (en, ko) = match (promised, broken) {
-        (Promise::NothingLost, 0) => ("%0, nothing lost", "%0, 유실 없음"),
+        (Promise::NothingLost, 0) => ("%0, no loss found", "%0, 발견된 유실 없음"),
         (Promise::NothingLost, _) => ("%0, %1 with a lost record", "%0 중 %1가지에서 레코드 유실"),
-        (_, 0) => ("%0, the promise holds", "%0, 조건 충족"),
+        (_, 0) => ("%0, no violation found", "%0, 발견된 위반 없음"),
         _ => ("%0, promise broken in %1", "%0 중 %1가지에서 조건 위반"),
     };
     say(lang, en, ko, &[Arg::Text(&tried), Arg::Text(&lost)]).text()

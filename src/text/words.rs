@@ -170,6 +170,7 @@ words! {
     EveryFault "Each fault at each point in time" "장애별·시점별 결과",
     Breaks "broken" "위반",
     Holds "kept" "충족",
+    NoneFound "no violation found" "발견된 위반 없음",
     TryAcks1 "Try acks=1" "acks=1로 시험하기",
     TryAcks1Why "With acks=1, the leader acknowledges a record without waiting for its followers." "acks=1이면 리더가 팔로워를 기다리지 않고 ack를 보냅니다.",
     SearchAgain "Search again" "다시 탐색",

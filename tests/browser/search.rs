@@ -107,7 +107,7 @@ fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> TestResult {
     ensure(told.contains("Yes. A planned restart is enough.") && told.contains("t-0@"), || format!("the verdict is {told:?}"))?;
     let levels = browser.js("return [...document.querySelectorAll('[data-faults]')].map((level) => level.textContent)")?;
     let is_statement = |at: usize, end: &str| levels[at].as_str().is_some_and(|level| level.contains(end));
-    ensure(is_statement(0, "nothing lost") && is_statement(1, "with a lost record"), || format!("the levels say {levels}"))?;
+    ensure(is_statement(0, "no loss found") && is_statement(1, "with a lost record"), || format!("the levels say {levels}"))?;
 
     browser.wait_for("return document.querySelectorAll('[data-helps]').length > 1 && !all('listitem', '', one('list', 'What would have saved it?')).some((item) => !item.dataset.helps)")?;
     let helps = "return Object.fromEntries(all('listitem', '', one('list', 'What would have saved it?')).map((item) => [item.querySelector('code').textContent, item.dataset.helps]))";

@@ -165,7 +165,7 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
                 <h3>{ ui.translate(if found.is_some() { Word::FaultsThatBreak } else { Word::EveryFault }) }</h3>
                 { grid(ui, promise, report) }
                 <p class="search-key dim">
-                    <i data-outcome="broken" />{ ui.translate(Word::Breaks) }<i data-outcome="kept" />{ ui.translate(Word::Holds) }
+                    <i data-outcome="broken" />{ ui.translate(Word::Breaks) }<i data-outcome="kept" />{ ui.translate(Word::NoneFound) }
                     <i data-outcome="open" />{ ui.translate(Word::NotYetTried) }
                 </p>
             }
