@@ -443,7 +443,8 @@ fn a_remedy_is_a_configuration_that_kafka_accepts() {
 fn a_permanent_fault_lasts_until_a_removed_member_has_noticed() {
     // Why: the consumer reads its records again only once it has found its new coordinator, long after the cluster has settled.
     let scenario = "cluster brokers=4 offsets.topic.num.partitions=3 profile=3.9-zk\ntopic t replicas=1,2,3\nproducer p\n\
-        consumer c0 topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 heartbeat.interval.ms=2000\nwait 13s\n";
+        consumer c0 topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 heartbeat.interval.ms=2000\nwait 13s\n\
+        on FindCoordinator from=c0 times=200 error COORDINATOR_NOT_AVAILABLE\n";
     let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::Forever]);
     assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome(), SearchOutcome::Broken);
 }
@@ -662,7 +663,7 @@ fn a_reset_to_the_log_end_is_no_all_clear() {
     let outcome = |reset: &str, traffic: &str, promise| {
         let scenario = format!(
             "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\n\
-             topic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nconsumer c topics=t group=g auto.offset.reset={reset}\n\
+             topic t replicas=2,3,1 min.insync.replicas=2\nproducer p\nconsumer c topics=t group=g auto.offset.reset={reset}\n\
              wait 8s\nproduce p t\nwait 6s\n{traffic}"
         );
         search(SearchSpec { promise, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }).outcome()

@@ -173,3 +173,14 @@ fn a_group_wants_a_topic_from_its_subscription_until_it_unsubscribes() {
         assert_verdict(&format!("{start} · {lines}"), "read-within 20s", expected);
     }
 }
+
+#[test]
+fn an_isolated_leader_is_offline_also_without_clients() {
+    // Why: a node that was isolated together with it stood in for the clients.
+    for steps in [
+        "brokers=4 racks=a,a,b,b combined=1,2,3 · topic t replicas=1,3 · isolate 1,2",
+        "brokers=3 combined=1,2,3 · topic t replicas=1,2,3 · isolate 1",
+    ] {
+        assert_verdict(&format!("cluster {steps} · wait 60s"), "online-within 5s", (Broken, Some(Finding::Offline)));
+    }
+}

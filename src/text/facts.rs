@@ -489,7 +489,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
     };
     let who = match fact {
         Fact::IsrChanged { partition, .. } => partition.to_string(),
-        Fact::LinkCut { from, to, both_ways: true } | Fact::LinkSlowed { from, to, .. } | Fact::LinkHealed { from, to } => {
+        Fact::LinkCut { from, to, both_ways: true, .. } | Fact::LinkSlowed { from, to, .. } | Fact::LinkHealed { from, to } => {
             format!("{}{}{}", name(*from), lang.pick(" and ", ", "), name(*to))
         }
         _ => who.to_owned(),

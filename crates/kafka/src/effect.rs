@@ -73,8 +73,8 @@ pub enum Effect {
     /// End a request without a response. If `close` is true, also close the connection. A broker rejects an acks=0 request by closing the
     /// connection.
     EndWithoutResponse { ticket: Ticket, close: bool },
-    /// Close the connection to a peer; its in-flight calls fail.
-    Disconnect { to: NodeId, channel: Channel },
+    /// Give up the connection to a peer if it is not established yet; its calls fail as never sent.
+    CancelConnect { to: NodeId, channel: Channel },
     /// Set a timer on this node.
     SetTimer { at: Micros, timer: Timer },
     /// Report a fact to the observers.
@@ -126,9 +126,8 @@ impl<'a> Effects<'a> {
         self.list.push(Effect::EndWithoutResponse { ticket, close });
     }
 
-    /// Closes the connection to a peer.
-    pub(crate) fn disconnect(&mut self, to: NodeId, channel: Channel) {
-        self.list.push(Effect::Disconnect { to, channel });
+    pub(crate) fn cancel_connect(&mut self, to: NodeId, channel: Channel) {
+        self.list.push(Effect::CancelConnect { to, channel });
     }
 
     /// Sets a timer that fires at time `at`.

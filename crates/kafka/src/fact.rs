@@ -337,8 +337,9 @@ pub enum Fact {
     Paused,
     /// A process was resumed.
     Resumed,
-    /// The network link between two nodes was cut, in one direction or in both.
-    LinkCut { from: NodeId, to: NodeId, both_ways: bool },
+    /// The network link between two nodes was cut, in one direction or in both. If this `isolates` the node `from`, new clients can't
+    /// reach it either.
+    LinkCut { from: NodeId, to: NodeId, both_ways: bool, isolates: bool },
     /// The latency between two nodes changed.
     LinkSlowed { from: NodeId, to: NodeId, latency: Micros },
     /// Two nodes can reach each other again.

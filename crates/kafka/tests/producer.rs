@@ -70,7 +70,6 @@ impl ProducerHarness {
                     self.outcomes.push((record.number, SendResult::Failed { error: error.name() }))
                 }
                 Effect::Exit => self.exited = true,
-                Effect::Disconnect { to, .. } => self.calls.retain(|(_, other, _)| *other != to),
                 _ => {}
             }
         }

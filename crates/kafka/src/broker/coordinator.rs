@@ -4,7 +4,7 @@
 use super::{Broker, share};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
-use crate::group::coordinator::group_error_response;
+use crate::group::coordinator::{coordinator_error, group_error_response};
 use crate::group::effects::{AppendId, CoordinatorAppend, CoordinatorEffects};
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::Response;
@@ -27,6 +27,8 @@ pub(super) enum AppendCallback {
     Append(AppendId),
     /// Send the pending share response, if there is one.
     Share(Option<share::PendingShareResponse>),
+    /// Answer an OffsetFetch request that has waited for the appends before it.
+    OffsetFetch(Ticket, Rc<GroupRequest>),
 }
 
 /// A coordinator's append that is waiting to be committed.
@@ -35,6 +37,8 @@ pub(super) struct UncommittedAppend {
     purpose: AppendCallback,
     pub(super) partition: TopicPartition,
     required_offset: i64,
+    /// When the group coordinator stops waiting, unless it has stopped already.
+    pub(super) deadline: Option<Micros>,
 }
 
 impl Broker {
@@ -61,6 +65,24 @@ impl Broker {
         {
             return out.respond(ticket, Response::Group(Box::new(group_error_response(request, error))));
         }
+        // Stable offsets are read by a write operation without records, which completes after the earlier writes
+        // (GroupCoordinatorService.fetchOffsets).
+        if let GroupRequest::OffsetFetch { group, require_stable: true, .. } = request
+            && self.settings.groups.has_runtime()
+            && let partition = TopicPartition::new(&OFFSETS_TOPIC.into(), self.groups.partition_for(group))
+            && let Some(last) = self.coordinator_appends.iter().rfind(|append| append.partition == partition)
+        {
+            let (purpose, deadline) = (AppendCallback::OffsetFetch(ticket, Rc::new(request.clone())), self.write_deadline(now));
+            return self.await_append(purpose, &partition, last.required_offset, Some(deadline), out);
+        }
+        self.pass_to_coordinator(now, ticket, request, out);
+    }
+
+    fn write_deadline(&self, now: Micros) -> Micros {
+        now.saturating_add(self.settings.groups.commit_timeout)
+    }
+
+    fn pass_to_coordinator(&mut self, now: Micros, ticket: Ticket, request: &GroupRequest, out: &mut Effects) {
         let mut effects = CoordinatorEffects::default();
         self.groups.on_request(now, ticket, request, &self.image, out.rng, &mut effects);
         self.apply_group_effects(now, effects, out);
@@ -124,7 +146,7 @@ impl Broker {
         self.write_coordinator_batch(now, &TopicPartition::new(topic, append.partition), &batch, AppendCallback::Append(append.id), out);
     }
 
-    /// Writes a coordinator's batch with acks=all. Returns whether it was appended.
+    /// Writes a coordinator's batch, and waits until it is committed. Returns whether it was appended.
     pub(super) fn write_coordinator_batch(
         &mut self,
         now: Micros,
@@ -133,9 +155,13 @@ impl Broker {
         purpose: AppendCallback,
         out: &mut Effects,
     ) -> bool {
-        match self.append(now, partition, batch, true, None, out) {
+        let is_of_groups = &*partition.topic == OFFSETS_TOPIC && matches!(purpose, AppendCallback::Append(_));
+        // The runtime appends with acks=1 and then waits for the high watermark itself (CoordinatorPartitionWriter.append).
+        let needs_min_isr = !(is_of_groups && self.settings.groups.has_runtime());
+        match self.append(now, partition, batch, needs_min_isr, None, out) {
             Ok(appended) => {
-                self.await_append(purpose, partition, appended.last_offset + 1);
+                let deadline = is_of_groups.then(|| self.write_deadline(now));
+                self.await_append(purpose, partition, appended.last_offset + 1, deadline, out);
                 self.advance_high_watermark(now, partition, out);
                 self.complete_fetches(partition, out);
                 self.check_coordinator_appends(now, partition, out);
@@ -149,8 +175,34 @@ impl Broker {
     }
 
     /// Registers a callback that runs when the high watermark reaches `required`.
-    pub(super) fn await_append(&mut self, purpose: AppendCallback, partition: &TopicPartition, required: i64) {
-        self.coordinator_appends.push_back(UncommittedAppend { purpose, partition: partition.clone(), required_offset: required });
+    pub(super) fn await_append(
+        &mut self,
+        purpose: AppendCallback,
+        partition: &TopicPartition,
+        required: i64,
+        deadline: Option<Micros>,
+        out: &mut Effects,
+    ) {
+        self.coordinator_appends.push_back(UncommittedAppend {
+            purpose,
+            partition: partition.clone(),
+            required_offset: required,
+            deadline,
+        });
+        if let Some(deadline) = deadline {
+            self.set_request_timer(deadline, out);
+        }
+    }
+
+    /// Fails the requests whose appends have waited for `offsets.commit.timeout.ms` (CoordinatorRuntime.CoordinatorWriteEvent). The records
+    /// stay in the log, so the appends can still be committed.
+    pub(super) fn expire_coordinator_appends(&mut self, now: Micros, out: &mut Effects) {
+        while let Some(wait) = self.coordinator_appends.iter_mut().find(|wait| wait.deadline.is_some_and(|deadline| deadline <= now)) {
+            wait.deadline = None;
+            let (partition, purpose) = (wait.partition.clone(), wait.purpose.clone());
+            self.coordinator_appends.retain(|wait| wait.deadline.is_some() || !matches!(wait.purpose, AppendCallback::OffsetFetch(..)));
+            self.on_append_result(now, &partition, purpose, Err(ErrorCode::RequestTimedOut), out);
+        }
     }
 
     fn on_append_result(
@@ -164,6 +216,12 @@ impl Broker {
         let append = match purpose {
             AppendCallback::Append(append) => append,
             AppendCallback::Share(answer) => return share::respond_after_write(result, answer, out),
+            AppendCallback::OffsetFetch(ticket, request) => {
+                return match result.map_err(coordinator_error) {
+                    Ok(()) => self.pass_to_coordinator(now, ticket, &request, out),
+                    Err(error) => out.respond(ticket, Response::Group(Box::new(group_error_response(&request, error)))),
+                };
+            }
         };
         if &*partition.topic == TRANSACTION_TOPIC {
             return self.on_transaction_append_result(now, append, result, out);

@@ -252,7 +252,9 @@ impl Broker {
                     self.expire_produce(now, ticket, out);
                     self.try_complete_fetch(ticket, true, out);
                 }
-                if let Some((next, _)) = self.deadlines().min() {
+                self.expire_coordinator_appends(now, out);
+                let appends = self.coordinator_appends.iter().filter_map(|append| append.deadline);
+                if let Some(next) = self.deadlines().map(|(at, _)| at).chain(appends).min() {
                     self.set_request_timer(next, out);
                 }
             }

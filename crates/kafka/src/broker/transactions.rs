@@ -247,7 +247,7 @@ impl Broker {
                 && &*partition.topic == OFFSETS_TOPIC
             {
                 let append = self.groups.end_transaction(partition.partition, producer.id, commit);
-                self.await_append(AppendCallback::Append(append), partition, appended.last_offset + 1);
+                self.await_append(AppendCallback::Append(append), partition, appended.last_offset + 1, None, out);
             }
             statuses.push(ProducePartitionStatus::new(partition, done, true));
         }

@@ -276,18 +276,6 @@ impl ClientMetadata {
         self.record_connection_failure(now, node, why);
     }
 
-    /// Closes the connection to a node; its calls get no reply.
-    pub(crate) fn disconnect(&mut self, out: &mut Effects, node: NodeId) {
-        out.disconnect(node, Channel::Data);
-        let state = self.nodes.entry(node).or_default();
-        state.in_flight = 0;
-        state.connected = false;
-        if self.in_flight.is_some_and(|(_, to)| to == node) {
-            self.in_flight = None;
-            self.update_requested = true;
-        }
-    }
-
     /// Picks a broker for a request that any broker can handle (`NetworkClient.leastLoadedNode`). Prefers an idle connection, then a busy
     /// one, then one being established, then a closed one. Returns `None` if all brokers are in reconnect backoff.
     pub(crate) fn least_loaded_node(&self, now: Micros, rng: &mut Rng) -> Option<NodeId> {

@@ -155,7 +155,7 @@ impl Fact {
             | Fact::DiskSlowed { latency: _ }
             | Fact::Paused
             | Fact::Resumed
-            | Fact::LinkCut { from: _, to: _, both_ways: _ }
+            | Fact::LinkCut { from: _, to: _, both_ways: _, isolates: _ }
             | Fact::LinkSlowed { from: _, to: _, latency: _ }
             | Fact::LinkHealed { from: _, to: _ }
             | Fact::ConnectionLost { to: _, why: _ }

@@ -1,6 +1,7 @@
 //! The broker configurations of the group coordinator.
 
 use super::assignor::ServerAssignor;
+use crate::sim::{Micros, SECOND};
 use serde::{Deserialize, Serialize};
 
 /// The group coordinator's configuration (GroupCoordinatorConfig).
@@ -20,10 +21,19 @@ pub struct GroupConfig {
     pub consumer: Option<ConsumerGroupConfig>,
     /// `offset.metadata.max.bytes`.
     pub offset_metadata_max_bytes: usize,
+    /// `offsets.commit.timeout.ms`, which limits every write of the coordinator.
+    pub commit_timeout: Micros,
     /// `offsets.retention.minutes`.
     pub offsets_retention_minutes: i64,
     /// `offsets.retention.check.interval.ms`.
     pub offsets_retention_check_interval_ms: i64,
+}
+
+impl GroupConfig {
+    /// Whether this is the coordinator of Kafka 4 (CoordinatorRuntime), which came with the consumer protocol.
+    pub(crate) fn has_runtime(&self) -> bool {
+        self.consumer.is_some()
+    }
 }
 
 impl Default for GroupConfig {
@@ -36,6 +46,7 @@ impl Default for GroupConfig {
             max_size: i32::MAX,
             consumer: Some(ConsumerGroupConfig::default()),
             offset_metadata_max_bytes: 4096,
+            commit_timeout: 5 * SECOND,
             offsets_retention_minutes: 10_080,
             offsets_retention_check_interval_ms: 600_000,
         }

@@ -365,7 +365,9 @@ impl GroupCoordinator {
                 for (of, committed) in &offsets {
                     cx.transactions.add(partition, producer.id, &name, of, committed.clone());
                 }
-                cx.respond(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
+                if let Some(answer) = answer {
+                    cx.respond(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
+                }
             }
             AppendPurpose::EndTransaction { producer_id, commit } => {
                 let loaded = cx.transactions.take_loaded_commit(partition, producer_id);
@@ -398,8 +400,7 @@ impl GroupCoordinator {
         respond_with_error(&pending.purpose, answer, out);
         let timed_out = error == ErrorCode::RequestTimedOut;
         let PendingAppend { partition, group: name, purpose } = pending;
-        if timed_out && let AppendPurpose::Offsets { offsets, .. } = purpose {
-            let purpose = AppendPurpose::Offsets { answer: None, offsets };
+        if timed_out && let Some(purpose) = purpose.after_timeout() {
             self.pending.insert(id, PendingAppend { partition, group: name, purpose });
             return;
         }
@@ -627,7 +628,7 @@ fn commit(
         producer,
     };
     let records = committed.iter().map(record).collect();
-    cx.append(partition, id, records, AppendPurpose::PendingOffsets { answer, producer, offsets: committed });
+    cx.append(partition, id, records, AppendPurpose::PendingOffsets { answer: Some(answer), producer, offsets: committed });
 }
 
 /// Handles OffsetDelete. Offsets of topics that members subscribe to are not deleted (OffsetMetadataManager.deleteOffsets).
@@ -717,7 +718,7 @@ fn respond_with_error(purpose: &AppendPurpose, error: ErrorCode, out: &mut Coord
         AppendPurpose::Offsets { answer: Some(answer), offsets } => {
             out.answers.push((answer.ticket, answer.response(offsets.iter().map(|(of, _)| of.clone()), error)));
         }
-        AppendPurpose::PendingOffsets { answer, offsets, .. } => {
+        AppendPurpose::PendingOffsets { answer: Some(answer), offsets, .. } => {
             out.answers.push((answer.ticket, answer.response(offsets.iter().map(|(of, _)| of.clone()), error)));
         }
         AppendPurpose::ConsumerGroup { answer: Some((ticket, response)), .. } | AppendPurpose::DeletedOffsets { ticket, response, .. } => {
@@ -729,7 +730,7 @@ fn respond_with_error(purpose: &AppendPurpose, error: ErrorCode, out: &mut Coord
 }
 
 /// The error that clients see after a failed write (CoordinatorOperationExceptionHelper).
-fn coordinator_error(error: ErrorCode) -> ErrorCode {
+pub(crate) fn coordinator_error(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::UnknownTopicOrPartition
         | ErrorCode::NotEnoughReplicas

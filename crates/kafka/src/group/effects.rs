@@ -73,7 +73,7 @@ pub(super) enum AppendPurpose {
     },
     /// Stores offsets that are committed within a transaction.
     PendingOffsets {
-        answer: PendingCommitResponse,
+        answer: Option<PendingCommitResponse>,
         producer: ProducerIdAndEpoch,
         offsets: Vec<(TopicPartition, CommittedOffset)>,
     },
@@ -91,6 +91,23 @@ pub(super) enum AppendPurpose {
         response: GroupResponse,
         offsets: Vec<TopicPartition>,
     },
+}
+
+impl AppendPurpose {
+    /// What is left to do if this write is committed after its request has timed out.
+    pub(super) fn after_timeout(&self) -> Option<AppendPurpose> {
+        match self {
+            Self::Offsets { offsets, .. } => Some(Self::Offsets { answer: None, offsets: offsets.clone() }),
+            Self::DeletedOffsets { offsets, .. } => {
+                Some(Self::Offsets { answer: None, offsets: offsets.iter().map(|of| (of.clone(), None)).collect() })
+            }
+            Self::PendingOffsets { producer, offsets, .. } => {
+                Some(Self::PendingOffsets { answer: None, producer: *producer, offsets: offsets.clone() })
+            }
+            Self::Deleted(_) => Some(Self::Deleted(None)),
+            _ => None,
+        }
+    }
 }
 
 /// An offset commit request that is waiting for its write.

@@ -150,7 +150,7 @@ impl MetadataImage {
     }
 
     /// Returns a resource's own value. It is stored as it was given, and trimmed when it is read (`ConfigDef.parseType`).
-    pub(crate) fn config(&self, resource: &ConfigResource, name: &str) -> Option<&str> {
+    pub fn config(&self, resource: &ConfigResource, name: &str) -> Option<&str> {
         Some(self.configs.get(resource)?.get(name)?.trim())
     }
 

@@ -9,7 +9,7 @@ use std::rc::Rc;
 /// Hashes of a record's content. The timestamp and the headers are left out, because clients and tracing libraries change them on a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RecordDigest {
-    /// The hash of the key and the value.
+    /// The hash of the key and the value. Without a value, it equals `key`.
     pub content: u64,
     /// The hash of the key.
     pub key: u64,
@@ -25,7 +25,12 @@ impl RecordDigest {
         key.hash(&mut hasher);
         let key = hasher.finish();
         value.hash(&mut hasher);
-        RecordDigest { content: hasher.finish(), key }
+        RecordDigest { content: if value.is_some() { hasher.finish() } else { key }, key }
+    }
+
+    /// Whether the record has no value.
+    pub fn is_tombstone(self) -> bool {
+        self.content == self.key
     }
 }
 

@@ -6,9 +6,9 @@
 use crate::errors::ErrorCode;
 use crate::group;
 use crate::protocol::share::ShareRequest;
-use crate::record::Record;
 use crate::record::coordinator::CoordinatorRecord;
 use crate::record::share::{ShareKey, ShareState, StateBatch};
+use crate::record::{Record, TopicPartition};
 use crate::sim::SortedMap;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
@@ -31,6 +31,12 @@ impl ShareCoordinator {
     /// The states of a group's partitions.
     pub fn states<'a>(&'a self, group: &'a str) -> impl Iterator<Item = (&'a ShareKey, &'a ShareState)> {
         self.led_partitions.values().flatten().filter(move |(key, _)| *key.group == *group)
+    }
+
+    /// The partition of `__share_group_state` that holds a group's state for `partition`, if this broker leads it.
+    pub fn partition_with(&self, group: &str, partition: &TopicPartition) -> Option<i32> {
+        let is_it = |key: &ShareKey| *key.group == *group && key.partition == *partition;
+        self.led_partitions.iter().find(|(_, states)| states.keys().any(is_it)).map(|(index, _)| *index)
     }
 
     /// Loads a `__share_group_state` partition from its records. The last record for each key wins.

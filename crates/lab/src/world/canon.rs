@@ -269,7 +269,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         }
         Fact::Paused => f.write_str("Paused"),
         Fact::Resumed => f.write_str("Resumed"),
-        Fact::LinkCut { from, to, both_ways } => {
+        Fact::LinkCut { from, to, both_ways, .. } => {
             write!(f, "LinkCut from={} to={} bothWays={both_ways}", cluster.name(*from), cluster.name(*to))
         }
         Fact::LinkSlowed { from, to, latency } => {

@@ -188,6 +188,7 @@ impl Consumer {
         let has_lost = self.config.auto_offset_reset == OffsetReset::None
             && self.positions.values().any(|position| position.state == FetchState::AwaitReset);
         let stalls = has_lost || has_new && self.membership.as_ref().is_some_and(|m| m.consumer_protocol.is_some());
+        let waits_for_group = self.waits_for_group();
         for (partition, position) in &mut self.positions {
             if position.state == FetchState::Initializing || position.pending_call.is_some() || self.pending_revocation.contains(partition)
             {
@@ -214,6 +215,7 @@ impl Consumer {
             }
             match position.state {
                 FetchState::Initializing => {}
+                FetchState::AwaitReset | FetchState::AwaitValidation if waits_for_group => {}
                 FetchState::AwaitReset => {
                     let query = match self.config.auto_offset_reset {
                         OffsetReset::Earliest => OffsetQuery::Earliest,

@@ -197,6 +197,13 @@ impl Consumer {
         self.membership.as_ref().is_some_and(|m| !m.subscribed || (m.state == ConsumerMemberState::Stable && m.generation >= 0))
     }
 
+    /// Whether a classic member lacks its coordinator or is rebalancing. It then goes on fetching, but neither validates nor resets a
+    /// position (`ClassicKafkaConsumer.updateAssignmentMetadataIfNeeded`).
+    pub(super) fn waits_for_group(&self) -> bool {
+        let is_waiting = |m: &Membership| m.coordinator.is_none() || m.rejoin || m.state != ConsumerMemberState::Stable;
+        self.membership.as_ref().is_some_and(|m| m.subscribed && m.consumer_protocol.is_none() && is_waiting(m))
+    }
+
     /// Whether the consumer has finished leaving its group, or has no group.
     pub(super) fn has_left(&self) -> bool {
         self.membership.as_ref().is_none_or(|m| m.left)
@@ -287,9 +294,9 @@ impl Consumer {
             return None;
         }
         let m = self.membership.as_mut()?;
-        // A member that is about to rejoin commits once before joining. Its next commit waits for the new assignment
-        // (`ConsumerCoordinator.poll`).
-        if m.rejoin && m.consumer_protocol.is_none() {
+        // A member that is about to rejoin commits once before joining. Its next commit waits for the new assignment, and any commit
+        // waits for a coordinator (`ConsumerCoordinator.poll`).
+        if (m.rejoin || m.coordinator.is_none()) && m.consumer_protocol.is_none() {
             return None;
         }
         if m.commit_at > now {

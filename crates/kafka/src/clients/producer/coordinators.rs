@@ -194,14 +194,6 @@ impl Producer {
         true
     }
 
-    /// Retries the in-flight coordinator request if it was sent to `node`, whose connection was closed.
-    pub(super) fn on_coordinator_disconnected(&mut self, node: NodeId) {
-        let Some(transactions) = &mut self.transactions else { return };
-        if let Some((_, _, handler)) = transactions.in_flight.take_if(|(_, to, _)| *to == node) {
-            transactions.retry(handler);
-        }
-    }
-
     fn handle_coordinator_response(&mut self, handler: &TxnRequestHandler, response: &Response, out: &mut Effects) -> RequestOutcome {
         match (&handler.kind, response) {
             (TxnRequestKind::FindCoordinator, Response::Transaction(TransactionResponse::FindCoordinator { error, broker })) => {

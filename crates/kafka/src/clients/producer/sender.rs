@@ -3,7 +3,7 @@
 use super::accumulator::{Accumulator, BatchId};
 use super::transaction::TransactionManager;
 use super::{InFlightProduce, Producer};
-use crate::effect::{Effects, Reply};
+use crate::effect::{Channel, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
 use crate::protocol::{CallError, LeaderIdAndEpoch, ProducedPartition, Request, Response};
@@ -166,7 +166,7 @@ impl Producer {
 
     /// Cancels pending connection attempts to former leaders, so that batches can go to the new leader without waiting for the connection
     /// setup timeout.
-    pub(super) fn disconnect_from_old_leaders(&mut self, now: Micros, out: &mut Effects) {
+    pub(super) fn disconnect_from_old_leaders(&self, out: &mut Effects) {
         let metadata = &self.metadata;
         let moved = |(partition, _): &(TopicPartition, BatchId), to| metadata.leader(partition).is_some_and(|(leader, _)| leader != to);
         let nodes: BTreeSet<NodeId> = self
@@ -175,22 +175,7 @@ impl Producer {
             .filter(|call| !metadata.is_connected(call.to) && call.batches.iter().any(|batch| moved(batch, call.to)))
             .map(|call| call.to)
             .collect();
-        for node in nodes {
-            self.metadata.disconnect(out, node);
-            self.on_coordinator_disconnected(node);
-            if self.identity.request.is_some_and(|(_, to)| to == node) {
-                self.identity.request = None;
-            }
-            let ended: Vec<_> = self.calls.iter().filter(|(_, call)| call.to == node).map(|(id, _)| *id).collect();
-            for call in ended {
-                if let Some(call) = self.calls.remove(&call) {
-                    for (partition, id) in call.batches {
-                        self.accumulator.unmute(&partition);
-                        self.complete(now, id, &ProducedPartition::failed(partition, ErrorCode::NetworkException), out);
-                    }
-                }
-            }
-        }
+        nodes.into_iter().for_each(|node| out.cancel_connect(node, Channel::Data));
     }
 
     pub(super) fn on_produce_response(&mut self, now: Micros, in_flight: InFlightProduce, reply: &Reply, out: &mut Effects) {

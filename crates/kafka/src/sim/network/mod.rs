@@ -491,6 +491,15 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
+    /// Gives up a connection if the peer has not answered its handshake yet. Its calls fail as never sent.
+    pub fn cancel_connect(&mut self, now: Micros, rng: &mut Rng, from: NodeId, to: NodeId, number: u64) {
+        let Some(id) = self.by_peer.get(&(from, to, number)).copied() else { return };
+        if self.connections.get(&id).is_some_and(|c| c.state != ConnectionPhase::Open || !c.handshake_done) {
+            self.fail_calls(id, NetworkFailure::Unreachable);
+            self.close_client(now, rng, id);
+        }
+    }
+
     fn dial(&mut self, now: Micros, rng: &mut Rng, peer: ConnectionKey) -> u64 {
         self.wire.next_id += 1;
         let id = self.wire.next_id;
@@ -723,6 +732,8 @@ impl<Q, A> Network<Q, A> {
         let unsent = std::mem::take(&mut c.queued);
         let origin = self.wire.origin;
         self.deliveries.push_back((origin, NetworkDelivery::Lost { to: client, peer: server, number, why }));
+        // A client sends nothing before the response to its ApiVersions request (`NetworkClient.ready`).
+        let why = if c.handshake_done || self.wire.outside.contains(&client) { why } else { NetworkFailure::Unreachable };
         let ended = sent.into_iter().map(|call| (call, why)).chain(unsent.into_iter().map(|call| (call, NetworkFailure::Unreachable)));
         for (call, why) in ended {
             let reply =

@@ -45,6 +45,8 @@ struct Reachability {
     paused: BTreeSet<NodeId>,
     /// The links that are cut, as (from, to).
     cuts: BTreeSet<(NodeId, NodeId)>,
+    /// The nodes that `isolate` has cut off.
+    isolated: BTreeSet<NodeId>,
     /// The active controller, once it has made a decision.
     controller: Option<NodeId>,
 }
@@ -60,11 +62,13 @@ impl Reachability {
         brokers.any(|broker| self.is_reachable(*broker) && self.controller.is_some_and(|controller| !self.is_cut(*broker, controller)))
     }
 
-    /// Whether a broker responds to any client. If no client is running, the other brokers stand in for clients.
+    /// Whether a broker responds to any client. If no client is running, the other brokers stand in for clients, unless they
+    /// are isolated together with it.
     fn is_reachable(&self, broker: NodeId) -> bool {
         let first = if self.running.last() >= Some(&NodeId(FIRST_CLIENT)) { FIRST_CLIENT } else { 0 };
         let mut peers = self.running.range(NodeId(first)..).filter(|peer| **peer != broker).peekable();
-        !self.paused.contains(&broker) && (peers.peek().is_none() || !peers.all(|peer| self.is_cut(broker, *peer)))
+        let is_unresponsive = self.paused.contains(&broker) || (first == 0 && self.isolated.contains(&broker));
+        !is_unresponsive && (peers.peek().is_none() || !peers.all(|peer| self.is_cut(broker, *peer)))
     }
 }
 
@@ -101,7 +105,9 @@ impl Leaders {
         let running: BTreeSet<NodeId> = brokers.chain(world.clients.keys().copied()).filter(|node| world.is_up(*node)).collect();
         let paused = running.iter().copied().filter(|node| world.is_paused(*node)).collect();
         let cuts = world.network.changed_links().filter(|(_, link)| link.cut).map(|(ends, _)| *ends).collect();
-        let mut leaders = Leaders { reachability: Reachability { running, paused, cuts, controller: None }, ..Leaders::default() };
+        let isolated = world.brokers.keys().map(|id| NodeId(*id)).filter(|node| world.is_isolated(*node)).collect();
+        let mut leaders =
+            Leaders { reachability: Reachability { running, paused, cuts, isolated, controller: None }, ..Leaders::default() };
         leaders.known_clients.extend(world.clients.keys());
         for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name)) {
             for (index, registration) in (0..).zip(&topic.partitions) {
@@ -133,7 +139,7 @@ impl Leaders {
                 self.update_all(now);
             }
         }
-        let Reachability { running, paused, cuts, controller } = &mut self.reachability;
+        let Reachability { running, paused, cuts, isolated, controller } = &mut self.reachability;
         match fact {
             Fact::BecameLeader { partition, leader_epoch, .. } => return self.set_leader(now, partition, *leader_epoch, Some(*node)),
             Fact::LeaderElected { partition, to: NO_LEADER, leader_epoch, .. } => {
@@ -183,8 +189,14 @@ impl Leaders {
             }
             Fact::Paused => _ = paused.insert(*node),
             Fact::Resumed => _ = paused.remove(node),
-            Fact::LinkCut { from, to, both_ways } => cuts.extend([(*from, *to)].into_iter().chain(both_ways.then_some((*to, *from)))),
-            Fact::LinkHealed { from, to } => _ = cuts.remove(&(*from, *to)),
+            Fact::LinkCut { from, to, both_ways, isolates } => {
+                cuts.extend([(*from, *to)].into_iter().chain(both_ways.then_some((*to, *from))));
+                isolated.extend(isolates.then_some(*from));
+            }
+            Fact::LinkHealed { from, to } => {
+                cuts.remove(&(*from, *to));
+                isolated.remove(from);
+            }
             _ => return,
         }
         self.update_all(now);

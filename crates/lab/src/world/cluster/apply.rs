@@ -189,7 +189,7 @@ impl Cluster {
             Command::Read { consumer } => self.any_consumer(consumer).map(|_| None),
             Command::Seek { consumer, partition, offset } => {
                 let node = self.group_consumer(consumer)?;
-                self.require_unpaused(node)?;
+                self.require_responsive_consumer(node)?;
                 if *offset < 0 {
                     return Ok(Some(self.answer_later(vec!["IllegalArgumentException".into()])));
                 }
@@ -253,7 +253,7 @@ impl Cluster {
             }
             Command::Commit { client } => {
                 let node = self.group_consumer(client)?;
-                self.require_unpaused(node)?;
+                self.require_responsive_consumer(node)?;
                 self.act(node, |cluster, now, out| {
                     if let Some(c) = cluster.consumer_mut(node) {
                         c.client.commit(now, out);
@@ -264,7 +264,9 @@ impl Cluster {
             Command::Close { client } => {
                 let node = self.client(client).ok_or_else(|| self.unknown_name_refusal(client))?;
                 self.require_unpaused(node)?;
-                self.with_node(node, |node, now, out| node.stop(now, out));
+                if self.is_up(node) {
+                    self.with_node(node, |node, now, out| node.stop(now, out));
+                }
                 Ok(Some(PendingCommand::Stop { node }))
             }
             Command::Kill { node } => {
@@ -359,12 +361,9 @@ impl Cluster {
         if self.is_paused(node) { Err(self.requirement_refusal(node, Requirement::Unpaused)) } else { Ok(()) }
     }
 
-    /// Fails if the consumer is paused, or if it is a share consumer that is not running. A closed regular consumer passes this check and
-    /// ignores the command.
+    /// Fails if the consumer is paused or not running.
     fn require_responsive_consumer(&self, node: NodeId) -> Result<(), Refusal> {
-        if self.share_consumer(node).is_some() {
-            self.require_up(node)?;
-        }
+        self.require_up(node)?;
         self.require_unpaused(node)
     }
 

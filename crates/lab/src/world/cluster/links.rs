@@ -95,7 +95,7 @@ impl Cluster {
 
     fn cut_link(&mut self, from: NodeId, to: NodeId, one_way: bool) {
         self.change_link(from, to, one_way, |link| link.cut = true);
-        self.add_fact(from, Fact::LinkCut { from, to, both_ways: !one_way });
+        self.add_fact(from, Fact::LinkCut { from, to, both_ways: !one_way, isolates: self.is_isolated(from) });
     }
 
     fn heal_links(&mut self, links: Vec<(NodeId, NodeId)>) {

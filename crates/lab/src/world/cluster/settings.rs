@@ -138,6 +138,7 @@ fn groups(config: &Config, profile: Profile) -> GroupConfig {
         max_size: config.int("group.max.size"),
         consumer: profile.has_consumer_protocol().then(|| consumer_groups(config, profile)),
         offset_metadata_max_bytes: usize::try_from(config.int("offset.metadata.max.bytes")).unwrap_or(0),
+        commit_timeout: config.micros("offsets.commit.timeout.ms"),
         offsets_retention_minutes: config.long("offsets.retention.minutes"),
         offsets_retention_check_interval_ms: config.long("offsets.retention.check.interval.ms"),
     }

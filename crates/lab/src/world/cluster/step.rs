@@ -231,7 +231,7 @@ impl Cluster {
             }
             Effect::Respond { ticket, response } => self.network.respond(now, rng, ticket, response),
             Effect::EndWithoutResponse { ticket, close } => self.network.end_without_response(now, rng, ticket, close),
-            Effect::Disconnect { to, channel } => self.network.disconnect(now, rng, node, to, channel_number(channel)),
+            Effect::CancelConnect { to, channel } => self.network.cancel_connect(now, rng, node, to, channel_number(channel)),
             Effect::SetTimer { at, timer } => self.queue.push(at.max(now), Event::Timer { node, process, timer, origin }),
             Effect::Fact(fact @ Fact::ControllerActivated { epoch }) => {
                 self.add_fact(node, fact);
