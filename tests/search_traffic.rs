@@ -294,7 +294,7 @@ fn records_are_written_after_a_slow_shutdown() {
 #[test]
 fn a_fault_can_strike_while_a_commit_is_on_its_way() {
     // Why: it was tried only once the commit was replicated. A stalled commit holds up the heartbeats, and the member is removed.
-    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1\ntopic t replicas=1,2,3\nproducer p\n\
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1 offsets.commit.timeout.ms=20000\ntopic t replicas=1,2,3\nproducer p\n\
                     consumer c topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 auto.commit.interval.ms=30000\nwait 15s\n";
     let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::For(50 * SECOND)]);
     assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome(), SearchOutcome::Broken);
@@ -305,4 +305,14 @@ fn a_transaction_that_outlives_its_timeout_is_no_all_clear() {
     // Why: it fell between two checks of its coordinator. Three seconds later, the same crash aborted it.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p transactional.id=x transaction.timeout.ms=5000\nwait 7s\n";
     assert_ne!(outcome(scenario, Promise::WriteWithin(60 * SECOND), FaultKind::Kill, "brokers"), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_topic_whose_retention_a_fault_outlasts_is_written_to() {
+    // Why: twenty minutes counted as the default of seven days, so only the other topic got records.
+    let scenario = "cluster brokers=1\ntopic a replicas=1\ntopic b replicas=1 retention.ms=1200000\nproducer p\n\
+                    consumer c topics=a,b group=g auto.offset.reset=earliest\nwait 8s\n";
+    let (nodes, lasts) = (vec![NodeSelector::from("c".to_owned())], vec![FaultDuration::For(2_400 * SECOND)]);
+    let spec = SearchSpec { promise: Promise::ReadAll, nodes, lasts, ..spec(scenario, &[FaultKind::Kill], 1) };
+    assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
 }

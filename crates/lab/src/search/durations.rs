@@ -2,9 +2,14 @@
 //! the next.
 
 use super::fault::FaultDuration;
+use crate::kafka::metadata::ConfigResource;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
 
+/// A longer timeout, such as `delivery.timeout.ms=2147483647`, is meant never to expire, and no run waits for it.
+const MAX_TIMEOUT: Micros = 30 * 60 * SECOND;
+/// The timeouts that a group can set for itself.
+const GROUP_TIMEOUTS: [&str; 3] = ["consumer.session.timeout.ms", "share.session.timeout.ms", "share.record.lock.duration.ms"];
 /// The longest time by which a duration exceeds the timeout that it was chosen for.
 const MAX_MARGIN: Micros = 30 * SECOND;
 /// The longest time by which a late write follows a timeout.
@@ -13,7 +18,7 @@ const MAX_LATE_WRITE_MARGIN: Micros = 10 * SECOND;
 /// Returns the times after which a node of this cluster, or a client, gives up on another node. They are in ascending order.
 pub(super) fn timeouts(world: &World) -> Vec<Micros> {
     let mut all = idle_timeouts(world);
-    all.extend(world.producers().map(|(_, producer)| producer.client.config().delivery_timeout));
+    all.extend(delivery_timeouts(world));
     all.sort_unstable();
     all.dedup();
     all
@@ -37,8 +42,11 @@ pub(super) fn late_write_delays(world: &World) -> Vec<Micros> {
 /// The time between two records of which only the first should expire: three quarters of the longest `delivery.timeout.ms`. The first is
 /// still waiting when the second is sent, and the second leaves the cluster time to recover.
 pub(super) fn delivery_margin(world: &World) -> Micros {
-    let timeout = world.producers().map(|(_, producer)| producer.client.config().delivery_timeout).max().unwrap_or_default();
-    timeout * 3 / 4 / MILLISECOND * MILLISECOND
+    delivery_timeouts(world).max().unwrap_or_default() * 3 / 4 / MILLISECOND * MILLISECOND
+}
+
+fn delivery_timeouts(world: &World) -> impl Iterator<Item = Micros> {
+    world.producers().map(|(_, producer)| producer.client.config().delivery_timeout).filter(|timeout| *timeout <= MAX_TIMEOUT)
 }
 
 fn just_over(timeout: Micros) -> Micros {
@@ -64,6 +72,11 @@ fn idle_timeouts(world: &World) -> Vec<Micros> {
             all.extend([settings.share.group.session_timeout, settings.share.record_lock_duration]);
         }
     }
+    for group in world.clients.values().filter_map(|client| client.group()) {
+        let own = |name| world.metadata()?.config(&ConfigResource::Group(group.clone()), name)?.parse::<i32>().ok();
+        all.extend(GROUP_TIMEOUTS.into_iter().filter_map(own).map(|ms| Micros::from(ms) * MILLISECOND));
+    }
+    all.retain(|timeout| *timeout <= MAX_TIMEOUT);
     all
 }
 

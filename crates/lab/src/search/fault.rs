@@ -1,9 +1,10 @@
 //! The faults that a search injects. Each affects one node, one link or one rack.
 
 use crate::kafka::zookeeper::ZOOKEEPER;
+use crate::sim::network::NetworkLink;
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
-use crate::world::command::Command;
+use crate::world::command::{Command, Fraction};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -226,7 +227,8 @@ impl CandidateFault {
     /// Returns a step for each server that the scenario has left stopped, paused or cut off, which brings it back. A replica that is out of
     /// sync can become the leader only once it is back.
     pub(super) fn recoveries(world: &World) -> Vec<CandidateFault> {
-        let servers = Vec::from_iter(world.member_brokers().map(NodeId).chain(world.dedicated_controllers()));
+        let zookeeper = world.zookeeper.is_some().then_some(ZOOKEEPER);
+        let servers = Vec::from_iter(world.member_brokers().map(NodeId).chain(world.dedicated_controllers()).chain(zookeeper));
         let of_node = |node: &NodeId| {
             let states = [
                 (FaultKind::Stop, !world.is_up(*node)),
@@ -290,9 +292,11 @@ impl CandidateFault {
     fn of_link(world: &World, kind: FaultKind, a: NodeId, b: NodeId) -> CandidateFault {
         let (from, to) = (world.node_name(a), world.node_name(b));
         let (begin, end) = if kind == FaultKind::Slow {
-            let usual = world.network.default_link(a, b);
-            let slow = |latency, jitter| Command::Slow { from: from.clone(), to: to.clone(), latency, jitter, loss: None };
-            (slow(40 * MILLISECOND, 0), slow(usual.latency, usual.jitter))
+            // The scenario may have slowed the link already.
+            let NetworkLink { latency, jitter, loss: (part, of), .. } = world.network.link(a, b);
+            let loss = (part > 0).then_some(Fraction { part, of });
+            let slow = |latency, jitter| Command::Slow { from: from.clone(), to: to.clone(), latency, jitter, loss };
+            (slow(latency.saturating_mul(2).max(40 * MILLISECOND), 0), slow(latency, jitter))
         } else {
             let heal = Command::Heal { between: Some((from.clone(), to.clone())) };
             (Command::Cut { from, to, one_way: kind == FaultKind::CutOneWay }, heal)

@@ -8,13 +8,13 @@ use crate::kafka::fault::partition_matches_name;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::{MILLISECOND, NodeId, SortedMap};
+use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::command::{Command, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// No run of a search reaches a limit of this many milliseconds, bytes or records.
+/// No run of a search reaches a limit of this many bytes or records, or lasts this many milliseconds longer than its faults.
 const UNREACHED_LIMIT: i64 = 1_000_000;
 
 /// `flush.messages`, `flush.ms`, `retention.ms` and `retention.bytes` of a topic, if a run can reach them.
@@ -51,6 +51,8 @@ struct Reader {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PartitionClass {
     is_offline: bool,
+    /// Whether an open transaction holds up `read_committed` consumers.
+    is_blocked: bool,
     in_sync: usize,
     min_in_sync: i32,
     /// The size of the ISR below which the controller keeps an ELR. It depends on the topic's partition 0.
@@ -94,13 +96,16 @@ pub(super) struct Classifier<'a> {
     faults_by_node: BTreeMap<NodeId, Vec<&'a CandidateFault>>,
     readers: BTreeMap<TopicPartition, BTreeSet<Reader>>,
     limits: SortedMap<&'a Rc<str>, Limits>,
+    /// No record gets this old, in milliseconds.
+    unreached_age: i64,
     /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
     deferred_words: Vec<(String, Vec<NodeId>)>,
 }
 
 impl<'a> Classifier<'a> {
-    /// If `with_readers` is false, it does not matter who reads a partition.
-    pub(super) fn new(world: &'a World, faults: &'a [CandidateFault], with_readers: bool) -> Classifier<'a> {
+    /// If `with_readers` is false, it does not matter who reads a partition. The faults of one run last for at most `duration` in all.
+    pub(super) fn new(world: &'a World, faults: &'a [CandidateFault], with_readers: bool, duration: Micros) -> Classifier<'a> {
+        let unreached_age = (world.now - EPOCH).saturating_add(duration) / MILLISECOND + UNREACHED_LIMIT;
         let mut faults_by_node: BTreeMap<NodeId, Vec<&CandidateFault>> = BTreeMap::new();
         for fault in faults {
             fault.nodes.iter().for_each(|node| faults_by_node.entry(*node).or_default().push(fault));
@@ -143,11 +148,17 @@ impl<'a> Classifier<'a> {
         };
         let limits = |topic| {
             let of = world.brokers.values().next()?.read_log_config(topic);
-            let values = [of.flush.messages, of.flush_interval / MILLISECOND, of.retention_ms().unwrap_or(-1), of.retention_bytes()];
-            Some((topic, values.map(|value| (0..UNREACHED_LIMIT).contains(&value).then_some(value))))
+            let values = [
+                (of.flush.messages, UNREACHED_LIMIT),
+                (of.flush_interval / MILLISECOND, unreached_age),
+                (of.retention_ms().unwrap_or(-1), unreached_age),
+                (of.retention_bytes(), UNREACHED_LIMIT),
+            ];
+            Some((topic, values.map(|(value, unreached)| (0..unreached).contains(&value).then_some(value))))
         };
         Classifier {
             limits: user_topics(world).filter_map(limits).collect(),
+            unreached_age,
             world,
             faults_by_node,
             readers,
@@ -180,10 +191,12 @@ impl<'a> Classifier<'a> {
             let number = word.strip_prefix("partition=").is_some_and(|number| number.parse() == Ok(partition.partition));
             (name || number, nodes.iter().filter_map(|node| state.replicas.iter().position(|id| *id == node.0)).collect())
         };
+        let leader = self.world.brokers.get(&state.leader).and_then(|broker| broker.replicas.get(partition));
         let min_in_sync = self.world.min_insync_replicas(&partition.topic);
         let configs = image.configs.get(&ConfigResource::Topic(partition.topic.clone())).into_iter().flatten();
         Some(PartitionClass {
             is_offline: state.leader == NO_LEADER,
+            is_blocked: leader.is_some_and(|replica| replica.last_stable_offset() < replica.high_watermark),
             in_sync: state.isr.len(),
             min_in_sync,
             elr_threshold: replicas_of(self.world, &TopicPartition::new(&partition.topic, 0)).len().min(min_in_sync as usize),
@@ -194,7 +207,10 @@ impl<'a> Classifier<'a> {
                 .collect(),
             conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
             mentions: self.deferred_words.iter().map(mention).collect(),
-            configs: configs.filter(|(name, value)| can_matter(name, value)).map(|(name, value)| (name.clone(), value.clone())).collect(),
+            configs: configs
+                .filter(|(name, value)| self.can_matter(name, value))
+                .map(|(name, value)| (name.clone(), value.clone()))
+                .collect(),
             limits: self.limits.get(&partition.topic).copied().unwrap_or_default(),
             faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
@@ -208,6 +224,13 @@ impl<'a> Classifier<'a> {
         let replicas = replicas_of(self.world, partition);
         let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, "__transaction_state", id, replicas));
         Some(PartitionClass { transaction_coordinator, ..self.class_of(partition)? })
+    }
+
+    /// Whether a topic configuration can change the result of a search. The class has the minimum ISR already.
+    fn can_matter(&self, name: &str, value: &str) -> bool {
+        let unreached = if name.ends_with(".ms") { self.unreached_age } else { UNREACHED_LIMIT };
+        let is_unreached = value.parse().is_ok_and(|number| !(0..unreached).contains(&number));
+        !is_unreached && name != "min.insync.replicas" && config::lookup(Scope::Topic, name).is_some_and(|key| key.simulated)
     }
 
     fn condition(&self, partition: &TopicPartition, id: i32, replicas: &[i32]) -> u64 {
@@ -255,12 +278,6 @@ impl<'a> Classifier<'a> {
     }
 }
 
-/// Whether a topic configuration can change the result of a search. The class has the minimum ISR already.
-fn can_matter(name: &str, value: &str) -> bool {
-    let is_unreached = value.parse().is_ok_and(|number| !(0..UNREACHED_LIMIT).contains(&number));
-    !is_unreached && name != "min.insync.replicas" && config::lookup(Scope::Topic, name).is_some_and(|key| key.simulated)
-}
-
 /// Whether the controller in a node's process is the active one, or `None` if the process has no controller.
 pub(super) fn controller_role(world: &World, node: NodeId) -> Option<bool> {
     let is_zookeeper_controller = world.brokers.get(&node.0).is_some_and(|broker| broker.is_zk_controller());
@@ -289,9 +306,14 @@ pub fn user_topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
 }
 
 /// The partitions of the internal topics that hold the state of the clients' transactions and, if `with_groups` is set, of their groups.
-pub(super) fn coordinator_partitions(world: &World, with_groups: bool) -> Vec<TopicPartition> {
+/// A share group's state is included only for `partitions`.
+pub(super) fn coordinator_partitions(world: &World, partitions: &BTreeSet<TopicPartition>, with_groups: bool) -> Vec<TopicPartition> {
     let transactions = world.producers().filter_map(|(_, producer)| producer.client.config().transactional_id.as_ref());
     let groups = world.clients.values().filter_map(|client| client.group()).filter(|_| with_groups);
     let keys = transactions.map(|id| ("__transaction_state", id)).chain(groups.map(|group| ("__consumer_offsets", group)));
-    keys.filter_map(|(topic, key)| world.coordinator_partition(topic, key)).collect()
+    let shares = world.share_consumers().filter(|_| with_groups).flat_map(|(_, share)| partitions.iter().map(|of| (&share.group, of)));
+    let states =
+        shares.filter_map(|(group, of)| world.brokers.values().find_map(|broker| broker.share.coordinator.partition_with(group, of)));
+    let states = states.map(|index| TopicPartition::new(&"__share_group_state".into(), index));
+    keys.filter_map(|(topic, key)| world.coordinator_partition(topic, key)).chain(states).collect()
 }

@@ -361,9 +361,21 @@ fn apply_settings(command: Command, settings: &str) -> Command {
         let changed = Change::setting(setting).apply_to(&command).ok().flatten();
         changed.filter(|changed| min_isr(changed) >= min_isr(&command)).unwrap_or(command)
     };
-    let changed = Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(command.clone()), apply));
+    let changed = Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(with_new_ids(command.clone(), settings)), apply));
     // Share consumers, and those of the consumer protocol, refuse some settings that the others need.
     if matches!(command, Command::Consumer { .. } | Command::Share { .. }) && changed.config_error().is_some() { command } else { changed }
+}
+
+/// If `settings` add brokers to a cluster that lists its ids, gives them the next ids.
+fn with_new_ids(mut command: Command, settings: &str) -> Command {
+    if let Command::Cluster(cluster) = &mut command
+        && let Some(last) = cluster.ids.iter().copied().max()
+        && let Some(count) = settings.split(' ').find_map(|setting| setting.strip_prefix("brokers=")?.parse().ok())
+    {
+        cluster.ids.extend(last + 1..=last + count - cluster.brokers);
+        cluster.brokers = count;
+    }
+    command
 }
 
 /// Applies `change` to a command, or to the one that it defers.

@@ -13,6 +13,7 @@ use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::protocol::Request;
 use crate::kafka::record::{RecordId, TopicPartition};
+use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, Finding, ReportedClient};
@@ -172,6 +173,12 @@ impl SearchRun {
         (self.account, self.checked_before) = (earlier, checked);
     }
 
+    /// Lets the run wait for all consumers that have a position at the end of `trial`, also for those that are only starting now.
+    pub(super) fn await_consumers_of(&mut self, trial: &SearchRun) {
+        let idle = &mut self.initial_trouble.idle_consumers;
+        *idle = Trouble::count(&trial.world, self.follows_readers).idle_consumers.min(*idle);
+    }
+
     /// A copy of the run that counts only what happens from now on.
     pub(super) fn with_new_account(&self) -> SearchRun {
         SearchRun { account: ClientAccounting::begin(&self.world), checked_before: 0, ..self.clone() }
@@ -180,6 +187,9 @@ impl SearchRun {
     /// Applies the `meanwhile` commands. If one is refused, returns its index and the reason.
     pub(super) fn apply_traffic(&mut self, meanwhile: &[Command]) -> Result<(), (usize, Refusal)> {
         self.traffic = meanwhile.into();
+        if meanwhile.iter().any(Command::is_fault) {
+            self.initial_settling_time = Some(durations::settling_time(&self.world));
+        }
         meanwhile.iter().enumerate().try_for_each(|(index, command)| self.apply(command).map_err(|refusal| (index, refusal)))
     }
 
@@ -579,6 +589,8 @@ pub(super) fn causes_election_race(world: &World, wiped: impl Iterator<Item = No
 fn is_at_rest(world: &World) -> bool {
     let mut servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
     world.degradation() == 0
+        && world.deferred_lines().all(traffic::is_repeatable)
+        && (world.zookeeper.is_none() || world.is_running(ZOOKEEPER.0))
         && world.network.changed_links().next().is_none()
         && world.reassigning_partitions().next().is_none()
         && servers.all(|node| !world.is_paused(node))

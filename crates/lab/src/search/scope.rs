@@ -63,11 +63,13 @@ impl Scope {
         let racks = world.racks().into_iter().map(|rack| format!("rack {rack}"));
         let places: Vec<String> = nodes.iter().map(|node| world.name(*node).to_string()).chain(racks).collect();
         let excludes = |name: &String| faults.iter().chain(&recoveries).any(|of| of.is_excluded_by(world, std::slice::from_ref(name)));
-        let unmatched = spec.spared.iter().filter(|name| !places.contains(*name) && !excludes(name)).cloned().collect();
+        let mut unmatched: Vec<String> = spec.spared.iter().filter(|name| !places.contains(*name) && !excludes(name)).cloned().collect();
         faults.retain(|fault| !fault.is_excluded_by(world, &spec.spared));
         recoveries.retain(|step| !step.is_excluded_by(world, &spec.spared));
 
-        let classifier = Classifier::new(world, &faults, follows_readers);
+        let given = spec.lasts.iter().filter_map(|lasts| lasts.finite()).chain(spec.promise.time_limit());
+        let longest = given.chain(durations::timeouts(world)).max().unwrap_or_default();
+        let classifier = Classifier::new(world, &faults, follows_readers, longest.saturating_mul(spec.faults as Micros));
         let mut unwritten = BTreeSet::new();
         // More records would change an answer, and would be outputs without an input.
         let allows_repetition = !matches!(spec.promise, Promise::Answer { .. } | Promise::EffectOnce);
@@ -78,6 +80,11 @@ impl Scope {
         }
         // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.
         let (trial, has_untried_changes) = run_trial(&base, &mut spec.meanwhile, is_default && allows_repetition)?;
+        // A waiting line of the scenario may stop a server later.
+        for step in CandidateFault::recoveries(&trial.world) {
+            unmatched.retain(|name| !step.is_excluded_by(world, std::slice::from_ref(name)));
+            recoveries.extend(Some(step).filter(|step| !recoveries.contains(step) && !step.is_excluded_by(world, &spec.spared)));
+        }
         let mut with_traffic = start(base.clone(), &spec.meanwhile)?;
         let partitions = followed_partitions(&classifier, &trial, &spec.meanwhile);
         let mut brokers = brokers_of(&trial.world, &partitions);
@@ -129,6 +136,7 @@ impl Scope {
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
         let (promise, durations, faults) = (spec.promise.clone(), spec.lasts.clone(), faults.into_iter().map(Rc::new).collect());
         base.min_fault_age = with_traffic.min_fault_age;
+        [&mut base, &mut with_traffic].into_iter().for_each(|run| run.await_consumers_of(&trial));
         Ok(Scope {
             allows_repetition,
             promise,
@@ -230,6 +238,6 @@ fn followed_partitions(classifier: &Classifier, trial: &SearchRun, meanwhile: &[
     let all = user_topics(world).flat_map(|topic| world.partitions(topic));
     let at_risk = all.filter(|partition| trial.follows_readers || world.ledger.acknowledged_count(partition) > 0);
     classifier.add_missing_classes(&mut chosen, at_risk.chain(sent));
-    chosen.extend(coordinator_partitions(world, trial.follows_readers));
+    chosen.extend(coordinator_partitions(world, &chosen, trial.follows_readers));
     chosen
 }

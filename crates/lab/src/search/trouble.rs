@@ -15,7 +15,7 @@ pub(super) struct Trouble {
     unregistered_brokers: usize,
     held_messages: usize,
     /// A restarted consumer has no position until it rejoins its group, and may then read records again.
-    idle_consumers: usize,
+    pub(super) idle_consumers: usize,
     /// A consumer that its coordinator has removed keeps its positions until it notices.
     pub(super) removed_members: usize,
     blocked_producers: usize,
