@@ -45,6 +45,7 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
         &missing,
     );
     add(tally.skipped > 0, true, "%0 record|s never read", "레코드 %0개를 끝내 읽지 않음", &[Arg::Text(&tally.skipped)]);
+    add(tally.unstarted > 0, true, "has not begun to read, although there are records", "레코드가 있는데도 읽기를 시작하지 못함", &[]);
     if let Some(wait) = significant_wait(tally.longest_ack_wait.as_ref()) {
         let (lasts, at) = (format_duration_us(lang, wait.duration()), partition_suffix(wait));
         let args = [Arg::Text(&lasts), Arg::Text(&at)];

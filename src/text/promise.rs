@@ -172,6 +172,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%3|이 트랜잭션이나 그 오프셋의 커밋을 %2 동안 기다렸습니다.",
         ),
         Finding::Offline => ("Clients could not reach a leader of %1 for %2.", "%2 동안 클라이언트가 %1의 리더에 접근할 수 없었습니다."),
+        Finding::UnreplicatedRead => (
+            "The run ended while the leader of %1 was down or cut off, and some replica lacks %0 record|s that a consumer has read. Let it run until that is over.",
+            "%1의 리더가 멈추거나 단절된 채로 실행이 끝났고, 컨슈머가 읽은 레코드 %0개가 일부 복제본에 없습니다. 장애가 끝날 때까지 실행해 보세요.",
+        ),
         Finding::Unreplicated => (
             "The run ended while the leader of %1 was down or cut off, and some replica lacks %0 acknowledged record|s. Let it run until that is over.",
             "%1의 리더가 멈추거나 단절된 채로 실행이 끝났고, ack를 받은 레코드 %0개가 일부 복제본에 없습니다. 장애가 끝날 때까지 실행해 보세요.",

@@ -172,6 +172,78 @@ def a_copy_in_an_open_transaction_is_no_duplicate_yet():
     writer.commit_transaction()
 
 
+@case("key-order", "NOT TESTED")
+def a_second_tombstone_is_no_retry_of_the_first():
+    writer = producer()
+    write(writer, "a", None)
+    command("on Produce orders error NOT_ENOUGH_REPLICAS")
+    command("slow 1 p latency=100ms")
+    writer.produce("orders", key="k", value="b")
+    writer.poll(0.03)
+    write(writer, None)
+
+
+@case("read-all", "BROKEN")
+def a_group_that_has_read_one_tombstone_can_skip_the_next():
+    writer, reader = producer(), consumer(topic=None)
+    write(writer, "a", None, "b")
+    reader.subscribe(["orders"])
+    read(reader, 3)
+    command("stop 3")
+    write(writer, None, "c")
+    reader.seek(TopicPartition("orders", 0, 4))
+    read(reader, 1)
+
+
+@case("write-within 2s", "NOT TESTED")
+def a_backlog_in_the_client_is_a_wait():
+    writer = producer(max_in_flight=1, batch_num_messages=10)
+    write(writer, "first")
+    command("slow 1 p latency=250ms")
+    write(writer, *map(str, range(70)))
+
+
+@case("read-once", "kept")
+def another_program_can_use_the_client_id_of_a_member_that_has_left():
+    write(producer(), "a", "b")
+    member = consumer()
+    read(member, 2)
+    member.commit(asynchronous=False)
+    member.close()
+    checker = consumer(topic=None, group_id="check")
+    checker.assign([TopicPartition("orders", 0, 0)])
+    assert len(read(checker, 2)) == 2
+
+
+@case("effect-once", "NOT TESTED")
+def the_unchanged_offset_of_an_idle_partition_proves_no_repetition():
+    source, reader = producer("source"), consumer(topic=None)
+    reader.subscribe(["orders", "other"])
+    command("topic out replicas=1,2,3")
+    for instance in ("first", "second"):
+        writer = producer(instance, transactional_id=instance)
+        for topic in ("orders", "other"):
+            write(source, instance, topic=topic)
+            read(reader, 1)
+            writer.begin_transaction()
+            writer.produce("out", value="shipped")
+            writer.send_offsets_to_transaction(reader.position(reader.assignment()), reader.consumer_group_metadata())
+            writer.commit_transaction()
+
+
+@case("read-within 20s", "NOT TESTED")
+def a_record_in_a_new_partition_waits_only_until_the_test_ends():
+    write(producer(), "a")
+    reader = consumer()
+    read(reader, 1)
+    command("partitions orders 2")
+    writer = producer("late")
+    writer.produce("orders", value="b", partition=1)
+    writer.flush(30)
+    read(reader, 1, seconds=2)
+    reader.close()
+
+
 def check(name):
     _, promise, outcome = CASES[name]
     with tempfile.TemporaryDirectory() as folder:

@@ -120,6 +120,8 @@ pub struct ClientAccounting {
     starting: SortedMap<NodeId, Micros>,
     /// The groups without members. Only the offsets of such a group can be reset.
     empty_groups: BTreeSet<Rc<str>>,
+    /// The groups whose last member has left voluntarily, and that have had no assignment since.
+    departed_groups: BTreeSet<Rc<str>>,
     /// The time at which each producer first asked for a commit that has not been confirmed.
     committing: SortedMap<(NodeId, Rc<str>), Micros>,
     /// The time of the latest ack in the open transaction of each external producer.
@@ -389,10 +391,8 @@ impl ClientAccounting {
             Fact::MemberJoined { group, .. } => _ = self.empty_groups.remove(group),
             Fact::ResetRequested { group, offsets } => self.on_reset_requested(group, offsets),
             Fact::OffsetsCommitted { group, offsets, producer_id } => self.on_committed(at, group, offsets, producer_id.is_some()),
-            Fact::SharePositionLoaded { group, partition, offset: next }
-            | Fact::ShareRecordsDelivered { group, partition, end: next, .. } => {
-                self.on_share_position(at, group, partition, *next);
-            }
+            Fact::SharePositionLoaded { group, partition, offset } => self.on_share_position(at, group, partition, *offset, true),
+            Fact::ShareRecordsDelivered { group, partition, end, .. } => self.on_share_position(at, group, partition, *end, false),
             Fact::PartitionsAssigned { group, partitions, .. } => self.on_assigned(at, node, group, partitions),
             Fact::ReadsForGroup { group, partitions } => self.on_reads_for_group(at, node, group, partitions),
             Fact::PartitionsRevoked { partitions, .. } => self.release(at, node, |partition| partitions.contains(partition)),

@@ -79,7 +79,7 @@ impl PartitionAudit {
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
         ranges.iter().for_each(|range| self.read.add(*range));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
-            self.reads_without_group.entry(node).or_default().add(ranges, when);
+            self.reads_without_group.entry(node).or_default().add(ranges, when, &self.appended);
         }
         if *isolation == Isolation::LastStable {
             ranges.iter().for_each(|range| self.committed_reads.add(*range));
@@ -390,7 +390,9 @@ impl Audit {
                 for (index, of) in before.partitions.iter().filter(|(index, _)| *index < partitions) {
                     let running = of.groups.iter().filter(|(_, progress)| !progress.is_empty && !progress.members.is_empty());
                     let groups = running.map(|(group, progress)| (group.clone(), progress.for_new_topic())).collect();
-                    self.topics.entry(topic.clone()).or_default().partitions.entry(*index).or_default().groups = groups;
+                    let others = of.reads_without_group.keys().map(|node| (*node, UngroupedReads::for_new_topic())).collect();
+                    let new = self.topics.entry(topic.clone()).or_default().partitions.entry(*index).or_default();
+                    (new.groups, new.reads_without_group) = (groups, others);
                 }
             }
             Fact::TopicDeleted { topic } => {

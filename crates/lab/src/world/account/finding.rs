@@ -59,6 +59,8 @@ pub enum Finding {
     // ---- doubts
     /// Acknowledged records are missing on some replica of a partition whose leader is missing or cut off at the end.
     Unreplicated,
+    /// The same for records that a consumer has read.
+    UnreplicatedRead,
     /// Replicas hold different records with the same offset and leader epoch.
     DivergedReplicas,
     /// The leader of a deleted topic acknowledged records, and a new topic with the same name has records at their offsets.

@@ -3,6 +3,7 @@
 use crate::sim::Micros;
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::overwrite::Overwrite;
+use crate::world::record_set::RecordSet;
 use std::collections::VecDeque;
 
 /// How many stored batches, and how many lost batches, are kept per partition.
@@ -73,6 +74,16 @@ impl History {
     /// Like `stored_at`, but returns the next known batch if the offset is too old or holds no record.
     pub(super) fn stored_by(&self, offset: i64) -> Option<FactAt> {
         self.log.get(self.log.partition_point(|batch| batch.last < offset)).map(|batch| batch.stored)
+    }
+
+    /// Returns `offset`, unless the next stored record is one of `excluded`. Then returns the first later one that is not, if there is any.
+    pub(super) fn first_outside(&self, offset: i64, excluded: &RecordSet) -> Option<i64> {
+        let is_excluded = |batch: &BatchHistory| excluded.has(OffsetAndEpoch { epoch: batch.epoch, offset: batch.last });
+        let mut batches = self.log.range(self.log.partition_point(|batch| batch.last < offset)..);
+        if !batches.next().is_some_and(is_excluded) {
+            return Some(offset);
+        }
+        batches.find(|batch| !is_excluded(batch)).map(|batch| batch.first)
     }
 
     /// The first offset that was stored after the time `at`, and the fact that stored it.

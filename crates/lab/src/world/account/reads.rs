@@ -1,7 +1,7 @@
 //! Measures how long records wait for their readers, and which records a group reads twice.
 
 use super::finding::{Finding, WorstCase};
-use super::history::FactAt;
+use super::history::{FactAt, History};
 use super::report::{ClientWait, ReportedClient, Reread};
 use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
@@ -31,6 +31,8 @@ pub(super) struct KeyedRecord {
 pub(super) struct ReaderProgress {
     /// The time at which this reader started reading the partition.
     pub(super) since: Micros,
+    /// The value of `since` before an operator first reset the group.
+    since_before_reset: Option<Micros>,
     /// Whether the group left after reading everything, so that new records count as unread only if it comes back.
     pub(super) is_done: bool,
     /// Whether an external owner has got an assignment without this partition. If no other member takes it, the group has unsubscribed.
@@ -88,6 +90,14 @@ impl ReaderProgress {
         repeated
     }
 
+    /// The first of these records that the reader has passed over although it was stored for it, and when it was stored.
+    fn first_recovered(&self, ranges: &[OffsetRange], history: &History) -> Option<(i64, FactAt)> {
+        let read: RecordSet = ranges.iter().map(|range| OffsetRange { epoch: 0, ..*range }).collect();
+        let (first_own, _) = history.first_stored_after(self.since_before_reset.unwrap_or(self.since))?;
+        let offset = read.intersection(&self.gaps).within(first_own..i64::MAX).lowest()?.offset;
+        Some((offset, history.stored_at(offset)?))
+    }
+
     /// The offsets that have been read.
     fn read_offsets(&self) -> RecordSet {
         RecordSet::from_iter([OffsetRange { epoch: 0, from: 0, to: self.read_to }]).without(&self.gaps)
@@ -115,12 +125,15 @@ impl ClientAccounting {
             }
         };
         let group = if let [only] = groups { Some(only) } else { groups.iter().rev().min_by_key(fits) };
+        // Another program can use the client id of a group's last member after it has left.
+        let group = group.filter(|group| !self.outside.contains(&consumer) || !self.departed_groups.contains(*group));
         let group = group.or(self.offset_groups.get(&consumer));
         [Some(ReportedClient::Consumer(consumer)), group.cloned().map(ReportedClient::Group)].into_iter().flatten()
     }
 
     /// Handles the last member leaving a group voluntarily. The group is done with each partition that it has fully read.
     pub(super) fn on_group_left(&mut self, group: &Rc<str>) {
+        self.departed_groups.insert(group.clone());
         // An external consumer with `assign` is recognized again at its next commit.
         self.audit.on_group_left(group, |node| self.offset_groups.get(node) == Some(group) && !self.outside.contains(node));
         let client = ReportedClient::Group(group.clone());
@@ -224,10 +237,13 @@ impl ClientAccounting {
         self.partitions.get_mut(partition)?.readers.get_mut(&ReportedClient::Group(group.clone()))
     }
 
-    /// Moves the position of a share group, which its partition's leader keeps.
-    pub(super) fn on_share_position(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, next: i64) {
+    /// Moves the position of a share group, which its partition's leader keeps. `is_start` if the leader has just loaded it.
+    pub(super) fn on_share_position(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, next: i64, is_start: bool) {
         if !self.shared.contains(group) {
             self.shared.push(group.clone());
+        }
+        if is_start {
+            self.check_first_position(at, &ReportedClient::Group(group.clone()), partition, next);
         }
         if let Some(reader) = self.group_reader(group, partition) {
             reader.next = reader.next.max(Some(next));
@@ -252,6 +268,7 @@ impl ClientAccounting {
             let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && is_memberless && !is_transactional;
             reader.committed = reader.committed.max(*offset);
             if is_reset && *offset < reader.read_to {
+                reader.since_before_reset.get_or_insert(reader.since);
                 (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
                 reader.records = reader.records.within(0..*offset);
                 // The records that it has never read have waited until now.
@@ -276,9 +293,10 @@ impl ClientAccounting {
     /// Lets the records of new partitions wait for the groups that are reading the topic.
     pub(super) fn on_partitions_added(&mut self, at: Micros, topic: &Topic, indexes: Range<i32>) {
         let readers = self.partitions.get(&TopicPartition::new(topic, 0)).into_iter().flat_map(|of| &of.readers);
-        let groups = readers.filter(|(client, reader)| matches!(client, ReportedClient::Group(_)) && !reader.is_done);
+        let groups = readers.filter(|(client, _)| matches!(client, ReportedClient::Group(_)));
         let new = |of: &ReaderProgress| ReaderProgress {
             next: Some(0),
+            is_done: of.is_done,
             unsubscribed_at_offset: of.unsubscribed_at_offset.map(|_| 0),
             ..ReaderProgress::new(at)
         };
@@ -375,6 +393,11 @@ impl ClientAccounting {
                     self.tallies.findings.add_wait(Finding::ReadDelay, case);
                 }
             }
+            if let Some((offset, stored)) = reader.first_recovered(ranges, &of.history).filter(|_| is_primary) {
+                let (partition, client) = (partition.clone(), Some(client.clone()));
+                let case = WorstCase { partition, offset, client, from: stored.at, to: at, fact: Some(fact) };
+                self.tallies.findings.add_wait(Finding::ReadDelay, case);
+            }
             // The delivery count does not show every redelivery, because a new leader starts it from the persisted state (KIP-932).
             if is_shared {
                 let count = read.len() - new.len();
@@ -460,18 +483,17 @@ impl ClientAccounting {
         // An external consumer without a group chooses when to read a partition, so its wait begins anew.
         let starts_anew = reset && self.is_unassigned_external(&ReportedClient::Consumer(node));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
-        let late_start = readers.iter().find_map(|client| self.late_start(at, client, partition, to)).filter(|_| reset);
-        self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
-        let of = self.partitions.entry(partition.clone()).or_default();
         for client in readers {
-            let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
-            // With `auto.offset.reset=latest`, a late first position passes over records that were written for a running group.
-            let is_first = matches!(client, ReportedClient::Group(_)) && reader.next.is_none();
-            let passed = of.history.first_stored_after(reader.since).filter(|_| is_first);
-            if let Some((offset, stored)) = passed.filter(|(offset, _)| reset && *offset < to) {
-                let case = WorstCase { partition: partition.clone(), offset, client: Some(client), from: stored.at, to: at, fact: None };
-                self.tallies.findings.add_wait(Finding::ReadDelay, case);
+            self.partitions
+                .entry(partition.clone())
+                .or_default()
+                .readers
+                .entry(client.clone())
+                .or_insert_with(|| ReaderProgress::new(started_at));
+            if reset && is_independent(&self.groups, &client) && !self.is_unassigned_external(&client) {
+                self.check_first_position(at, &client, partition, to);
             }
+            let Some(reader) = self.partitions.get_mut(partition).and_then(|of| of.readers.get_mut(&client)) else { continue };
             reader.is_resuming = if reset { to < reader.committed } else { reader.is_resuming };
             if starts_anew && reader.was_caught_up {
                 (reader.since, reader.waits_since) = (at, None);
@@ -480,6 +502,19 @@ impl ClientAccounting {
         }
         self.claim(node, partition);
         self.update_reader_waits(at, partition);
+    }
+
+    /// With `auto.offset.reset=latest`, a late first position at `to` passes over records that were written for a running reader.
+    fn check_first_position(&mut self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) {
+        let Some(of) = self.partitions.get(partition) else { return };
+        let Some(reader) = of.readers.get(client).filter(|reader| reader.next.is_none()) else { return };
+        if let Some((offset, stored)) = of.history.first_stored_after(reader.since).filter(|(offset, _)| *offset < to) {
+            let case =
+                WorstCase { partition: partition.clone(), offset, client: Some(client.clone()), from: stored.at, to: at, fact: None };
+            self.tallies.findings.add_wait(Finding::ReadDelay, case);
+        }
+        let late_start = self.late_start(at, client, partition, to);
+        self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
     }
 
     /// The first record that a group passes over with a first position at `to`, if it was written for the running group: long ago, or
@@ -496,6 +531,7 @@ impl ClientAccounting {
 
     pub(super) fn on_assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
         self.join(node, Some(group));
+        self.departed_groups.remove(group);
         let is_shared = self.shared.contains(group);
         let started_at = if partitions.is_empty() { at } else { self.starting.remove(&node).unwrap_or(at) };
         let client = ReportedClient::Group(group.clone());

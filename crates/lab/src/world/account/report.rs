@@ -101,6 +101,8 @@ pub struct ClientStats {
     pub lost: u64,
     /// Records that a group passed without reading them.
     pub skipped: u64,
+    /// The partitions with records that a group or a consumer has not begun to read.
+    pub unstarted: u64,
     /// Records that were stored a second time.
     pub stored_twice: u64,
     pub read_twice: u64,

@@ -46,6 +46,7 @@ impl ClientAccounting {
         self.add_ongoing_ack_waits(world, now, &mut tallies);
         self.add_ongoing_read_waits(world, now, &mut tallies);
         for (client, partition) in self.unstarted_consumers(world) {
+            tallies.clients.entry(client.clone()).or_default().unstarted += 1;
             let case = WorstCase { client: Some(client), ..WorstCase::of_record(&partition, -1, None, now) };
             tallies.findings.add(Finding::NeverStarted, 1, Some(case));
         }
@@ -78,7 +79,9 @@ impl ClientAccounting {
         let cut_off = self.partitions.keys().filter(|of| !offline.contains(of)).filter_map(|of| Some((of, cut_leader(of)?)));
         let cut_off = cut_off.map(|(partition, from)| (partition, if is_about_to_be_deposed(world, partition) { 0 } else { from }));
         for (partition, from) in offline.iter().map(|partition| (partition, 0)).chain(cut_off) {
-            let at_risk = world.ledger.unreplicated(world, partition).within(from..i64::MAX);
+            let [at_risk, read] = world.ledger.unreplicated(world, partition).map(|records| records.within(from..i64::MAX));
+            let case = read.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
+            tallies.findings.add(Finding::UnreplicatedRead, read.len(), case);
             let is_in_flight = |offset| {
                 self.partitions.get(partition).and_then(|of| of.history.stored_at(offset)).is_some_and(|stored| now - stored.at < SECOND)
             };
@@ -147,6 +150,11 @@ impl ClientAccounting {
         has_ended.then_some(self.last_disconnect_at)
     }
 
+    fn has_external_member(&self, client: &ReportedClient) -> bool {
+        let ReportedClient::Group(group) = client else { return false };
+        self.groups.iter().any(|(node, groups)| self.outside.contains(node) && groups.contains(group))
+    }
+
     fn add_ongoing_read_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
         let ended_at = self.application_end(world);
         let existing = self.partitions.iter().map(|(partition, of)| (partition, of, now));
@@ -154,7 +162,7 @@ impl ClientAccounting {
             for (client, reader) in &of.readers {
                 let has_stopped = |node| !self.is_member(node) && world.outside_client(node).is_some_and(|of| of.has_finished(partition));
                 // A simulated consumer is expected to come back.
-                let is_external = reader.owner.is_some_and(|owner| self.outside.contains(&owner));
+                let is_external = reader.owner.map_or_else(|| self.has_external_member(client), |owner| self.outside.contains(&owner));
                 let has_finished = || match client {
                     ReportedClient::Consumer(node) => has_stopped(*node),
                     ReportedClient::Group(group) => {
@@ -190,7 +198,10 @@ impl ClientAccounting {
                     true => waits_since.zip(of.history.first_stored_after(reader.since)).map(|(since, (at, new))| (at, since.max(new.at))),
                     false => waits_since.map(|since| (offset, since)),
                 };
-                let Some((offset, since)) = wait else { continue };
+                let Some((waiting, since)) = wait else { continue };
+                // A record whose transaction has not committed may never have to be read.
+                let Some(offset) = of.history.first_outside(waiting, &world.ledger.uncommitted(partition)) else { continue };
+                let since = of.history.stored_by(offset).filter(|_| offset != waiting).map_or(since, |stored| since.max(stored.at));
                 let now = ended_at.unwrap_or(now).min(now).max(since);
                 tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());
                 if let Some(stored) = of.history.stored_by(offset).filter(|_| is_independent) {

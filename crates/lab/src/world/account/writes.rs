@@ -11,6 +11,7 @@ use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
+use std::collections::VecDeque;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -36,6 +37,8 @@ pub(super) struct ExternalWrites {
     /// The earliest time at which the application may have handed the oldest waiting record to the client.
     pub(super) created_at: Option<Micros>,
     pub(super) acknowledged_at: Micros,
+    /// For each batch without a response, its timestamp, or else the time at which it was sent.
+    pub(super) timestamps: VecDeque<Micros>,
 }
 
 impl ClientAccounting {
@@ -75,9 +78,10 @@ impl ClientAccounting {
                 writes.open += 1;
                 // A batch that was created after the connection broke has waited for a new one. An earlier timestamp may be an event time.
                 let since = writes.cut_off_at.take().filter(|cut_off_at| *cut_off_at <= at - age).map_or(at, |_| at - age);
+                // A timestamp from before the run is an event time. Without a reliable one, any fault may have held the record back.
+                let timestamp = Some(at - age).filter(|timestamp| *timestamp >= self.since.max(EPOCH));
+                writes.timestamps.push_back(timestamp.unwrap_or(at));
                 if writes.waits_since.is_none() {
-                    // A timestamp from before the run is an event time. Without a reliable one, any fault may have held the record back.
-                    let timestamp = Some(at - age).filter(|timestamp| *timestamp >= self.since.max(EPOCH));
                     let first_fault = self.faults.first().map(|fault| fault.at).filter(|_| *may_be_older || timestamp.is_none());
                     // Each ack ends the time without one.
                     writes.created_at = timestamp.into_iter().chain(first_fault).min().map(|from| from.max(writes.acknowledged_at));
@@ -89,7 +93,8 @@ impl ClientAccounting {
                 writes.open = writes.open.saturating_sub(1);
                 let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
                 writes.acknowledged_at = at;
-                if let Some(created_at) = writes.created_at.take() {
+                // A batch can also have waited in the client while others were acknowledged.
+                if let Some(created_at) = writes.created_at.take().into_iter().chain(writes.timestamps.pop_front()).min() {
                     self.tallies.add_producer_wait(Finding::HeldBack, node, created_at..at, Some(when.fact));
                 }
                 if let Some(id) = transaction {
@@ -100,6 +105,7 @@ impl ClientAccounting {
             Fact::RequestFailed { request: Api::Produce, partition: Some(partition), error } => {
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 writes.open = writes.open.saturating_sub(1);
+                writes.timestamps.pop_front();
                 let since = writes.waits_since.unwrap_or(at);
                 // After a retriable error the client retries the batch, so its wait continues.
                 if writes.open == 0 && error.is_some_and(|error| !error.is_retriable()) {

@@ -36,17 +36,26 @@ pub(super) struct UngroupedReads {
     pub(super) position: Option<i64>,
     /// The records that the consumer has passed by moving its position forward.
     pub(super) passed: RecordSet,
+    /// Whether the consumer has read a deleted topic with the same name. It is then expected to read the new one from its beginning.
+    has_read_former_topic: bool,
 }
 
 impl UngroupedReads {
-    pub(super) fn add(&mut self, ranges: &Rc<[OffsetRange]>, when: FactAt) {
+    pub(super) fn for_new_topic() -> UngroupedReads {
+        UngroupedReads { has_read_former_topic: true, ..UngroupedReads::default() }
+    }
+
+    pub(super) fn add(&mut self, ranges: &Rc<[OffsetRange]>, when: FactAt, appended: &RecordSet) {
+        if let Some(first) = ranges.first().filter(|_| self.position.is_none()) {
+            self.on_position(first.from, appended);
+        }
         ranges.iter().for_each(|range| self.records.add(*range));
         self.fetches.push((ranges.clone(), when));
         self.position = ranges.last().map(|last| last.to).or(self.position);
     }
 
     pub(super) fn on_position(&mut self, offset: i64, appended: &RecordSet) {
-        let from = self.position.replace(offset).unwrap_or(offset);
+        let from = self.position.replace(offset).unwrap_or(if self.has_read_former_topic { 0 } else { offset });
         self.passed.add_all(&appended.within(from..offset));
     }
 
@@ -158,7 +167,8 @@ impl GroupProgress {
         if self.start.is_some() && offset > self.position {
             self.jumps.push((self.position..offset, when));
         }
-        self.start.get_or_insert(offset);
+        // A first position that is out of range is replaced before anything is read.
+        self.start = Some(self.start.map_or(offset, |start| if self.read.is_empty() { start.min(offset) } else { start }));
         self.position = offset;
     }
 

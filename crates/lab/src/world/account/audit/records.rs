@@ -124,8 +124,10 @@ impl Records {
         let waited = known.acknowledged_at.unwrap_or(send.when.at) - known.latest.when.at;
         // The cluster can't see whether a client has read an ack. Sarama has sent a retried batch again after its ack.
         let has_reason = last_trouble > known.first.when.fact || (known.latest.wants_ack && waited >= SLOW_ACK_DURATION);
-        known.is_ambiguous |= !has_reason;
-        self.has_equal_records |= !has_reason;
+        // An application can give its values a unique part, but all tombstones of a key are equal.
+        let may_be_new = !has_reason || (digest.is_tombstone() && known.acknowledged_at.is_some());
+        known.is_ambiguous |= may_be_new;
+        self.has_equal_records |= may_be_new;
         // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order.
         if known.acknowledged_at.take().is_some() || !known.latest.wants_ack {
             self.sends += 1;

@@ -25,7 +25,7 @@ impl<'a> Pipelines<'a> {
         let has_effect = |commit: &TransactionalCommit| self.outputs.is_empty() || first_outputs.contains_key(&commit.when.fact);
         let mut suspects = Vec::new();
         for input in self.inputs {
-            find_overlapping_commits(input, &duplicating, has_effect, findings);
+            find_overlapping_commits(input, &duplicating, &advancing, has_effect, findings);
             // Output that was committed without offsets may come from input that the group then read again.
             let mut other_output = without_offsets.iter().filter(|batch| !self.is_source(input.group, batch));
             let is_read_again = other_output.any(|batch| input.progress.rewinds.last() > Some(&batch.appended.fact));
@@ -124,10 +124,12 @@ fn is_output_of(inputs: &[&Input], batch: &TransactionalBatch) -> bool {
     inputs.iter().any(|input| input.producers.contains(&batch.producer_id))
 }
 
-/// Finds the commits that cover input which an earlier commit had covered. `duplicating` holds the producers with equal outputs.
+/// Finds the commits that cover input which an earlier commit had covered. `duplicating` holds the producers with equal outputs, and
+/// `advancing` the fact numbers of the commits that move the offset of any partition forward.
 fn find_overlapping_commits(
     input: &Input,
     duplicating: &BTreeSet<i64>,
+    advancing: &BTreeSet<u64>,
     has_effect: impl Fn(&TransactionalCommit) -> bool,
     findings: &mut Findings,
 ) {
@@ -157,7 +159,8 @@ fn find_overlapping_commits(
             input.report(findings, finding, reread, commit);
         } else if commit.follows_other_producer && duplicating.contains(&commit.producer_id) {
             // With new input, the outputs may be equal by nature.
-            input.report(findings, if after == before { Finding::EffectTwice } else { Finding::UncertainEffect }, reread, commit);
+            let finding = if advancing.contains(&commit.when.fact) { Finding::UncertainEffect } else { Finding::EffectTwice };
+            input.report(findings, finding, reread, commit);
         }
     }
 }

@@ -1,0 +1,88 @@
+//! Tests that the scope of a search follows from everything that the scenario has set up: its waiting lines, timeouts and coordinators.
+
+use crate::search_verdicts::{remedies, remedy, search, spec};
+use kafka_playground::search::evidence::SearchOutcome::Broken;
+use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
+use kafka_playground::search::report::SearchSpec;
+use kafka_playground::sim::SECOND;
+use kafka_playground::world::command::{Command, Promise};
+
+const CLUSTER: &str = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\n";
+
+/// A search with one fault of one node, which lasts for this many seconds.
+fn of_node(scenario: &str, promise: Promise, kind: FaultKind, node: &str, seconds: i64) -> SearchSpec {
+    let (nodes, lasts) = (vec![NodeSelector::from(node.to_owned())], vec![FaultDuration::For(seconds * SECOND)]);
+    SearchSpec { promise, nodes, lasts, ..spec(scenario, &[kind], 1) }
+}
+
+#[test]
+fn a_fault_in_a_waiting_line_takes_its_full_effect() {
+    // Why: the run ended before the leader was fenced, so the loss was missed, or a harmless fault got the blame.
+    let scenario = format!("{CLUSTER}producer p acks=1\nwait 2s\nafter 1s cut 1 3001\n");
+    let report = search(of_node(&scenario, Promise::NothingLost, FaultKind::Pause, "3", 1));
+    assert_eq!((report.outcome(), report.levels.len()), (Broken, 1));
+}
+
+#[test]
+fn a_broker_that_a_waiting_line_stops_can_return() {
+    // Why: only the brokers that were down at the end of the scenario could.
+    let scenario = "cluster brokers=2\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p\nwait 2s\nafter 1s stop 2\n";
+    assert_eq!(search(SearchSpec { faults: 2, ..of_node(scenario, Promise::NothingLost, FaultKind::Kill, "1", 15) }).outcome(), Broken);
+}
+
+#[test]
+fn a_fault_outlasts_the_session_timeout_of_a_group() {
+    // Why: only the brokers' default was outlasted.
+    let scenario = format!(
+        "{CLUSTER}config group=g consumer.session.timeout.ms=60000\nproducer p delivery.timeout.ms=35000\n\
+         consumer c topics=t group=g group.protocol=consumer auto.offset.reset=earliest\nwait 8s\n"
+    );
+    assert_eq!(
+        search(SearchSpec { lasts: Vec::new(), ..of_node(&scenario, Promise::ReadOnce, FaultKind::Isolate, "c", 1) }).outcome(),
+        Broken
+    );
+}
+
+#[test]
+fn no_fault_outlasts_a_timeout_that_is_meant_never_to_expire() {
+    // Why: one run of 25 days never finished.
+    let scenario = format!("{CLUSTER}producer p delivery.timeout.ms=2147483647\n");
+    let report = search(spec(&scenario, &[FaultKind::Kill], 0));
+    assert!(report.question.lasts.iter().all(|lasts| lasts.finite() < Some(100 * SECOND)), "{:?}", report.question.lasts);
+}
+
+#[test]
+fn the_share_coordinator_of_a_large_cluster_can_fail() {
+    // Why: it counted as one of the brokers that no examined partition depends on.
+    let scenario = "cluster brokers=15 share.coordinator.state.topic.replication.factor=1 share.coordinator.state.topic.min.isr=1\n\
+                    topic orders replicas=1,2,3\nproducer p\nconfig group=s share.auto.offset.reset=earliest\nshare s topics=orders group=s\nwait 15s\n";
+    let spec = of_node(scenario, Promise::ReadWithin(60 * SECOND), FaultKind::Kill, "11", 100);
+    assert_eq!(search(spec).outcome(), Broken);
+}
+
+#[test]
+fn a_run_waits_for_a_consumer_that_the_scenario_has_just_started() {
+    // Why: it had no position when the search began, so it was not expected to have one after its crash either.
+    let scenario = format!(
+        "{CLUSTER}producer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\nproduce p t value=a\nwait 6s\nclose c\nstart c\n"
+    );
+    let meanwhile = vec![Command::parse("produce p t").expect("a command")];
+    assert_eq!(search(SearchSpec { meanwhile, ..of_node(&scenario, Promise::ReadOnce, FaultKind::Kill, "c", 1) }).outcome(), Broken);
+}
+
+#[test]
+fn a_partition_with_an_open_transaction_is_written_to() {
+    // Why: it counted as equal to the other one, whose consumer is not held up.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3/1,2,3\nproducer p\nproducer x transactional.id=x\n\
+                    consumer c topics=t group=g auto.offset.reset=earliest isolation.level=read_committed\n\
+                    produce p t partition=1 value=a\nproduce p t partition=0 value=b\nwait 12s\nbegin x\nproduce x t partition=1 value=c\nkill x\nwait 1s\n";
+    assert_eq!(search(of_node(scenario, Promise::ReadWithin(30 * SECOND), FaultKind::Pause, "3", 1)).outcome(), Broken);
+}
+
+#[test]
+fn a_remedy_can_add_brokers_to_a_cluster_that_lists_its_ids() {
+    // Why: the number of brokers stayed as it was, so the topic could not be created, and the remedy seemed to do harm.
+    let scenario = "cluster brokers=1 ids=7\nproducer p\nproduce p t value=a\nwait 2s\n";
+    let all = remedies(&search(of_node(scenario, Promise::NothingLost, FaultKind::LoseDisk, "brokers", 1)));
+    assert_eq!(remedy(&all, "default.replication.factor=3 brokers=3").helps(), Some(true));
+}

@@ -1,0 +1,76 @@
+//! Tests the verdicts on readers that start late, go back, or are killed.
+
+use crate::verdicts::assert_verdict;
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, NotTested};
+
+const CLUSTER: &str = "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p";
+
+#[test]
+fn a_late_first_position_counts_for_every_kind_of_reader() {
+    // Why: only consumer groups were checked. The others never got these records, and were said to have read each within milliseconds.
+    for reader in ["share c topics=t group=g", "consumer c assign=t-0", "consumer c topics=t group=g"] {
+        let scenario =
+            format!("{CLUSTER} · {reader} · isolate c · produce p t value=a · wait 100s · heal · wait 30s · produce p t value=b · wait 2s");
+        assert_verdict(&scenario, "read-within 20s", (Broken, Some(Finding::ReadDelay)));
+    }
+}
+
+#[test]
+fn a_record_that_is_skipped_and_recovered_is_late() {
+    // Why: only records beyond the furthest read were timed.
+    let skipped = "consumer c topics=t group=g enable.auto.commit=false · wait 5s · produce p t value=a · wait 1s · close c \
+        · produce p t value=b · start c · wait 5s · produce p t value=c · wait 100s";
+    for recovery in ["seek c t-0 1", "close c · reset g t-0@1 · start c"] {
+        assert_verdict(&format!("{CLUSTER} · {skipped} · {recovery} · wait 5s"), "read-within 20s", (Broken, Some(Finding::ReadDelay)));
+    }
+}
+
+#[test]
+fn a_first_position_that_is_out_of_range_excuses_no_skip() {
+    // Why: the group was expected to read only from offset 100 on.
+    let steps = "reset g t-0@100 · consumer c topics=t group=g auto.offset.reset=earliest · wait 5s · produce p t value=a · wait 1s \
+        · close c · produce p t value=b count=5 · delete-records t-0 4 · start c · wait 10s";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-all", (Broken, Some(Finding::Skipped)));
+}
+
+#[test]
+fn a_consumer_without_a_group_can_skip_the_start_of_a_recreated_topic() {
+    // Why: it went on at its old position, which counted as its first.
+    let steps = "consumer c assign=t-0 auto.offset.reset=earliest · produce p t value=a count=3 · wait 1s · freeze c · delete t \
+        · topic t replicas=1,2,3 · produce p t value=b count=5 · thaw c · wait 100s";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (Broken, Some(Finding::SkippedWithoutGroup)));
+}
+
+#[test]
+fn a_record_that_was_read_without_an_ack_can_still_be_lost() {
+    // Why: the run ended before the unclean election, and only acknowledged records raised a doubt.
+    let scenario = "cluster brokers=2 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p acks=0 \
+        · consumer c assign=t-0 · wait 2s · stop 2 · produce p t value=a · wait 2s · kill 1 · start 2";
+    assert_verdict(scenario, "nothing-read-lost", (NotTested, Some(Finding::UnreplicatedRead)));
+}
+
+#[test]
+fn a_record_of_an_open_transaction_is_not_late_yet() {
+    // Why: it broke the promise, although the same run kept it once the transaction was aborted.
+    let open = "consumer c topics=t group=g isolation.level=read_committed · wait 5s · produce p t value=a \
+        · producer x transactional.id=x · begin x · produce x t value=b · kill x";
+    assert_verdict(&format!("{CLUSTER} · {open} · wait 40s"), "read-within 30s", (NotTested, Some(Finding::PendingReads)));
+    assert_verdict(&format!("{CLUSTER} · {open} · produce p t value=c · wait 40s"), "read-within 30s", (Broken, Some(Finding::ReadDelay)));
+}
+
+#[test]
+fn a_partition_that_is_added_after_the_group_has_left_is_unread() {
+    // Why: the group had no progress there, so nothing waited for it.
+    let steps = "consumer c topics=t group=g · wait 5s · produce p t value=a · wait 1s · close c · partitions t 2 \
+        · produce p t partition=1 value=b · wait 100s";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (NotTested, Some(Finding::PendingReads)));
+}
+
+#[test]
+fn a_killed_consumer_does_not_commit() {
+    // Why: it did, which hid the repeated read after its crash.
+    let steps = "consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false · wait 5s · produce p t value=a \
+        · wait 1s · after 500ms commit c · kill c · wait 1s · start c · wait 60s";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-once", (Broken, Some(Finding::ReadTwice)));
+}
