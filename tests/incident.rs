@@ -495,3 +495,12 @@ fn a_deleted_topic_has_no_problems() {
     ]);
     assert!(report.contains("1 partition was under") && !report.contains("one copy"), "{report}");
 }
+
+#[test]
+fn a_log_with_unread_records_is_never_called_free_of_problems() {
+    // Why: an older dump tool drops the fields that show a lost disk, and only the last line of the report hinted at that.
+    assert!(report_of_topic(&[]).contains("Nothing went wrong"));
+    let report = report_of_topic(&[(60, r#"payload: {"type":"FUTURE_RECORD","version":0,"data":{}}"#)]);
+    assert!(report.starts_with("# Incident report\n\nSome records of the log are missing or could not be read."), "{report}");
+    assert!(!report.contains("Nothing went wrong"), "{report}");
+}

@@ -785,11 +785,11 @@ const MAX_MARKDOWN_EVENTS: usize = 500;
 pub fn markdown_report(lang: Lang, incident: &Incident, report: &IncidentReport) -> String {
     let mut text = format!("# {}\n\n", lang.pick("Incident report", "장애 보고서"));
     let sections = report_sections(lang, incident, report);
-    if let Some((from, to)) = incident_period(&sections) {
-        text += &format!("{}\n", format_period(lang, from, to));
-    } else {
-        text += &format!("{}\n{}\n", no_problems_note(lang), format_period(lang, incident.times.0, incident.times.1));
+    if let Some(note) = opening_note(lang, incident, &sections) {
+        text += &format!("{note}\n");
     }
+    let (from, to) = incident_period(&sections).unwrap_or(incident.times);
+    text += &format!("{}\n", format_period(lang, from, to));
     for section in sections.iter().filter(|section| !section.lines.is_empty()) {
         text += &format!("\n## {}\n\n", section_heading(lang, section));
         for line in &section.lines {
@@ -840,6 +840,13 @@ pub fn incident_period(sections: &[IncidentSection]) -> Option<(i64, i64)> {
     Some((from, lines().map(|line| line.span.map_or(line.time, |(_, to)| to)).max()?))
 }
 
-pub fn no_problems_note(lang: Lang) -> &'static str {
-    lang.pick("Nothing went wrong in this period.", "이 기간에는 장애가 없었습니다.")
+/// The sentence that precedes the sections: that the log is incomplete, or else that there are no problems, if either is so.
+pub fn opening_note(lang: Lang, incident: &Incident, sections: &[IncidentSection]) -> Option<&'static str> {
+    if incident.has_unread_records() {
+        return Some(lang.pick(
+            "Some records of the log are missing or could not be read. More may have gone wrong, and more may be lost, than this report shows.",
+            "로그의 일부 레코드가 없거나 읽을 수 없습니다. 이 보고서에 나온 것보다 장애와 유실이 더 많았을 수 있습니다.",
+        ));
+    }
+    incident_period(sections).is_none().then(|| lang.pick("Nothing went wrong in this period.", "이 기간에는 장애가 없었습니다."))
 }

@@ -312,3 +312,17 @@ fn an_invalid_promise_is_rejected() -> TestResult {
     let told = verdict(&browser, "found")?;
     ensure(told.contains("네, 잃을 수 있습니다. 계획된 재시작"), || format!("the verdict is {told:?}"))
 }
+
+#[test]
+fn a_result_is_marked_once_the_cluster_has_changed() -> TestResult {
+    // Why: "No loss found" stayed on the page after the producer had been switched to acks=1.
+    let (browser, _site) = open_paused()?;
+    start_small_cluster(&browser, "min.insync.replicas=2", "all")?;
+    open_form(&browser)?;
+    browser.click("one('input', '1 fault')?.closest('label')")?;
+    browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
+    verdict(&browser, "none")?;
+    ensure(browser.js("return !one('button', 'Search again')")? == json!(true), || "a new result is outdated".into())?;
+    browser.js("playground.apply('producer other acks=1')")?;
+    browser.wait_for("return !!one('button', 'Search again')").map(|_| ())
+}

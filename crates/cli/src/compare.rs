@@ -10,7 +10,6 @@ use kafka_playground::lab::twin::Twin;
 use kafka_playground::scene::place::ViewState;
 use kafka_playground::text::report::describe_note;
 use kafka_playground::text::{Lang, twin};
-use kafka_playground::world::account::Note;
 use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
 use std::path::Path;
@@ -82,10 +81,7 @@ fn print(a: &Lab, b: &Lab, comparison: &Comparison, out: &mut impl Write) -> io:
     for line in twin::comparison_lines(Lang::En, [a, b], comparison, MAX_EXTRA_DIFFERENCES) {
         writeln!(out, "{}", line.trim_end())?;
     }
-    let unsimulated = |lab: &Lab| lab.review().report.notes.into_iter().find(|note| matches!(note, Note::NotSimulated(_)));
-    let mut notes = Vec::from_iter([a, b].into_iter().filter_map(unsimulated));
-    notes.dedup();
-    notes.iter().try_for_each(|note| writeln!(out, "{}", describe_note(Lang::En, note).text()))?;
+    comparison.unsimulated.iter().try_for_each(|note| writeln!(out, "{}", describe_note(Lang::En, note).text()))?;
     let [one, other] = &comparison.metrics;
     Ok(if comparison.differences.is_empty() && one.is_similar_to(other) { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
 }

@@ -55,8 +55,7 @@ struct ReportProps {
 #[function_component]
 fn Report(ReportProps { ui, analysis: SharedAnalysis(analysis), line, is_neutral }: &ReportProps) -> Html {
     let sections = analysis.sections(ui.lang);
-    let extent = text::incident_period(&sections);
-    let (from, to) = extent.unwrap_or(analysis.incident.times);
+    let (from, to) = text::incident_period(&sections).unwrap_or(analysis.incident.times);
     let onchange = ui.filter_callback(|event: Event| is_checked(&event).map(|is_on| Act::Incident(IncidentAct::Anonymize(is_on))));
     html! {
         <section class="panel incident-report roam" onkeydown={move_focus_by_arrow_key}>
@@ -66,8 +65,8 @@ fn Report(ReportProps { ui, analysis: SharedAnalysis(analysis), line, is_neutral
                 { ui.icon_button("x", Word::AnotherLog, Act::Incident(IncidentAct::Leave)) }
             </header>
             <p class="incident-report-when"><span class="num">{ text::format_period(ui.lang, from, to) }</span><label><input type="checkbox" checked={*is_neutral} {onchange} />{ ui.translate(Word::NeutralNames) }</label></p>
-            if extent.is_none() {
-                <p>{ text::no_problems_note(ui.lang) }</p>
+            if let Some(note) = text::opening_note(ui.lang, &analysis.incident, &sections) {
+                <p>{ note }</p>
             }
             { for sections.iter().enumerate().filter(|(_, section)| !section.lines.is_empty()).map(|(at, section)| section_view(ui, *line, at, section, (from, to))) }
             <details>

@@ -147,6 +147,11 @@ pub struct Incident {
 }
 
 impl Incident {
+    /// Whether records of the period are missing or could not be decoded.
+    pub fn has_unread_records(&self) -> bool {
+        self.unknown > 0 || !self.missing.is_empty()
+    }
+
     /// Returns the number of metadata changes up to and including the record at `offset`.
     pub fn change_count_at_offset(&self, offset: i64) -> usize {
         self.moments.partition_point(|moment| moment.offset <= offset)

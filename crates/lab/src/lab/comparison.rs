@@ -8,7 +8,7 @@ use super::why::is_informative;
 use crate::kafka::fact::{Fact, FactKind, FactSubject};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SECOND};
-use crate::world::account::{ClientAccounting, ClientImpactReport, Finding};
+use crate::world::account::{ClientAccounting, ClientImpactReport, Finding, Note};
 use crate::world::trace::{TraceCause, TraceEntry};
 use crate::world::{Cluster, FIRST_CLIENT, World, canon};
 use records::RecordIndex;
@@ -152,6 +152,8 @@ pub struct Comparison {
     pub differences: Vec<RunDifference>,
     /// Whether the change is too recent for its effects to be reported as differences. The other run may still produce the same facts.
     pub is_change_recent: bool,
+    /// The configurations of either run that the simulation ignores. They could make a difference on a real cluster.
+    pub unsimulated: Option<Note>,
 }
 
 /// The error for two recordings that have no topic in common. Holds the topics of each.
@@ -179,7 +181,9 @@ impl Comparison {
                 entry.at > runs[side].until - GRACE_DURATION && matches!(entry.origin, Origin::Command(id) if changed[side].contains(&id))
             })
         };
+        let unsimulated: BTreeSet<_> = runs.iter().flat_map(|run| run.account.unsimulated_configs()).collect();
         Comparison {
+            unsimulated: (!unsimulated.is_empty()).then(|| Note::NotSimulated(unsimulated.into_iter().collect())),
             is_change_recent: is_recent(0) || is_recent(1),
             metrics: runs.map(|run| run.metrics),
             differences: differences(runs, changed),

@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 #[function_component]
 pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> Html {
-    let ComparisonView { change, stop_reason, outcomes, first, loss_cause, count, passed_count, next_difference_at } = &**view;
+    let ComparisonView { change, stop_reason, outcomes, unsimulated, first, loss_cause, count, passed_count, next_difference_at } = &**view;
     // Focus the panel, because the row that the user clicked no longer exists.
     let place = use_node_ref();
     let panel = place.clone();
@@ -24,6 +24,9 @@ pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> 
                     <thead><tr><td /><th scope="col">{ "A" }</th><th scope="col">{ "B" }</th></tr></thead>
                     <tbody>{ for compared_stats(ui.lang, [a, b]).into_iter().map(figure) }</tbody>
                 </table>
+                if let Some(note) = unsimulated {
+                    <p>{ rich_with_tooltips(note) }</p>
+                }
                 if let Some(first) = first {
                     { difference(ui, Word::FirstDifference, first) }
                     if let Some(loss_cause) = loss_cause {

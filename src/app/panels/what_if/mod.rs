@@ -31,6 +31,8 @@ pub(crate) struct WhatIfState {
     /// The rows of the previous table, shown until they are recomputed.
     previous_rows: Vec<WhatIfRow>,
     cluster_state: ReplicationState,
+    /// How many commands had been applied at the last refresh. A new one may have changed a setting.
+    applied_count: usize,
     /// The expanded row, which the scene also illustrates.
     selected: Option<usize>,
     has_pairs: bool,
@@ -117,8 +119,8 @@ impl WhatIfState {
     fn read(&mut self, lang: Lang, player: &Player, cluster: &ClusterView) -> Option<(WhatIfOverlay, Option<(Rich, Rich)>)> {
         let standing: ReplicationState =
             (cluster.brokers.iter().map(|b| b.state).collect(), cluster.partitions().map(|p| (p.leader, p.isr.clone())).collect());
-        if self.cluster_state != standing {
-            self.cluster_state = standing;
+        if self.cluster_state != standing || self.applied_count != player.lab.applied_count() {
+            (self.cluster_state, self.applied_count) = (standing, player.lab.applied_count());
             self.invalidate();
         }
         let table = self.table.as_ref()?;

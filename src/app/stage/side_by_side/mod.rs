@@ -20,6 +20,7 @@ use kafka_playground::scene::layout::LayoutMode;
 use kafka_playground::scene::read::{ViewOptions, max_end_offsets};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::Micros;
+use kafka_playground::text::report::describe_note;
 use kafka_playground::text::{Lang, Rich, twin};
 use side::SideView;
 use std::collections::BTreeMap;
@@ -51,6 +52,8 @@ pub(crate) struct ComparisonView {
     /// The reason why the run cannot be repeated with this change, or `None` if it can.
     pub(crate) stop_reason: Option<Rich>,
     pub(crate) outcomes: Option<[RunMetrics; 2]>,
+    /// The note about settings that the simulation ignores.
+    pub(crate) unsimulated: Option<Rich>,
     pub(crate) first: Option<DifferenceView>,
     /// The difference that explains why only one of the runs lost a record. `None` if the cause is unknown, or if the cause is simply the
     /// runs' first difference.
@@ -259,6 +262,7 @@ impl SideBySideState {
             change: pair.twin.change.to_string(),
             stop_reason: pair.twin.stopped.as_ref().map(|stopped| twin::explain_twin_stop(lang, stopped)),
             outcomes: pair.comparison.as_ref().map(|comparison| comparison.metrics),
+            unsimulated: pair.comparison.as_ref().and_then(|comparison| Some(describe_note(lang, comparison.unsimulated.as_ref()?))),
             first: tell(0),
             loss_cause: led_to.and_then(&mut tell),
             count: differences.len(),
