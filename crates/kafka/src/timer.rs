@@ -53,7 +53,7 @@ pub enum BrokerTimer {
     Metadata,
     /// Fetch again from this leader after a backoff.
     Fetcher(i32),
-    /// A delayed fetch or produce, or a write of the group coordinator, may have expired.
+    /// A delayed fetch or produce, or a write of a coordinator, may have expired.
     RequestsDue,
     /// Check for lagging followers to remove from the ISR.
     IsrCheck,

@@ -37,7 +37,7 @@ pub(super) struct UncommittedAppend {
     purpose: AppendCallback,
     pub(super) partition: TopicPartition,
     required_offset: i64,
-    /// When the group coordinator stops waiting, unless it has stopped already.
+    /// When the coordinator stops waiting, unless it has stopped already.
     pub(super) deadline: Option<Micros>,
 }
 
@@ -70,16 +70,27 @@ impl Broker {
         if let GroupRequest::OffsetFetch { group, require_stable: true, .. } = request
             && self.settings.groups.has_runtime()
             && let partition = TopicPartition::new(&OFFSETS_TOPIC.into(), self.groups.partition_for(group))
-            && let Some(last) = self.coordinator_appends.iter().rfind(|append| append.partition == partition)
+            && let Some(end) = self.uncommitted_end(&partition)
         {
-            let (purpose, deadline) = (AppendCallback::OffsetFetch(ticket, Rc::new(request.clone())), self.write_deadline(now));
-            return self.await_append(purpose, &partition, last.required_offset, Some(deadline), out);
+            let purpose = AppendCallback::OffsetFetch(ticket, Rc::new(request.clone()));
+            return self.await_append(purpose, &partition, end, self.write_deadline(now, &partition), out);
         }
         self.pass_to_coordinator(now, ticket, request, out);
     }
 
-    fn write_deadline(&self, now: Micros) -> Micros {
-        now.saturating_add(self.settings.groups.commit_timeout)
+    /// The log end offset of a partition that this broker leads, if the high watermark has not reached it.
+    pub(super) fn uncommitted_end(&self, partition: &TopicPartition) -> Option<i64> {
+        let replica = self.replicas.get(partition).filter(|replica| replica.leader_state().is_some())?;
+        Some(replica.log.end_offset()).filter(|end| replica.high_watermark < *end)
+    }
+
+    /// When the coordinator of this partition stops waiting for a write that begins now.
+    pub(super) fn write_deadline(&self, now: Micros, partition: &TopicPartition) -> Option<Micros> {
+        match &*partition.topic {
+            TRANSACTION_TOPIC => None,
+            OFFSETS_TOPIC => Some(now.saturating_add(self.settings.groups.commit_timeout)),
+            _ => Some(now.saturating_add(self.settings.share.write_timeout)),
+        }
     }
 
     fn pass_to_coordinator(&mut self, now: Micros, ticket: Ticket, request: &GroupRequest, out: &mut Effects) {
@@ -155,12 +166,11 @@ impl Broker {
         purpose: AppendCallback,
         out: &mut Effects,
     ) -> bool {
-        let is_of_groups = &*partition.topic == OFFSETS_TOPIC && matches!(purpose, AppendCallback::Append(_));
         // The runtime appends with acks=1 and then waits for the high watermark itself (CoordinatorPartitionWriter.append).
-        let needs_min_isr = !(is_of_groups && self.settings.groups.has_runtime());
+        let needs_min_isr = &*partition.topic == TRANSACTION_TOPIC || !self.settings.groups.has_runtime();
         match self.append(now, partition, batch, needs_min_isr, None, out) {
             Ok(appended) => {
-                let deadline = is_of_groups.then(|| self.write_deadline(now));
+                let deadline = self.write_deadline(now, partition);
                 self.await_append(purpose, partition, appended.last_offset + 1, deadline, out);
                 self.advance_high_watermark(now, partition, out);
                 self.complete_fetches(partition, out);
@@ -194,14 +204,15 @@ impl Broker {
         }
     }
 
-    /// Fails the requests whose appends have waited for `offsets.commit.timeout.ms` (CoordinatorRuntime.CoordinatorWriteEvent). The records
-    /// stay in the log, so the appends can still be committed.
+    /// Fails the requests whose appends have waited too long (CoordinatorRuntime.CoordinatorWriteEvent). The records stay in the log, so
+    /// the group coordinator is told again once they are committed.
     pub(super) fn expire_coordinator_appends(&mut self, now: Micros, out: &mut Effects) {
-        while let Some(wait) = self.coordinator_appends.iter_mut().find(|wait| wait.deadline.is_some_and(|deadline| deadline <= now)) {
-            wait.deadline = None;
-            let (partition, purpose) = (wait.partition.clone(), wait.purpose.clone());
-            self.coordinator_appends.retain(|wait| wait.deadline.is_some() || !matches!(wait.purpose, AppendCallback::OffsetFetch(..)));
-            self.on_append_result(now, &partition, purpose, Err(ErrorCode::RequestTimedOut), out);
+        while let Some(index) = self.coordinator_appends.iter().position(|wait| wait.deadline.is_some_and(|deadline| deadline <= now)) {
+            let Some(wait) = self.coordinator_appends.remove(index) else { return };
+            if matches!(wait.purpose, AppendCallback::Append(_)) {
+                self.coordinator_appends.insert(index, UncommittedAppend { deadline: None, ..wait.clone() });
+            }
+            self.on_append_result(now, &wait.partition, wait.purpose, Err(ErrorCode::RequestTimedOut), out);
         }
     }
 

@@ -165,6 +165,10 @@ impl ClientMetadata {
         self.topics.values().map(|view| view.partitions.len()).sum()
     }
 
+    pub(crate) fn has_broker(&self, broker: NodeId) -> bool {
+        self.brokers.contains(&broker)
+    }
+
     pub fn rack(&self, broker: NodeId) -> Option<&Rc<str>> {
         self.racks.get(&broker.0)
     }

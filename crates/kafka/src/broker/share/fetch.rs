@@ -278,6 +278,10 @@ impl Broker {
         // Drop the cached partitions, so that the next member starts from the share coordinator's state, which may have a new start offset.
         if !self.share.sessions.keys().any(|(group, _)| *group == member.0) {
             for key in &keys {
+                // Kafka notices a disconnect only after it has answered the member's request, and the member has a new session by then.
+                if self.is_request_waiting_for_state(key) {
+                    continue;
+                }
                 let Some(shared) = self.share.partitions.remove(key) else { continue };
                 // Also release the records held by other members, whose sessions ended without this broker noticing.
                 for (offset, member, _) in shared.acquired_records() {

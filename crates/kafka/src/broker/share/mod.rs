@@ -42,6 +42,8 @@ pub struct ShareSettings {
     pub state_topic_replication_factor: i16,
     /// `share.coordinator.state.topic.min.isr`.
     pub state_topic_min_isr: i32,
+    /// `share.coordinator.write.timeout.ms`.
+    pub write_timeout: Micros,
     /// `errors.deadletterqueue.topic.name.prefix`.
     pub dead_letter_prefix: Rc<str>,
     /// `errors.deadletterqueue.auto.create.topics.enable`.

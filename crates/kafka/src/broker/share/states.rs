@@ -140,6 +140,11 @@ impl Broker {
         !self.share.states.writes.is_empty()
     }
 
+    /// Whether a member's request waits for a write of this share partition's state.
+    pub(super) fn is_request_waiting_for_state(&self, key: &ShareKey) -> bool {
+        self.share.states.writes.values().any(|write| write.key == *key && write.ticket.is_some())
+    }
+
     // ---- as a share coordinator
 
     pub(super) fn on_state_request(&mut self, now: Micros, ticket: Ticket, key: &ShareKey, request: &ShareRequest, out: &mut Effects) {
@@ -163,7 +168,16 @@ impl Broker {
             _ => ShareResponse::StateWritten,
         };
         if self.share.coordinator.state(partition, key) == Some(&state) {
-            return respond(ticket, Ok(response), out);
+            // An operation without records completes after the earlier writes.
+            let held = TopicPartition::new(&STATE_TOPIC.into(), partition);
+            let Some(end) = self.uncommitted_end(&held) else { return respond(ticket, Ok(response), out) };
+            return self.await_append(
+                AppendCallback::Share(Some((ticket, Ok(response)))),
+                &held,
+                end,
+                self.write_deadline(now, &held),
+                out,
+            );
         }
         self.store_state(now, partition, key, Some(state), Some((ticket, Ok(response))), out);
     }

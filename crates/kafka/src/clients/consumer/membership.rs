@@ -296,7 +296,7 @@ impl Consumer {
         let m = self.membership.as_mut()?;
         // A member that is about to rejoin commits once before joining. Its next commit waits for the new assignment, and any commit
         // waits for a coordinator (`ConsumerCoordinator.poll`).
-        if (m.rejoin || m.coordinator.is_none()) && m.consumer_protocol.is_none() {
+        if (m.rejoin && m.consumer_protocol.is_none()) || m.coordinator.is_none() {
             return None;
         }
         if m.commit_at > now {
@@ -304,7 +304,7 @@ impl Consumer {
         }
         m.commit_at = now + self.config.auto_commit_interval;
         let next = m.commit_at;
-        if m.coordinator.is_some() && !m.has_pending_commit(CommitPurpose::Auto) {
+        if !m.has_pending_commit(CommitPurpose::Auto) {
             self.start_commit(now, CommitPurpose::Auto, out);
         }
         Some(next)

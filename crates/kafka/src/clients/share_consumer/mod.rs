@@ -34,6 +34,9 @@ pub struct ShareConsumer {
     membership: ShareMembership,
     /// The share session with each partition leader.
     leaders: SortedMap<NodeId, LeaderSession>,
+    /// The broker from which each partition was last fetched. The consumer stays with it, whatever the metadata says, until that broker
+    /// refuses the partition or leaves the metadata (`ShareConsumeRequestManager.shareSessionLeaderMap`).
+    session_leaders: SortedMap<TopicPartition, NodeId>,
     /// A counter that selects the leader to fetch from first, in rotation.
     fetch_rotation: usize,
     /// Records that the application hasn't polled yet.
@@ -66,6 +69,7 @@ impl ShareConsumer {
             metadata,
             membership: ShareMembership::new(client_id, group),
             leaders: SortedMap::new(),
+            session_leaders: SortedMap::new(),
             fetch_rotation: 0,
             fetched: VecDeque::new(),
             held: SortedMap::new(),

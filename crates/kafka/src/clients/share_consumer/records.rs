@@ -105,7 +105,7 @@ impl ShareConsumer {
         let mut commit = AcknowledgementCommit::default();
         for record in records {
             let Some(from) = self.held.remove(record) else { continue };
-            let has_moved = self.metadata.leader(&record.0).is_some_and(|(leader, _)| leader != from);
+            let has_moved = self.leader_of(&record.0).is_some_and(|leader| leader != from);
             match self.leaders.get_mut(&from).filter(|leader| leader.epoch > 0 && !has_moved) {
                 Some(leader) => {
                     add_acknowledgement(&mut leader.sync_acks, &record.0, record.1, Some(with));
@@ -130,6 +130,11 @@ impl ShareConsumer {
         self.commit = Some(commit);
     }
 
+    fn leader_of(&self, partition: &TopicPartition) -> Option<NodeId> {
+        let known = self.session_leaders.get(partition).copied().filter(|leader| self.metadata.has_broker(*leader));
+        known.or_else(|| Some(self.metadata.leader(partition)?.0))
+    }
+
     /// Whether any share session is still open or has a request in flight.
     pub(super) fn has_sessions(&self) -> bool {
         self.leaders.values().any(|leader| leader.epoch > 0 || leader.in_flight.is_some())
@@ -140,8 +145,8 @@ impl ShareConsumer {
         let mut wanted: SortedMap<NodeId, Vec<(TopicPartition, TopicId)>> = SortedMap::new();
         let mut leaderless = false;
         for partition in self.membership.assignment.iter().filter(|_| self.close_deadline.is_none()) {
-            match (self.metadata.leader(partition), self.metadata.topic(&partition.topic)) {
-                (Some((leader, _)), Some(topic)) => {
+            match (self.leader_of(partition), self.metadata.topic(&partition.topic)) {
+                (Some(leader), Some(topic)) => {
                     self.leaders.entry(leader).or_default();
                     wanted.entry(leader).or_default().push((partition.clone(), topic.id));
                 }
@@ -197,6 +202,7 @@ impl ShareConsumer {
             return Some(at);
         }
         let acknowledgements = std::mem::take(&mut leader.piggybacked_acks);
+        self.session_leaders.extend(partitions.iter().map(|(partition, _)| (partition.clone(), node)));
         let former = std::mem::replace(&mut leader.partitions, partitions.clone());
         let forgotten = former.into_iter().filter(|former| leader.epoch > 0 && !partitions.contains(former)).collect();
         let request = ShareFetchRequest {
@@ -247,6 +253,9 @@ impl ShareConsumer {
             self.metadata.request_update();
         }
         for got in records {
+            if got.error.is_invalid_metadata() {
+                self.session_leaders.remove(&got.partition);
+            }
             self.buffer_records(reply.from, got);
         }
     }
@@ -290,7 +299,8 @@ impl ShareConsumer {
             Ok(_) => failed(ErrorCode::UnknownServerError),
             Err(_) => failed(ErrorCode::UnknownServerError),
         };
-        if results.iter().any(|(_, error)| error.is_invalid_metadata()) {
+        for (partition, _) in results.iter().filter(|(_, error)| error.is_invalid_metadata()) {
+            self.session_leaders.remove(partition);
             self.metadata.request_update();
         }
         for (partition, error) in results.iter().filter(|(_, error)| !error.is_none()) {

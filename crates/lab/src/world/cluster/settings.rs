@@ -187,6 +187,7 @@ fn share(config: &Config) -> ShareSettings {
         state_topic_num_partitions: config.int("share.coordinator.state.topic.num.partitions"),
         state_topic_replication_factor: config.int("share.coordinator.state.topic.replication.factor") as i16,
         state_topic_min_isr: config.int("share.coordinator.state.topic.min.isr"),
+        write_timeout: config.micros("share.coordinator.write.timeout.ms"),
         dead_letter_prefix: config.text("errors.deadletterqueue.topic.name.prefix").into(),
         creates_dead_letter_topics: config.bool("errors.deadletterqueue.auto.create.topics.enable"),
     }
