@@ -1,7 +1,8 @@
 //! Tests that the scope of a search follows from everything that the scenario has set up: its waiting lines, timeouts and coordinators.
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
-use kafka_playground::search::evidence::SearchOutcome::Broken;
+use kafka_playground::search::evidence::NotTestedReason;
+use kafka_playground::search::evidence::SearchOutcome::{Broken, Kept, NotTested};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
@@ -49,6 +50,7 @@ fn no_fault_outlasts_a_timeout_that_is_meant_never_to_expire() {
     let scenario = format!("{CLUSTER}producer p delivery.timeout.ms=2147483647\n");
     let report = search(spec(&scenario, &[FaultKind::Kill], 0));
     assert!(report.question.lasts.iter().all(|lasts| lasts.finite() < Some(100 * SECOND)), "{:?}", report.question.lasts);
+    assert!(report.left_out.has_long_timeout);
 }
 
 #[test]
@@ -85,4 +87,42 @@ fn a_remedy_can_add_brokers_to_a_cluster_that_lists_its_ids() {
     let scenario = "cluster brokers=1 ids=7\nproducer p\nproduce p t value=a\nwait 2s\n";
     let all = remedies(&search(of_node(scenario, Promise::NothingLost, FaultKind::LoseDisk, "brokers", 1)));
     assert_eq!(remedy(&all, "default.replication.factor=3 brokers=3").helps(), Some(true));
+}
+
+#[test]
+fn a_node_that_starts_late_is_no_all_clear() {
+    // Why: the only replica moved to it, and it never lost its disk.
+    let scenario = format!("{CLUSTER}producer p\nwait 2s\nafter 1s broker 4\nafter 3s reassign t-0 4\n");
+    let outcome = search(of_node(&scenario, Promise::NothingLost, FaultKind::LoseDisk, "brokers", 1)).outcome();
+    assert_eq!(outcome, NotTested(NotTestedReason::LateNode("broker-4".into())));
+}
+
+#[test]
+fn a_run_waits_for_the_session_of_a_member_that_the_scenario_has_killed() {
+    // Why: it ended before the other member took over and read the record again.
+    let scenario = "cluster brokers=3\ntopic t partitions=2 replication=3\nproducer p\nconsumer c1 topics=t group=g auto.offset.reset=earliest\n\
+                    consumer c2 topics=t group=g auto.offset.reset=earliest\nwait 12s\nproduce p t partition=1\nwait 200ms\nkill c2\n";
+    let meanwhile = vec![Command::parse("produce p t partition=0").expect("a command")];
+    let report = search(SearchSpec { meanwhile, ..of_node(scenario, Promise::ReadOnce, FaultKind::Pause, "3", 1) });
+    assert_eq!((report.outcome(), report.levels.len()), (Broken, 1));
+}
+
+#[test]
+fn a_fault_is_not_blamed_for_what_its_late_write_does_alone() {
+    // Why: a slow link was named, although any write fails once the scenario has stopped both followers.
+    let scenario = format!("{CLUSTER}producer p\nwait 2s\nafter 2s stop 2\nafter 3s stop 3\n");
+    let meanwhile = vec![Command::parse("send p t").expect("a command")];
+    let report = search(SearchSpec { meanwhile, ..of_node(&scenario, Promise::WriteWithin(30 * SECOND), FaultKind::Pause, "p", 1) });
+    assert_eq!(report.found.expect("a violation").steps, []);
+}
+
+#[test]
+fn a_remedy_replaces_the_session_timeout_of_a_group() {
+    // Why: it changed only the brokers' default, which the group overrides.
+    let scenario = format!(
+        "{CLUSTER}config group=g consumer.session.timeout.ms=50000\nproducer p\nconsumer c topics=t group=g group.protocol=consumer\nwait 10s\n"
+    );
+    let all = remedies(&search(of_node(&scenario, Promise::ReadWithin(30 * SECOND), FaultKind::Kill, "c", 1)));
+    let shorter = all.iter().find(|of| of.setting.starts_with("group.consumer.session")).expect("a remedy");
+    assert_eq!(shorter.replay, Kept, "{}", shorter.setting);
 }

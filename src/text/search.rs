@@ -262,7 +262,11 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
         ),
     };
     let warning = timing_warning(lang, report.depends_on_timing(), report.evidence.longest_wait);
-    format!("{found}{left_out}{}", warning.map(|warning| format!(". {warning}")).unwrap_or_default())
+    let long_timeout = report.left_out.has_long_timeout.then(|| {
+        lang.pick("The runs do not wait for timeouts of more than 30 minutes", "30분이 넘는 타임아웃은 만료될 때까지 기다리지 않음")
+            .to_owned()
+    });
+    warning.into_iter().chain(long_timeout).fold(format!("{found}{left_out}"), |text, warning| format!("{text}. {warning}"))
 }
 
 /// Says how other timing could break a promise that a search has kept. `longest_wait` is 0 unless the promise is about a time.
@@ -401,6 +405,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "the partitioner of %0 ignores keys, so the records of one key can go to several partitions and arrive in any order",
             "%0의 파티셔너가 키를 무시하므로, 같은 키의 레코드가 여러 파티션으로 나뉘어 순서 없이 도착할 수 있음",
             &[Arg::Text(producer)],
+        ),
+        NotTestedReason::LateNode(node) => say(
+            lang,
+            "%0 starts only after the search has begun, and so never failed; start it before the scenario ends",
+            "%0|은 탐색이 시작된 뒤에야 시작하므로 장애를 겪지 않음. 시나리오가 끝나기 전에 시작해야 함",
+            &[Arg::Text(node)],
         ),
         NotTestedReason::TooManyChanges => plain(
             "the scenario's scheduled lines change the cluster too often to write records after each change",

@@ -15,7 +15,7 @@ use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::search::{self, FaultSearch, SearchError};
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run};
-use kafka_playground::text::report::format_cause_step;
+use kafka_playground::text::report::{describe_note, format_cause_step};
 use kafka_playground::text::search::{
     describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost,
     describe_remedy_result, describe_search_evidence, describe_violation_evidence, early_acks_warning, fault_duration_label,
@@ -23,7 +23,7 @@ use kafka_playground::text::search::{
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
-use kafka_playground::world::account::{ClientAccounting, ReportedClient};
+use kafka_playground::world::account::{ClientAccounting, Note, ReportedClient};
 use kafka_playground::world::command::{Command as Line, Promise};
 use kafka_playground::world::error::{LineError, ScenarioError};
 use kafka_playground::world::script::Script;
@@ -68,7 +68,7 @@ pub(crate) struct SearchArgs {
     /// Exclude a fault by its command, or a node or a rack by its name: "cut 1 2", broker-3, "rack a"
     #[arg(long, value_name = "WHAT")]
     without: Vec<String>,
-    /// How long a fault can last: 15s,2m,forever [default: shorter than all timeouts of the cluster, longer than each of them, and forever]
+    /// How long a fault can last: 15s,2m,forever [default: shorter than all timeouts of the cluster, longer than each up to 30m, and forever]
     #[arg(long, value_name = "DURATIONS", value_delimiter = ',', value_parser = fault_duration)]
     lasts: Vec<FaultDuration>,
     /// Client commands to run when fault injection starts: "send p1 orders", "after 10ms send p1 orders" [default: a producer sends a few
@@ -143,8 +143,10 @@ impl SearchArgs {
                 if let Some(reason) = odds_obstacle(&scenario) {
                     return writeln!(out, "Not tested: {reason}.").map(|()| EXIT_CHECK_FAILED);
                 }
-                return odds(&scenario, runs)
-                    .map_or_else(|wrong| print_error(format_error(&file, wrong)), |(odds, outcomes)| print_odds(&odds, &outcomes, out));
+                return odds(&scenario, runs).map_or_else(
+                    |wrong| print_error(format_error(&file, wrong)),
+                    |(odds, outcomes)| print_odds(&scenario, &odds, &outcomes, out),
+                );
             }
             None => {}
         }
@@ -282,7 +284,7 @@ impl Pace {
     }
 }
 
-fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Write) -> io::Result<u8> {
+fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Write) -> io::Result<u8> {
     let count = LossCount::new("", outcomes);
     if !count.is_tested() {
         writeln!(
@@ -295,14 +297,23 @@ fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Writ
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
     writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, [lost.len(), count.runs]), describe_records_per_run(Lang::En, &count))?;
-    let idle_topics = search::traffic::idle_topics(odds.base(), &[]).into_iter().map(|topic| format!("writes to {topic}"));
-    let idle_producers = odds.base().producers().filter(|(node, producer)| producer.rate.is_none() || !odds.base().is_up(**node));
+    // A waiting line may start a stream.
+    let mut result = runner::run(scenario);
+    let mut account = ClientAccounting::begin(&World::new());
+    account.on_facts(&result.world, &result.facts);
+    result.world.advance_to(result.world.now + ODDS_TRIAL_DURATION);
+    let world = &result.world;
+    for note in account.report(world).notes.iter().filter(|note| matches!(note, Note::NotSimulated(_))) {
+        writeln!(out, "{}", describe_note(Lang::En, note).text())?;
+    }
+    let idle_topics = search::traffic::idle_topics(world, &[]).into_iter().map(|topic| format!("writes to {topic}"));
+    let idle_producers = world.producers().filter(|(node, producer)| producer.rate.is_none() || !world.is_up(**node));
     let idle = Vec::from_iter(idle_topics.chain(idle_producers.map(|(_, of)| format!("writes of {}, which sends no stream", of.name))));
     if !idle.is_empty() {
         writeln!(out, "Not tried: {}.", idle.join("; "))?;
     }
     let Some((_, first)) = lost.first() else {
-        if odds.base().producers().any(|(_, producer)| producer.rate.is_some() && producer.client.config().acks == 1) {
+        if world.producers().any(|(_, producer)| producer.rate.is_some() && producer.client.config().acks == 1) {
             writeln!(out, "{}.", early_acks_warning(Lang::En))?;
         }
         return Ok(EXIT_SUCCESS);

@@ -53,8 +53,18 @@ fn just_over(timeout: Micros) -> Micros {
     timeout + timeout / 10
 }
 
+/// Whether a timeout exceeds [`MAX_TIMEOUT`].
+pub(super) fn has_long_timeout(world: &World) -> bool {
+    let deliveries = world.producers().map(|(_, producer)| producer.client.config().delivery_timeout);
+    all_idle_timeouts(world).into_iter().chain(deliveries).any(|timeout| timeout > MAX_TIMEOUT)
+}
+
 /// The timeouts that also run while no record waits for its ack.
 fn idle_timeouts(world: &World) -> Vec<Micros> {
+    all_idle_timeouts(world).into_iter().filter(|timeout| *timeout <= MAX_TIMEOUT).collect()
+}
+
+fn all_idle_timeouts(world: &World) -> Vec<Micros> {
     let mut all = vec![world.session_timeout()];
     for settings in world.brokers.values().map(|broker| &broker.settings) {
         // A leader looks for lagging followers every half of `replica.lag.time.max.ms` (`ReplicaManager.startup`).
@@ -76,7 +86,6 @@ fn idle_timeouts(world: &World) -> Vec<Micros> {
         let own = |name| world.metadata()?.config(&ConfigResource::Group(group.clone()), name)?.parse::<i32>().ok();
         all.extend(GROUP_TIMEOUTS.into_iter().filter_map(own).map(|ms| Micros::from(ms) * MILLISECOND));
     }
-    all.retain(|timeout| *timeout <= MAX_TIMEOUT);
     all
 }
 

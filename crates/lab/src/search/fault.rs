@@ -296,7 +296,7 @@ impl CandidateFault {
             let NetworkLink { latency, jitter, loss: (part, of), .. } = world.network.link(a, b);
             let loss = (part > 0).then_some(Fraction { part, of });
             let slow = |latency, jitter| Command::Slow { from: from.clone(), to: to.clone(), latency, jitter, loss };
-            (slow(latency.saturating_mul(2).max(40 * MILLISECOND), 0), slow(latency, jitter))
+            (slow(latency.saturating_add(jitter).saturating_mul(2).max(40 * MILLISECOND), 0), slow(latency, jitter))
         } else {
             let heal = Command::Heal { between: Some((from.clone(), to.clone())) };
             (Command::Cut { from, to, one_way: kind == FaultKind::CutOneWay }, heal)

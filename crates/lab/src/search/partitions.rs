@@ -105,7 +105,8 @@ pub(super) struct Classifier<'a> {
 impl<'a> Classifier<'a> {
     /// If `with_readers` is false, it does not matter who reads a partition. The faults of one run last for at most `duration` in all.
     pub(super) fn new(world: &'a World, faults: &'a [CandidateFault], with_readers: bool, duration: Micros) -> Classifier<'a> {
-        let unreached_age = (world.now - EPOCH).saturating_add(duration) / MILLISECOND + UNREACHED_LIMIT;
+        let unreached_age =
+            (world.deferred_times().fold(world.now, Micros::max) - EPOCH).saturating_add(duration) / MILLISECOND + UNREACHED_LIMIT;
         let mut faults_by_node: BTreeMap<NodeId, Vec<&CandidateFault>> = BTreeMap::new();
         for fault in faults {
             fault.nodes.iter().for_each(|node| faults_by_node.entry(*node).or_default().push(fault));

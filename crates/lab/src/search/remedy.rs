@@ -187,7 +187,14 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
     let mut new_members = world.consumers().filter(|(_, consumer)| consumer.client.config().uses_consumer_protocol);
     if matches!(promise, Promise::ReadWithin(_)) && new_members.next().is_some() {
         let timeouts = [("session.timeout", ms), ("heartbeat.interval", heartbeat_ms)];
-        settings.push(timeouts.map(|(name, ms)| format!("group.consumer.{name}.ms={ms} group.consumer.min.{name}.ms={ms}")).join(" "));
+        let setting = |(name, ms): (&str, i64)| {
+            // A group's own value overrides that of the brokers.
+            let (own, mut configs) = (format!("consumer.{name}.ms"), world.metadata().into_iter().flat_map(|image| image.configs.values()));
+            let own =
+                if configs.any(|configs| configs.iter().any(|(name, _)| **name == *own)) { format!(" {own}={ms}") } else { String::new() };
+            format!("group.consumer.{name}.ms={ms} group.consumer.min.{name}.ms={ms}{own}")
+        };
+        settings.push(timeouts.map(setting).join(" "));
     }
     settings.extend((settings.len() > 1).then(|| settings.join(" ")));
     settings

@@ -151,6 +151,9 @@ pub struct LeftOut {
     /// The entries of `spared` that name no fault of the search.
     #[serde(default)]
     pub unmatched: Vec<String>,
+    /// Whether some timeout is so long that no default duration outlasts it.
+    #[serde(default)]
+    pub has_long_timeout: bool,
     /// The node classes that were excluded from fault injection.
     pub roles: Vec<NodeClass>,
     /// The number of brokers that do not fail, because each of their partitions is placed like one that is examined, or has nothing to lose.

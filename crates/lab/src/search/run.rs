@@ -151,7 +151,7 @@ impl SearchRun {
             prolonged: BTreeSet::new(),
             changed_at: world.now,
             settling_time: promise.time_limit().is_none().then(|| durations::settling_time(&world)),
-            initial_settling_time: (!is_at_rest(&world)).then(|| durations::settling_time(&world)),
+            initial_settling_time: (!is_at_rest(&world, follows_readers)).then(|| durations::settling_time(&world)),
             min_fault_age: 0,
             is_settling: false,
             traffic: Rc::new([]),
@@ -586,7 +586,7 @@ pub(super) fn causes_election_race(world: &World, wiped: impl Iterator<Item = No
 }
 
 /// Whether the cluster stays as it is unless a fault is injected.
-fn is_at_rest(world: &World) -> bool {
+fn is_at_rest(world: &World, follows_readers: bool) -> bool {
     let mut servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
     world.degradation() == 0
         && world.deferred_lines().all(traffic::is_repeatable)
@@ -595,6 +595,7 @@ fn is_at_rest(world: &World) -> bool {
         && world.reassigning_partitions().next().is_none()
         && servers.all(|node| !world.is_paused(node))
         && !has_stuck_follower(world)
+        && !(follows_readers && world.clients.iter().any(|(node, client)| client.group().is_some() && !world.is_running(node.0)))
 }
 
 /// Whether a follower has stopped fetching. It may still get the response to its last fetch, and stay in the ISR until the next write.

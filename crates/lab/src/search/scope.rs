@@ -1,6 +1,6 @@
 //! Turns the parameters of a search into its scope: the faults, their durations, the traffic, and the partitions whose state is followed.
 
-use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass};
+use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass, NodeSelector};
 use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
 use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
@@ -108,6 +108,7 @@ impl Scope {
         let left_out = LeftOut {
             kinds,
             unmatched,
+            has_long_timeout: durations::has_long_timeout(&trial.world),
             roles,
             brokers: nodes.iter().filter(|node| !matters(node)).count(),
             topics: traffic::idle_topics(&trial.world, &spec.meanwhile),
@@ -153,6 +154,16 @@ impl Scope {
             has_untried_changes,
             left_out,
         })
+    }
+
+    /// A node that `spec` lets fail, but that has no faults because it starts during the search.
+    pub(super) fn late_node(&self, spec: &SearchSpec) -> Option<NodeId> {
+        let classes = NodeClass::ALL.into_iter().filter(|class| spec.nodes.contains(&NodeSelector::Role(*class)));
+        let late = |class: NodeClass| {
+            let known = class.nodes(&self.base.world);
+            class.nodes(&self.trial.world).into_iter().find(|node| !known.contains(node))
+        };
+        classes.filter_map(late).next()
     }
 
     /// How long after this fault the traffic can be repeated. If a write that meets a silent node waits until the cluster has

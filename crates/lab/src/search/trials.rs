@@ -96,7 +96,10 @@ impl RemedyTrials {
         let (Some(ReportedRun { schedule: found, .. }), spec) = (&report.found, &trials.spec) else { return Ok(trials) };
         let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
         let run = found.run(&scope.base);
-        trials.harmed = run.as_ref().and_then(|run| run.verdict().worst).map(|case| case.partition);
+        trials.harmed = run
+            .as_ref()
+            .map(SearchRun::verdict)
+            .and_then(|of| of.worst.map(|case| case.partition).or(of.again.map(|again| again.partition)));
         let harmed = trials.harmed.as_ref();
         let all = remedies(&spec.scenario, &scope, found, harmed.map(|harmed| &harmed.topic)).into_iter().enumerate();
         trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
