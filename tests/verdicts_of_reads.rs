@@ -2,7 +2,7 @@
 
 use crate::verdicts::assert_verdict;
 use kafka_playground::world::account::Finding;
-use kafka_playground::world::promise::Outcome::{Broken, NotTested};
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
 const CLUSTER: &str = "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p";
 
@@ -73,4 +73,25 @@ fn a_killed_consumer_does_not_commit() {
     let steps = "consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false · wait 5s · produce p t value=a \
         · wait 1s · after 500ms commit c · kill c · wait 1s · start c · wait 60s";
     assert_verdict(&format!("{CLUSTER} · {steps}"), "read-once", (Broken, Some(Finding::ReadTwice)));
+}
+
+#[test]
+fn a_replay_of_records_from_before_the_first_position_is_not_late() {
+    // Why: they were taken for records that the group had skipped.
+    let steps = "rate p t 2/s · consumer c topics=t group=g · wait 60s · seek c t-0 0 · wait 5s";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (Kept, None));
+}
+
+#[test]
+fn a_late_start_without_a_group_is_a_doubt_even_within_the_limit() {
+    // Why: only a group's was, although this consumer never gets the first record either.
+    let steps = "consumer c assign=t-0 · isolate c · produce p t value=a · wait 20s · heal · wait 10s · produce p t value=b · wait 1s";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 60s", (NotTested, Some(Finding::LateStart)));
+}
+
+#[test]
+fn a_closed_consumer_has_begun_to_read_a_topic_that_is_deleted_later() {
+    // Why: without a group, it never got an assignment, and so counted as still starting.
+    let steps = "consumer c assign=t-0 · wait 1s · produce p t value=a · wait 1s · close c · delete t";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (Kept, None));
 }

@@ -179,7 +179,7 @@ fn an_isolated_leader_is_offline_also_without_clients() {
     // Why: a node that was isolated together with it stood in for the clients.
     for steps in [
         "brokers=4 racks=a,a,b,b combined=1,2,3 · topic t replicas=1,3 · isolate 1,2",
-        "brokers=3 combined=1,2,3 · topic t replicas=1,2,3 · isolate 1",
+        "brokers=3 combined=1,2,3 · topic t replicas=1,2,3 · isolate 1 · heal 1 2",
     ] {
         assert_verdict(&format!("cluster {steps} · wait 60s"), "online-within 5s", (Broken, Some(Finding::Offline)));
     }

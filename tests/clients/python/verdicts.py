@@ -185,13 +185,14 @@ def a_second_tombstone_is_no_retry_of_the_first():
 
 @case("read-all", "BROKEN")
 def a_group_that_has_read_one_tombstone_can_skip_the_next():
-    writer, reader = producer(), consumer(topic=None)
+    writer, reader = producer(), consumer()
     write(writer, "a", None, "b")
-    reader.subscribe(["orders"])
     read(reader, 3)
+    reader.close()
     command("stop 3")
     write(writer, None, "c")
-    reader.seek(TopicPartition("orders", 0, 4))
+    reader = consumer(topic=None)
+    reader.subscribe(["orders"], on_assign=lambda client, _: client.assign([TopicPartition("orders", 0, 4)]))
     read(reader, 1)
 
 
@@ -242,6 +243,54 @@ def a_record_in_a_new_partition_waits_only_until_the_test_ends():
     writer.flush(30)
     read(reader, 1, seconds=2)
     reader.close()
+
+
+@case("read-once", "BROKEN")
+def a_second_group_can_use_the_client_id_of_the_first():
+    write(producer(), "a")
+    for group in ("first", "second", "second"):
+        reader = consumer(group_id=group)
+        assert read(reader, 1)
+        reader.close()
+
+
+@case("read-within 2s", "NOT TESTED")
+def a_consumer_whose_fetches_hang_has_not_finished():
+    writer, reader = producer(), consumer(topic=None)
+    reader.assign([TopicPartition("orders", 0, 0)])
+    write(writer, "a")
+    read(reader, 2, seconds=3)
+    command("on Fetch orders from=c times=always error NOT_LEADER_OR_FOLLOWER")
+    read(reader, 1, seconds=1)
+    write(writer, "b")
+    read(reader, 1, seconds=4)
+
+
+def read_with_assign(count, seconds=30, **more):
+    reader = consumer(topic=None, **more)
+    reader.assign([TopicPartition("orders", 0)])
+    read(reader, count, seconds)
+    return reader
+
+
+@case("read-once", "NOT TESTED")
+def a_consumer_with_assign_can_restart_before_its_first_commit():
+    write(producer(), "a", "b")
+    read_with_assign(2).close()
+    time.sleep(1)
+    read_with_assign(2).commit(asynchronous=False)
+
+
+@case("read-all", "BROKEN")
+def the_position_of_a_process_that_got_no_record_counts():
+    writer = producer()
+    read_with_assign(1, seconds=3, auto_offset_reset="latest").close()
+    time.sleep(1)
+    write(writer, "missed")
+    reader = read_with_assign(1, seconds=3, auto_offset_reset="latest")
+    write(writer, "a")
+    read(reader, 1)
+    reader.commit(asynchronous=False)
 
 
 def check(name):

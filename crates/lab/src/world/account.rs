@@ -59,7 +59,7 @@ struct DeletedPartition {
     partition: TopicPartition,
     account: PartitionAccount,
     at: Micros,
-    /// The consumers that had not been assigned a partition by then.
+    /// The consumers that had neither been assigned a partition nor read anything by then.
     starting: Vec<NodeId>,
 }
 
@@ -120,8 +120,10 @@ pub struct ClientAccounting {
     starting: SortedMap<NodeId, Micros>,
     /// The groups without members. Only the offsets of such a group can be reset.
     empty_groups: BTreeSet<Rc<str>>,
-    /// The groups whose last member has left voluntarily, and that have had no assignment since.
-    departed_groups: BTreeSet<Rc<str>>,
+    /// The partitions that each external client was reading when it disconnected, while its group was unknown.
+    ended_reads: BTreeSet<(NodeId, TopicPartition)>,
+    /// The external clients that have left a group, each with that group.
+    former_members: BTreeSet<(NodeId, Rc<str>)>,
     /// The time at which each producer first asked for a commit that has not been confirmed.
     committing: SortedMap<(NodeId, Rc<str>), Micros>,
     /// The time of the latest ack in the open transaction of each external producer.
@@ -385,7 +387,7 @@ impl ClientAccounting {
             Fact::GroupEmpty { group } => {
                 self.empty_groups.insert(group.clone());
                 if self.left.take().is_some_and(|left| left == *group) {
-                    self.on_group_left(group);
+                    self.on_group_left(at, group);
                 }
             }
             Fact::MemberJoined { group, .. } => _ = self.empty_groups.remove(group),
@@ -416,11 +418,12 @@ impl ClientAccounting {
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
             Fact::TopicDeleted { topic } => {
                 let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);
+                let has_read = |node: &NodeId| self.tallies.clients.get(&ReportedClient::Consumer(*node)).is_some_and(|of| of.read > 0);
                 self.deleted.extend(deleted.map(|(partition, of)| DeletedPartition {
                     partition: partition.clone(),
                     account: of.clone(),
                     at,
-                    starting: self.starting.keys().copied().collect(),
+                    starting: self.starting.keys().copied().filter(|node| !has_read(node)).collect(),
                 }));
                 self.partitions.retain(|partition, _| partition.topic != *topic);
             }

@@ -142,7 +142,9 @@ impl Promise {
                     F::UnattributedReads,
                 ],
             ),
-            Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads, F::ReadOfFormerTopic]),
+            Promise::ReadOnce => {
+                (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads, F::RestartedBeforeCommit, F::ReadOfFormerTopic])
+            }
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
                 &[F::HiddenWait, F::DelayedStart, F::HeldBack, F::OpenTransaction, F::PendingWrites],
@@ -155,6 +157,7 @@ impl Promise {
                     F::NeverStarted,
                     F::LateStart,
                     F::PassedWithoutGroup,
+                    F::RestartedBeforeCommit,
                     F::Undelivered,
                     F::PendingReads,
                     F::ReadOfFormerTopic,

@@ -70,7 +70,7 @@ impl PartitionAudit {
     fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_position(node, offset, when));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
-            self.reads_without_group.entry(node).or_default().on_position(offset, &self.appended);
+            self.reads_without_group.entry(node).or_default().on_position(offset, when, &self.appended);
         }
     }
 

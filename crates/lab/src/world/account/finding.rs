@@ -83,6 +83,8 @@ pub enum Finding {
     SharedClientId,
     /// A group whose consumers assign their partitions themselves read the same records as an external consumer whose group is unknown.
     UnattributedReads,
+    /// An external consumer with `assign` read a partition and disconnected before its client id first committed for a group.
+    RestartedBeforeCommit,
     /// A consumer got records after their topic had been replaced. Neither their delay nor an earlier read of them is known.
     ReadOfFormerTopic,
     /// A group passed records that only an external consumer with an unknown group has read.

@@ -195,7 +195,10 @@ impl Leaders {
             }
             Fact::LinkHealed { from, to } => {
                 cuts.remove(&(*from, *to));
-                isolated.remove(from);
+                // A link to another isolated node stays cut when an isolation ends.
+                if cuts.iter().all(|(one, other)| one != from || isolated.contains(other)) {
+                    isolated.remove(from);
+                }
             }
             _ => return,
         }

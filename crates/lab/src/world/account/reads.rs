@@ -1,7 +1,7 @@
 //! Measures how long records wait for their readers, and which records a group reads twice.
 
 use super::finding::{Finding, WorstCase};
-use super::history::{FactAt, History};
+use super::history::FactAt;
 use super::report::{ClientWait, ReportedClient, Reread};
 use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
@@ -31,8 +31,6 @@ pub(super) struct KeyedRecord {
 pub(super) struct ReaderProgress {
     /// The time at which this reader started reading the partition.
     pub(super) since: Micros,
-    /// The value of `since` before an operator first reset the group.
-    since_before_reset: Option<Micros>,
     /// Whether the group left after reading everything, so that new records count as unread only if it comes back.
     pub(super) is_done: bool,
     /// Whether an external owner has got an assignment without this partition. If no other member takes it, the group has unsubscribed.
@@ -43,6 +41,8 @@ pub(super) struct ReaderProgress {
     pub(super) read_to: i64,
     /// The offsets below `read_to` that the reader has passed over. Their epoch is always 0.
     gaps: RecordSet,
+    /// The unread offsets that the reader has jumped over after its first position. Their epoch is always 0.
+    passed: RecordSet,
     /// The records that were read. One that an unclean election has hidden can come back with the next election.
     pub(super) records: RecordSet,
     /// The time at which the reader started waiting, or `None` if it is not waiting. A reader waits while records are available but it
@@ -85,17 +85,15 @@ impl ReaderProgress {
         for range in read.ranges() {
             self.gaps.add(OffsetRange { from: self.read_to, to: range.from, ..range });
             self.gaps.remove(range);
+            self.passed.remove(range);
             self.read_to = self.read_to.max(range.to);
         }
         repeated
     }
 
-    /// The first of these records that the reader has passed over although it was stored for it, and when it was stored.
-    fn first_recovered(&self, ranges: &[OffsetRange], history: &History) -> Option<(i64, FactAt)> {
-        let read: RecordSet = ranges.iter().map(|range| OffsetRange { epoch: 0, ..*range }).collect();
-        let (first_own, _) = history.first_stored_after(self.since_before_reset.unwrap_or(self.since))?;
-        let offset = read.intersection(&self.gaps).within(first_own..i64::MAX).lowest()?.offset;
-        Some((offset, history.stored_at(offset)?))
+    /// The first of these offsets that the reader had jumped over.
+    fn first_passed(&self, ranges: &[OffsetRange]) -> Option<i64> {
+        ranges.iter().find_map(|range| Some(self.passed.within(range.from..range.to).lowest()?.offset))
     }
 
     /// The offsets that have been read.
@@ -125,15 +123,12 @@ impl ClientAccounting {
             }
         };
         let group = if let [only] = groups { Some(only) } else { groups.iter().rev().min_by_key(fits) };
-        // Another program can use the client id of a group's last member after it has left.
-        let group = group.filter(|group| !self.outside.contains(&consumer) || !self.departed_groups.contains(*group));
         let group = group.or(self.offset_groups.get(&consumer));
         [Some(ReportedClient::Consumer(consumer)), group.cloned().map(ReportedClient::Group)].into_iter().flatten()
     }
 
     /// Handles the last member leaving a group voluntarily. The group is done with each partition that it has fully read.
-    pub(super) fn on_group_left(&mut self, group: &Rc<str>) {
-        self.departed_groups.insert(group.clone());
+    pub(super) fn on_group_left(&mut self, at: Micros, group: &Rc<str>) {
         // An external consumer with `assign` is recognized again at its next commit.
         self.audit.on_group_left(group, |node| self.offset_groups.get(node) == Some(group) && !self.outside.contains(node));
         let client = ReportedClient::Group(group.clone());
@@ -143,6 +138,23 @@ impl ClientAccounting {
                 reader.is_done = reader.waits_since.is_none();
             }
         }
+        // Another program can use the client id of an external member after it has left.
+        let members = self.groups.iter().filter(|(node, groups)| self.outside.contains(node) && groups.contains(group));
+        for (node, is_only_group) in Vec::from_iter(members.map(|(node, groups)| (*node, groups.len() == 1))) {
+            self.former_members.insert((node, group.clone()));
+            if is_only_group {
+                self.release(at, node, |_| true);
+            }
+            self.groups.entry(node).or_default().retain(|other| other != group);
+            if is_only_group && !self.offset_groups.contains_key(&node) {
+                self.groups.remove(&node);
+            }
+        }
+    }
+
+    /// Whether a consumer reads for a group, or has done so.
+    pub(super) fn has_had_group(&self, node: NodeId) -> bool {
+        self.groups.contains_key(&node) || self.former_members.iter().any(|(member, _)| *member == node)
     }
 
     /// Lets the reads of a consumer that assigns its partitions itself count for the group that keeps its offsets.
@@ -163,6 +175,11 @@ impl ClientAccounting {
                 }
             }
         } else if is_new {
+            for (_, partition) in self.ended_reads.iter().filter(|(other, _)| *other == node) {
+                let case =
+                    WorstCase { client: Some(ReportedClient::Group(group.clone())), ..WorstCase::of_record(partition, -1, None, at) };
+                self.tallies.findings.add(Finding::RestartedBeforeCommit, u64::from(partitions.contains(partition)), Some(case));
+            }
             let own = |of: &PartitionAccount| of.readers.get(&ReportedClient::Consumer(node)).cloned();
             for (partition, own) in Vec::from_iter(self.partitions.iter().filter_map(|(partition, of)| Some((partition.clone(), own(of)?))))
             {
@@ -268,7 +285,6 @@ impl ClientAccounting {
             let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && is_memberless && !is_transactional;
             reader.committed = reader.committed.max(*offset);
             if is_reset && *offset < reader.read_to {
-                reader.since_before_reset.get_or_insert(reader.since);
                 (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
                 reader.records = reader.records.within(0..*offset);
                 // The records that it has never read have waited until now.
@@ -393,7 +409,9 @@ impl ClientAccounting {
                     self.tallies.findings.add_wait(Finding::ReadDelay, case);
                 }
             }
-            if let Some((offset, stored)) = reader.first_recovered(ranges, &of.history).filter(|_| is_primary) {
+            if let Some(offset) = reader.first_passed(ranges).filter(|_| is_primary)
+                && let Some(stored) = of.history.stored_at(offset)
+            {
                 let (partition, client) = (partition.clone(), Some(client.clone()));
                 let case = WorstCase { partition, offset, client, from: stored.at, to: at, fact: Some(fact) };
                 self.tallies.findings.add_wait(Finding::ReadDelay, case);
@@ -494,6 +512,9 @@ impl ClientAccounting {
                 self.check_first_position(at, &client, partition, to);
             }
             let Some(reader) = self.partitions.get_mut(partition).and_then(|of| of.readers.get_mut(&client)) else { continue };
+            if let Some(from) = reader.next.map(|next| next.max(reader.read_to)).filter(|from| reset && !starts_anew && *from < to) {
+                reader.passed.add(OffsetRange { epoch: 0, from, to });
+            }
             reader.is_resuming = if reset { to < reader.committed } else { reader.is_resuming };
             if starts_anew && reader.was_caught_up {
                 (reader.since, reader.waits_since) = (at, None);
@@ -517,10 +538,10 @@ impl ClientAccounting {
         self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
     }
 
-    /// The first record that a group passes over with a first position at `to`, if it was written for the running group: long ago, or
-    /// while the group was reading other partitions and did not have this one yet.
+    /// The first record that a reader passes over with a first position at `to`, if it was written for the running reader: long ago, or
+    /// while the reader was reading other partitions and did not have this one yet.
     fn late_start(&self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
-        let of = self.partitions.get(partition).filter(|_| to > 0 && matches!(client, ReportedClient::Group(_)))?;
+        let of = self.partitions.get(partition).filter(|_| to > 0)?;
         let assigned_at = of.readers.get(client).filter(|reader| reader.next.is_none())?.since;
         let readers = || self.partitions.values().filter_map(|of| of.readers.get(client));
         let (offset, stored) = of.history.first_stored_after(readers().map(|reader| reader.since).min()?)?;
@@ -531,7 +552,6 @@ impl ClientAccounting {
 
     pub(super) fn on_assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
         self.join(node, Some(group));
-        self.departed_groups.remove(group);
         let is_shared = self.shared.contains(group);
         let started_at = if partitions.is_empty() { at } else { self.starting.remove(&node).unwrap_or(at) };
         let client = ReportedClient::Group(group.clone());
@@ -572,11 +592,14 @@ impl ClientAccounting {
         for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
             let owned = of.readers.iter_mut().filter(|(_, reader)| reader.owner == Some(node));
             owned.for_each(|(_, reader)| _ = reader.released_at.get_or_insert(at));
+            if may_have_finished && of.readers.contains_key(&client) {
+                self.ended_reads.insert((node, partition.clone()));
+            }
             let Some(ReaderProgress { waits_since: Some(since), next, was_caught_up, .. }) = of.readers.remove(&client) else { continue };
             if !(may_have_finished && was_caught_up) {
                 self.tallies.add_unread(&client, is_independent, next.unwrap_or(0), ClientWait::new(Some(partition), since, at));
-            } else if self.link_faults.contains_key(&node) && at - since > SECOND {
-                // Its fetches may never have arrived.
+            } else if !self.faults.is_empty() && at - since > SECOND {
+                // Its fetches may have hung or failed.
                 let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, next.unwrap_or(0), None, at) };
                 self.tallies.findings.add(Finding::PendingReads, 1, Some(case));
             }

@@ -56,7 +56,7 @@ impl ClientAccounting {
             .refused_members
             .iter()
             .filter(is_consumer)
-            .filter(|node| !self.groups.contains_key(node) && self.partitions.values().any(|of| of.end > 0))
+            .filter(|node| !self.has_had_group(**node) && self.partitions.values().any(|of| of.end > 0))
         {
             let case = WorstCase { client: Some(ReportedClient::Consumer(*node)), ..WorstCase::of_record(&no_partition(), -1, None, now) };
             tallies.findings.add(Finding::NeverStarted, 1, Some(case));
@@ -108,7 +108,8 @@ impl ClientAccounting {
                 ReportedClient::Group(group) => group.clone(),
                 ReportedClient::Producer(node) | ReportedClient::Consumer(node) => world.name(*node),
             };
-            ClientReport { is_member: !is_independent(&self.groups, &client), client, name, tally }
+            let is_member = matches!(client, ReportedClient::Consumer(node) if self.has_had_group(node));
+            ClientReport { is_member, client, name, tally }
         });
         ClientImpactReport {
             since: self.since,
@@ -153,6 +154,7 @@ impl ClientAccounting {
     fn has_external_member(&self, client: &ReportedClient) -> bool {
         let ReportedClient::Group(group) = client else { return false };
         self.groups.iter().any(|(node, groups)| self.outside.contains(node) && groups.contains(group))
+            || self.former_members.iter().any(|(_, former)| former == group)
     }
 
     fn add_ongoing_read_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
@@ -173,7 +175,8 @@ impl ClientAccounting {
                 let ended_at = ended_at.filter(|_| is_external && is_independent(&self.groups, client));
                 let (offset, is_independent) = (reader.next.unwrap_or(reader.committed), is_independent(&self.groups, client));
                 // A consumer with `assign` can't tell its group that it is done, other than by no longer fetching.
-                let is_done = reader.is_done || (matches!(client, ReportedClient::Group(_)) && reader.owner.is_some_and(has_stopped));
+                let assigning = reader.owner.filter(|owner| self.offset_groups.contains_key(owner));
+                let is_done = reader.is_done || (matches!(client, ReportedClient::Group(_)) && assigning.is_some_and(has_stopped));
                 // A reader that has gone back waits only for the records that it has never read.
                 let offset = offset.max(reader.read_to);
                 let waits_since = reader.waits_since.filter(|_| !is_done && offset < of.end);

@@ -33,6 +33,7 @@ pub(super) struct TransactionalCommit {
 pub(super) struct UngroupedReads {
     pub(super) records: RecordSet,
     fetches: Vec<(Rc<[OffsetRange]>, FactAt)>,
+    first_position: Option<(i64, FactAt)>,
     pub(super) position: Option<i64>,
     /// The records that the consumer has passed by moving its position forward.
     pub(super) passed: RecordSet,
@@ -47,14 +48,15 @@ impl UngroupedReads {
 
     pub(super) fn add(&mut self, ranges: &Rc<[OffsetRange]>, when: FactAt, appended: &RecordSet) {
         if let Some(first) = ranges.first().filter(|_| self.position.is_none()) {
-            self.on_position(first.from, appended);
+            self.on_position(first.from, when, appended);
         }
         ranges.iter().for_each(|range| self.records.add(*range));
         self.fetches.push((ranges.clone(), when));
         self.position = ranges.last().map(|last| last.to).or(self.position);
     }
 
-    pub(super) fn on_position(&mut self, offset: i64, appended: &RecordSet) {
+    pub(super) fn on_position(&mut self, offset: i64, when: FactAt, appended: &RecordSet) {
+        self.first_position.get_or_insert((offset, when));
         let from = self.position.replace(offset).unwrap_or(if self.has_read_former_topic { 0 } else { offset });
         self.passed.add_all(&appended.within(from..offset));
     }
@@ -132,6 +134,10 @@ impl GroupProgress {
     pub(super) fn adopt(&mut self, node: NodeId, reads: &UngroupedReads) {
         self.assign(node, false);
         self.is_manual = true;
+        // An earlier process may have had a position, and ended before it got a record.
+        if let Some((offset, when)) = reads.first_position.filter(|_| self.start.is_none()) {
+            self.move_to(offset, when);
+        }
         reads.fetches.iter().for_each(|(ranges, when)| self.on_read(node, ranges, *when));
     }
 
