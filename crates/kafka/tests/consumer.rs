@@ -204,6 +204,7 @@ impl ConsumerHarness {
             last_stable_offset: -1,
             log_start_offset: 0,
             diverging: None,
+            current_leader: None,
             aborted: Vec::new(),
             preferred_read_replica: None,
             batches: if count > 0 { vec![Rc::new(batch)] } else { Vec::new() },

@@ -43,7 +43,7 @@ impl Broker {
         };
         if fetch.max_wait <= 0 || session.partitions().is_empty() || can_complete(fetch, &answer) {
             session.record_response(&answer);
-            out.respond(ticket, Response::Fetch(answer));
+            self.respond_to_fetch(ticket, answer, out);
         } else {
             let deadline = now + fetch.max_wait;
             self.fetches.insert(ticket, DelayedFetch { request, deadline });
@@ -148,6 +148,13 @@ impl Broker {
         answer
     }
 
+    fn respond_to_fetch(&self, ticket: Ticket, mut answer: Vec<FetchedPartition>, out: &mut Effects) {
+        for got in answer.iter_mut().filter(|got| matches!(got.error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch)) {
+            got.current_leader = self.current_leader(&got.partition);
+        }
+        out.respond(ticket, Response::Fetch(answer));
+    }
+
     /// Reads one partition of a session, or returns `None` if the response can omit it (`CachedPartition.maybeUpdateResponseData`).
     #[inline(always)] // most partitions are unchanged, and the call would cost as much as that check
     fn read_if_changed(&self, fetch: &FetchRequest, cached: &CachedPartition, replica: Option<&Replica>) -> Option<FetchedPartition> {
@@ -202,7 +209,7 @@ impl Broker {
         if is_up || can_complete(fetch, &answer) {
             self.fetches.remove(&ticket);
             session.record_response(&answer);
-            out.respond(ticket, Response::Fetch(answer));
+            self.respond_to_fetch(ticket, answer, out);
         }
         self.fetch_sessions.insert(ticket.connection, session);
     }
@@ -264,6 +271,7 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
         last_stable_offset: replica.last_stable_offset(),
         log_start_offset: log.start_offset(),
         diverging: None,
+        current_leader: None,
         aborted: Vec::new(),
         preferred_read_replica: None,
         batches: Vec::new(),
@@ -302,6 +310,7 @@ pub(super) fn partition_error(partition: &TopicPartition, error: ErrorCode) -> F
         last_stable_offset: -1,
         log_start_offset: -1,
         diverging: None,
+        current_leader: None,
         aborted: Vec::new(),
         preferred_read_replica: None,
         batches: Vec::new(),

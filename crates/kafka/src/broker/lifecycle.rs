@@ -58,6 +58,8 @@ impl Broker {
     pub fn stop(&mut self, now: Micros, out: &mut Effects) {
         match self.state {
             BrokerState::NotRunning => {}
+            // `BrokerServer.shutdown` does nothing before the start is complete, so the file of the last clean shutdown stays.
+            BrokerState::Starting if self.zk.is_none() => out.exit(),
             BrokerState::ControlledShutdown if self.zk.is_some() => {}
             BrokerState::Running if self.settings.controlled_shutdown_enable && self.zk.is_some() => self.begin_zk_shutdown(now, out),
             BrokerState::Running if self.settings.controlled_shutdown_enable => {

@@ -242,6 +242,12 @@ impl Broker {
         self.finish_produce(ticket, delayed, out);
     }
 
+    /// The leader to name to a client that has asked the wrong broker (KIP-951).
+    pub(super) fn current_leader(&self, partition: &TopicPartition) -> Option<LeaderIdAndEpoch> {
+        let known = self.image.partition(partition).filter(|known| known.leader >= 0)?;
+        Some(LeaderIdAndEpoch { leader_id: known.leader, leader_epoch: known.leader_epoch })
+    }
+
     fn finish_produce(&mut self, ticket: Ticket, delayed: DelayedProduce, out: &mut Effects) {
         for status in &delayed.statuses {
             if let Some(replica) = self.replicas.get_mut(&status.partition) {
@@ -258,12 +264,7 @@ impl Broker {
             if let Some(error) = injected.filter(|_| status.error.is_none()) {
                 (status.error, status.base_offset) = (error, -1);
             }
-            let current_leader = (status.error == ErrorCode::NotLeaderOrFollower)
-                .then(|| {
-                    self.image.partition(&status.partition).map(|r| LeaderIdAndEpoch { leader_id: r.leader, leader_epoch: r.leader_epoch })
-                })
-                .flatten()
-                .filter(|leader| leader.leader_id >= 0);
+            let current_leader = (status.error == ErrorCode::NotLeaderOrFollower).then(|| self.current_leader(&status.partition)).flatten();
             answer.push(ProducedPartition {
                 partition: status.partition,
                 error: status.error,

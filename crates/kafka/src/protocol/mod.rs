@@ -108,6 +108,8 @@ pub struct FetchedPartition {
     pub log_start_offset: i64,
     /// The epoch and end offset where the fetcher's log diverges from the leader's (KIP-595).
     pub diverging: Option<(i32, i64)>,
+    /// The leader, if the error says that the client has asked the wrong broker (KIP-951).
+    pub current_leader: Option<LeaderIdAndEpoch>,
     /// The producer id and first offset of each aborted transaction in the returned batches. Only filled for `read_committed` fetches.
     pub aborted: Vec<(i64, i64)>,
     /// The replica that the consumer should fetch from instead (KIP-392).

@@ -382,6 +382,9 @@ impl Consumer {
                 if error != E::UnknownLeaderEpoch {
                     self.metadata.request_update();
                 }
+                if let Some(leader) = got.current_leader {
+                    self.metadata.apply_leader_hint(&got.partition, leader.leader_id, leader.leader_epoch);
+                }
                 if !error.is_retriable() {
                     self.fail(error.into(), out);
                 }

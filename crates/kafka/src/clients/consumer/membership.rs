@@ -236,7 +236,8 @@ impl Consumer {
         if self.is_in_poll() {
             self.last_poll = Some(now);
         }
-        let m = self.membership.as_ref()?;
+        // The consumer protocol checks the time only while it has a coordinator (`AbstractHeartbeatRequestManager.poll`).
+        let m = self.membership.as_ref().filter(|m| m.consumer_protocol.is_none() || m.coordinator.is_some())?;
         if late && m.state != ConsumerMemberState::Unjoined && !self.closing {
             out.fact(Fact::PollOverdue { group: m.group.clone() });
             if m.consumer_protocol.is_some() {
