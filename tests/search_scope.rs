@@ -126,3 +126,45 @@ fn a_remedy_replaces_the_session_timeout_of_a_group() {
     let shorter = all.iter().find(|of| of.setting.starts_with("group.consumer.session")).expect("a remedy");
     assert_eq!(shorter.replay, Kept, "{}", shorter.setting);
 }
+
+#[test]
+fn a_late_write_is_also_tried_before_a_waiting_line() {
+    // Why: it was tried only at the end, when broker 2 was back and the fault did no harm.
+    let scenario = format!("{CLUSTER}producer p\nwait 8s\nstop 2\nwait 3s\nafter 100s start 2\n");
+    let nodes = ["3", "3001"].map(|name| NodeSelector::from(name.to_owned())).into();
+    assert_eq!(
+        search(SearchSpec { nodes, ..of_node(&scenario, Promise::WriteWithin(30 * SECOND), FaultKind::Cut, "3", 50) }).outcome(),
+        Broken
+    );
+}
+
+#[test]
+fn a_partition_that_is_added_late_is_no_all_clear() {
+    // Why: it got no record, so the minutes until the consumer finds it did not show.
+    let scenario =
+        format!("{CLUSTER}producer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 10s\nafter 1s partitions t 2\n");
+    let outcome = search(of_node(&scenario, Promise::ReadWithin(100 * SECOND), FaultKind::Pause, "3", 1)).outcome();
+    assert_eq!(outcome, NotTested(NotTestedReason::LatePartition("t-1".into())));
+}
+
+#[test]
+fn a_run_waits_until_a_member_that_does_not_poll_has_left() {
+    // Why: the other member reads its record again only after five minutes.
+    let scenario = "cluster brokers=3\ntopic t partitions=2 replication=3\nproducer p\nconsumer c1 topics=t group=g auto.offset.reset=earliest\n\
+                    consumer c2 topics=t group=g auto.offset.reset=earliest\nwait 12s\nproduce p t partition=1\nwait 200ms\npoll c2 off\n";
+    let meanwhile = vec![Command::parse("send p t partition=0").expect("a command")];
+    assert_eq!(search(SearchSpec { meanwhile, ..of_node(scenario, Promise::ReadOnce, FaultKind::Pause, "3", 1) }).outcome(), Broken);
+}
+
+#[test]
+fn a_shorter_lock_or_transaction_timeout_is_a_remedy_for_late_reads() {
+    // Why: neither was offered, and nothing else helps.
+    let share =
+        "config group=s share.auto.offset.reset=earliest\nproducer p\nshare c topics=t group=s\nshare d topics=t group=s\nwait 15s\n";
+    let transaction = "producer x transactional.id=x\nproducer p\nconsumer c topics=t group=g isolation.level=read_committed\nwait 10s\n";
+    for (clients, node, limit, setting) in [(share, "d", 20, "group.share."), (transaction, "x", 40, "transaction.timeout.ms")] {
+        let spec = of_node(&format!("{CLUSTER}{clients}"), Promise::ReadWithin(limit * SECOND), FaultKind::Pause, node, 100);
+        let all = remedies(&search(spec));
+        assert_eq!(all.iter().find(|of| of.setting.starts_with(setting)).map(|of| &of.replay), Some(&Kept), "{all:?}");
+    }
+}

@@ -412,6 +412,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0|은 탐색이 시작된 뒤에야 시작하므로 장애를 겪지 않음. 시나리오가 끝나기 전에 시작해야 함",
             &[Arg::Text(node)],
         ),
+        NotTestedReason::LatePartition(partition) => say(
+            lang,
+            "%0 is added after the search has begun, and got no record; add it before the scenario ends",
+            "%0|은 탐색이 시작된 뒤에 추가되어 레코드를 받지 못함. 시나리오가 끝나기 전에 추가해야 함",
+            &[Arg::Text(partition)],
+        ),
         NotTestedReason::TooManyChanges => plain(
             "the scenario's scheduled lines change the cluster too often to write records after each change",
             "시나리오에 예약된 명령이 클러스터를 너무 자주 바꿔, 바뀔 때마다 레코드를 쓰지는 못함",

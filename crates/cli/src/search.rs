@@ -23,7 +23,7 @@ use kafka_playground::text::search::{
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
-use kafka_playground::world::account::{ClientAccounting, Note, ReportedClient};
+use kafka_playground::world::account::{ClientAccounting, ClientImpactReport, Note, ReportedClient};
 use kafka_playground::world::command::{Command as Line, Promise};
 use kafka_playground::world::error::{LineError, ScenarioError};
 use kafka_playground::world::script::Script;
@@ -215,12 +215,8 @@ fn format_error(file: &str, wrong: SearchError) -> String {
 
 /// Why a count of losses in this scenario would mislead, if it would.
 fn odds_obstacle(scenario: &str) -> Option<String> {
-    let mut world = runner::run(scenario).into_world().ok()?;
-    let mut account = ClientAccounting::begin(&world);
-    world.advance_to(world.now + ODDS_TRIAL_DURATION);
-    let facts = world.drain_facts();
-    account.on_facts(&world, &facts);
-    let (report, streams) = (account.report(&world), || world.producers().filter(|(_, producer)| producer.rate.is_some()));
+    let (world, report) = odds_trial(runner::run(scenario).into_world().ok()?);
+    let streams = || world.producers().filter(|(_, producer)| producer.rate.is_some());
     let has_no_ack = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_some_and(|tally| tally.acknowledged == 0);
     // A stream never commits its transaction.
     let failed = streams().filter(|(node, producer)| has_no_ack(node) || producer.client.config().transactional_id.is_some());
@@ -235,6 +231,17 @@ fn odds_obstacle(scenario: &str) -> Option<String> {
     } else {
         (!world.lost_records().is_empty()).then(|| "the scenario has already lost a record; see `kafka-playground lost`".to_owned())
     }
+}
+
+/// Lets a world run without a fault for about as long as a rolling restart takes, and reports what its clients did meanwhile.
+fn odds_trial(mut world: World) -> (World, ClientImpactReport) {
+    world.drain_facts();
+    let mut account = ClientAccounting::begin(&world);
+    world.advance_to(world.now + ODDS_TRIAL_DURATION);
+    let facts = world.drain_facts();
+    account.on_facts(&world, &facts);
+    let report = account.report(&world);
+    (world, report)
 }
 
 /// Simulates `runs` rolling restarts on all cores. Returns a sampler for analyzing individual runs, and the outcomes of all runs.
@@ -297,23 +304,23 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
     writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, [lost.len(), count.runs]), describe_records_per_run(Lang::En, &count))?;
-    // A waiting line may start a stream.
-    let mut result = runner::run(scenario);
-    let mut account = ClientAccounting::begin(&World::new());
-    account.on_facts(&result.world, &result.facts);
-    result.world.advance_to(result.world.now + ODDS_TRIAL_DURATION);
-    let world = &result.world;
-    for note in account.report(world).notes.iter().filter(|note| matches!(note, Note::NotSimulated(_))) {
+    let (result, mut whole) = (runner::run(scenario), ClientAccounting::begin(&World::new()));
+    whole.on_facts(&result.world, &result.facts);
+    for note in whole.report(&result.world).notes.iter().filter(|note| matches!(note, Note::NotSimulated(_))) {
         writeln!(out, "{}", describe_note(Lang::En, note).text())?;
     }
-    let idle_topics = search::traffic::idle_topics(world, &[]).into_iter().map(|topic| format!("writes to {topic}"));
-    let idle_producers = world.producers().filter(|(node, producer)| producer.rate.is_none() || !world.is_up(**node));
+    // A waiting line may start or stop a stream, so only a run shows who writes.
+    let (world, report) = odds_trial(odds.base().clone());
+    let has_written = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_some_and(|tally| tally.acknowledged > 0);
+    let is_idle = |topic: &String| report.partitions.iter().all(|(of, tally)| *of.topic != **topic || tally.acknowledged == 0);
+    let idle_topics = search::traffic::idle_topics(&world, &[]).into_iter().filter(is_idle).map(|topic| format!("writes to {topic}"));
+    let idle_producers = world.producers().filter(|(node, of)| !has_written(node) && (of.rate.is_none() || !world.is_up(**node)));
     let idle = Vec::from_iter(idle_topics.chain(idle_producers.map(|(_, of)| format!("writes of {}, which sends no stream", of.name))));
     if !idle.is_empty() {
         writeln!(out, "Not tried: {}.", idle.join("; "))?;
     }
     let Some((_, first)) = lost.first() else {
-        if world.producers().any(|(_, producer)| producer.rate.is_some() && producer.client.config().acks == 1) {
+        if world.producers().any(|(node, producer)| has_written(node) && producer.client.config().acks == 1) {
             writeln!(out, "{}.", early_acks_warning(Lang::En))?;
         }
         return Ok(EXIT_SUCCESS);

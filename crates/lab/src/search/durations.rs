@@ -7,7 +7,7 @@ use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
 
 /// A longer timeout, such as `delivery.timeout.ms=2147483647`, is meant never to expire, and no run waits for it.
-const MAX_TIMEOUT: Micros = 30 * 60 * SECOND;
+pub(super) const MAX_TIMEOUT: Micros = 30 * 60 * SECOND;
 /// The timeouts that a group can set for itself.
 const GROUP_TIMEOUTS: [&str; 3] = ["consumer.session.timeout.ms", "share.session.timeout.ms", "share.record.lock.duration.ms"];
 /// The longest time by which a duration exceeds the timeout that it was chosen for.
@@ -53,10 +53,11 @@ fn just_over(timeout: Micros) -> Micros {
     timeout + timeout / 10
 }
 
-/// Whether a timeout exceeds [`MAX_TIMEOUT`].
-pub(super) fn has_long_timeout(world: &World) -> bool {
+/// Whether a timeout exceeds [`MAX_TIMEOUT`] and each of the `chosen` durations.
+pub(super) fn has_long_timeout(world: &World, chosen: &[FaultDuration]) -> bool {
+    let longest = chosen.iter().filter_map(|lasts| lasts.finite()).fold(MAX_TIMEOUT, Micros::max);
     let deliveries = world.producers().map(|(_, producer)| producer.client.config().delivery_timeout);
-    all_idle_timeouts(world).into_iter().chain(deliveries).any(|timeout| timeout > MAX_TIMEOUT)
+    all_idle_timeouts(world).into_iter().chain(deliveries).any(|timeout| timeout > longest)
 }
 
 /// The timeouts that also run while no record waits for its ack.

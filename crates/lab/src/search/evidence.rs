@@ -113,6 +113,8 @@ pub enum NotTestedReason {
     TooManyChanges,
     /// This node may fail, but starts only after the search has begun.
     LateNode(String),
+    /// This partition is added after the search has begun, and the default traffic does not write to it.
+    LatePartition(String),
     /// The scenario has broken the promise before the search began, and the search found no further harm.
     AlreadyBroken,
     /// A rolling restart can't begin, because a node is down or a replica is out of sync.
@@ -141,9 +143,9 @@ pub struct Evidence {
     /// Whether the scenario still changes the cluster after the last records of the default traffic.
     #[serde(default)]
     pub(super) has_untried_changes: bool,
-    /// A node that may fail, and that a waiting line starts.
+    /// A node or a partition that a waiting line adds, and that the search leaves alone.
     #[serde(default)]
-    pub(super) late_node: Option<String>,
+    pub(super) late_addition: Option<NotTestedReason>,
     has_traffic: bool,
     pub acknowledged: u64,
     pub read: u64,
@@ -332,8 +334,8 @@ impl Evidence {
             self.near_miss.clone()
         } else if self.has_untried_changes {
             Some(NotTestedReason::TooManyChanges)
-        } else if let Some(node) = &self.late_node {
-            Some(NotTestedReason::LateNode(node.clone()))
+        } else if self.late_addition.is_some() {
+            self.late_addition.clone()
         } else if let Some(line) = self.idle_lines.first() {
             Some(NotTestedReason::IdleLine(line.clone()))
         } else if self.struck.is_empty() {

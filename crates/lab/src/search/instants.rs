@@ -8,7 +8,7 @@ use super::hash::hash;
 use super::outline::{self, WriteMessage};
 use super::run::SearchRun;
 use super::scope::Scope;
-use super::traffic::LateWrite;
+use super::traffic::{LateWrite, is_repeatable};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::When;
 use crate::world::trace::TraceEntry;
@@ -51,6 +51,8 @@ pub(super) struct InstantRecorder {
     writes_in_flight: Vec<(NodeId, NodeId, WriteMessage)>,
     /// The instants at which a producer has just sent something that a fault can destroy on its way. No fact reports these.
     sends: Vec<When>,
+    /// An instant early in each idle period that precedes a waiting line of the scenario. The cluster is in another state at the end.
+    rests: Vec<When>,
     /// Whether every simulation step counts as a state change. This slow mode verifies that the normal search skips no relevant instant.
     every_step: bool,
 }
@@ -60,7 +62,16 @@ impl InstantRecorder {
         let nodes = scope.nodes.iter().map(|node| (*node, outline::node_hash(scope, &run.world, *node))).collect();
         let writes_in_flight = outline::writes_in_flight(run);
         let (begin, milestones) = (run.world.when(), hash(&run.milestones));
-        InstantRecorder { begin, nodes, milestones, changes: Vec::new(), writes_in_flight, sends: Vec::new(), every_step }
+        InstantRecorder {
+            begin,
+            nodes,
+            milestones,
+            changes: Vec::new(),
+            writes_in_flight,
+            sends: Vec::new(),
+            rests: Vec::new(),
+            every_step,
+        }
     }
 
     /// Records whether the last step, which emitted `facts`, has changed the state.
@@ -82,6 +93,11 @@ impl InstantRecorder {
             self.sends.push(world.when());
         }
         self.writes_in_flight = writes;
+        let changed_at = self.changes.last().map_or(self.begin.at, |change| change.after.at);
+        let is_new_rest = world.now - changed_at > LONG_IDLE_DURATION && self.rests.last().is_none_or(|rest| rest.at < changed_at);
+        if is_new_rest && run.injections.is_empty() && !world.deferred_lines().all(is_repeatable) && run.can_write_late() {
+            self.rests.push(world.when());
+        }
     }
 
     /// Returns the cases that add one fault to the observed part of `run`, sorted by fault and then by time.
@@ -115,7 +131,8 @@ impl InstantRecorder {
             cases.extend(at.into_iter().map(|(when, ends_idle_period)| FaultAt { when, fault, ends_idle_period, late_write: None }));
             let streams = scope.streams.iter().copied().filter(|_| run.injections.is_empty());
             for late_write in scope.late_writes_after(of).iter().copied().map(LateWrite::After).chain(streams) {
-                cases.extend(at_rest.map(|when| FaultAt { when, fault, ends_idle_period: false, late_write: Some(late_write) }));
+                let rests = self.rests.iter().copied().chain(at_rest);
+                cases.extend(rests.map(|when| FaultAt { when, fault, ends_idle_period: false, late_write: Some(late_write) }));
             }
         }
         cases

@@ -184,7 +184,8 @@ impl FaultSearch {
         }
         let scope = Rc::new(Scope::new(base, &mut question)?);
         evidence.has_untried_changes = scope.has_untried_changes;
-        evidence.late_node = scope.late_node(&question).map(|node| scope.trial.world.name(node).to_string());
+        let late_node = scope.late_node(&question).map(|node| NotTestedReason::LateNode(scope.trial.world.name(node).to_string()));
+        evidence.late_addition = late_node.or_else(|| Some(NotTestedReason::LatePartition(scope.late_partition(&question)?.to_string())));
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
         let report = SearchReport {

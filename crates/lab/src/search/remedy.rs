@@ -27,6 +27,8 @@ const USUAL_QUORUM_SIZE: usize = 3;
 const MIN_TIMEOUT: Micros = 2 * SECOND;
 /// ZooKeeper grants no session shorter than twice its `tickTime`, which is 3 s by default (`ZooKeeperServer.setMinSessionTimeout`).
 const MIN_ZOOKEEPER_SESSION: Micros = 6 * SECOND;
+/// The highest value that Kafka accepts for `group.share.min.record.lock.duration.ms`.
+const MAX_MIN_LOCK_DURATION_MS: i64 = 30_000;
 const HEARTBEATS_PER_SESSION: Micros = 4;
 /// The internal topics, each with the configuration of its replication factor.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
@@ -184,20 +186,41 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
         let heartbeat = if is_too_slow { format!(" heartbeat.interval.ms={}", member_ms / HEARTBEATS_PER_SESSION) } else { String::new() };
         settings.push(format!("session.timeout.ms={member_ms}{heartbeat}"));
     }
-    let mut new_members = world.consumers().filter(|(_, consumer)| consumer.client.config().uses_consumer_protocol);
-    if matches!(promise, Promise::ReadWithin(_)) && new_members.next().is_some() {
-        let timeouts = [("session.timeout", ms), ("heartbeat.interval", heartbeat_ms)];
-        let setting = |(name, ms): (&str, i64)| {
-            // A group's own value overrides that of the brokers.
-            let (own, mut configs) = (format!("consumer.{name}.ms"), world.metadata().into_iter().flat_map(|image| image.configs.values()));
-            let own =
-                if configs.any(|configs| configs.iter().any(|(name, _)| **name == *own)) { format!(" {own}={ms}") } else { String::new() };
-            format!("group.consumer.{name}.ms={ms} group.consumer.min.{name}.ms={ms}{own}")
-        };
-        settings.push(timeouts.map(setting).join(" "));
+    if matches!(promise, Promise::ReadWithin(_)) {
+        settings.extend(shorter_group_timeouts(world, ms));
+        let mut producers = world.producers().map(|(_, producer)| producer.client.config());
+        if producers.any(|config| config.transactional_id.is_some() && config.transaction_timeout > target) {
+            settings.push(format!("transaction.timeout.ms={ms}"));
+        }
     }
     settings.extend((settings.len() > 1).then(|| settings.join(" ")));
     settings
+}
+
+/// The settings that shorten to `ms` those timeouts of consumer protocol groups and of share groups that are longer.
+fn shorter_group_timeouts(world: &World, ms: i64) -> Vec<String> {
+    let Some(settings) = world.brokers.values().next().map(|broker| &broker.settings) else { return Vec::new() };
+    let shorten = |kind: &str, name: &str, current: i64, new: i64| {
+        // A group's own value overrides that of the brokers.
+        let own_name = format!("{kind}.{name}.ms");
+        let configs = world.metadata().into_iter().flat_map(|image| image.configs.values().flatten());
+        let own = configs.filter(|(name, _)| ***name == *own_name).filter_map(|(_, value)| value.parse::<i64>().ok()).min();
+        let of_group = own.map(|_| format!(" {own_name}={new}")).unwrap_or_default();
+        (own.unwrap_or(current) > new).then(|| format!("group.{kind}.{name}.ms={new} group.{kind}.min.{name}.ms={new}{of_group}"))
+    };
+    let sessions = |kind, session, heartbeat| {
+        let session = shorten(kind, "session.timeout", session, ms);
+        let heartbeat = session.as_ref().and_then(|_| shorten(kind, "heartbeat.interval", heartbeat, ms / HEARTBEATS_PER_SESSION));
+        session.into_iter().chain(heartbeat)
+    };
+    let has_members = world.consumers().any(|(_, consumer)| consumer.client.config().uses_consumer_protocol);
+    let consumer = settings.groups.consumer.iter().filter(|_| has_members);
+    let consumer = consumer.flat_map(|of| sessions("consumer", of.session_timeout_ms.into(), of.heartbeat_interval_ms.into()));
+    let (share, lock) = (&settings.share.group, settings.share.record_lock_duration / MILLISECOND);
+    let share = sessions("share", share.session_timeout / MILLISECOND, share.heartbeat_interval / MILLISECOND)
+        .chain(shorten("share", "record.lock.duration", lock, ms).filter(|_| ms <= MAX_MIN_LOCK_DURATION_MS))
+        .filter(|_| world.share_consumers().next().is_some());
+    [Vec::from_iter(consumer), share.collect()].into_iter().filter(|all| !all.is_empty()).map(|all| all.join(" ")).collect()
 }
 
 /// Lets share groups start at the earliest offset. This is a setting of the group, so it needs a line of its own.

@@ -279,13 +279,8 @@ impl SearchRun {
         self.active.extend((!fault.is_recovery()).then_some(self.injections.len()));
         let lasts = if fault.is_recovery() { FaultDuration::Forever } else { lasts };
         self.injections.push(Injection { when, fault: fault.clone(), lasts, late_write });
-        match late_write {
-            Some(LateWrite::After(delay)) => self.repeat_traffic(delay),
-            Some(LateWrite::Stream(index)) => {
-                traffic::late_streams(&self.world, &self.traffic, index).iter().for_each(|rate| _ = self.apply(rate))
-            }
-            None => {}
-        }
+        let writes = late_write.map(|late_write| late_write.commands(&self.world, &self.promise, &self.traffic));
+        writes.iter().flatten().for_each(|command| _ = self.apply(command));
         true
     }
 
@@ -314,18 +309,6 @@ impl SearchRun {
             let call = RequestSelector { client: self.world.node_name(client), server: self.world.node_name(server), nth: 1 };
             _ = self.apply(&Command::Fault { fault: RequestFault::Lose(part), call: Some(call) });
         }
-    }
-
-    /// Repeats the traffic after `delay`. For `key-order`, only its first records come then, and all of it later: a gap takes a batch that
-    /// expires and a later one that does not. A second batch that is still unsent would take in the later records, and expire with them.
-    fn repeat_traffic(&mut self, delay: Micros) {
-        let is_split = *self.promise == Promise::KeyOrder && traffic::transactional_producers(&self.world).is_empty();
-        let all = || self.traffic.iter().filter(|command| traffic::is_repeatable(command));
-        let first = all().filter(|command| is_split && !matches!(command, Command::After { .. }));
-        let first = first.map(|command| traffic::repeated(command, delay, "single"));
-        let delay = if is_split { delay + durations::delivery_margin(&self.world) } else { delay };
-        let commands: Vec<Command> = first.chain(all().map(|command| traffic::repeated(command, delay, "late"))).collect();
-        commands.iter().for_each(|command| _ = self.apply(command));
     }
 
     /// Whether a fault that begins now may have a late write. A run has at most one, and it is needed only once the traffic is over.
@@ -497,12 +480,14 @@ impl SearchRun {
             || self.account.unstarted_consumers(&self.world).iter().any(|(client, _)| is_running(client))
     }
 
-    /// Lets the run go on until a consumer has processed records that take it longer than `max.poll.interval.ms`. It does so only once,
-    /// because the consumer may then get the same records for ever.
+    /// Lets the run go on until a consumer has processed records that take it longer than `max.poll.interval.ms`, or until one that has
+    /// stopped polling leaves its group. It does so only once, because the consumer may then get the same records for ever.
     fn await_slow_poll(&mut self) {
         let consumers = self.world.consumers().filter(|_| self.follows_readers && !self.has_awaited_slow_poll).map(|(_, of)| &of.client);
-        let ends =
-            consumers.filter_map(|client| client.busy_until().filter(|until| client.max_poll_deadline().is_some_and(|at| at < *until)));
+        let ends = consumers.filter_map(|client| match (client.max_poll_deadline()?, client.busy_until()) {
+            (deadline, Some(until)) => (deadline < until).then_some(until),
+            (deadline, None) => (deadline - self.world.now <= durations::MAX_TIMEOUT).then_some(deadline),
+        });
         if let Some(until) = ends.max() {
             (self.calm_at, self.has_awaited_slow_poll) = (self.calm_at.max(until), true);
         }

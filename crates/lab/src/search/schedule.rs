@@ -5,7 +5,7 @@ use super::instants::sort_key;
 use super::report::SearchSpec;
 use super::run::{Injection, SearchRun};
 use super::scope::Scope;
-use super::traffic::{LateWrite, is_repeatable, late_streams, repeated, send_of};
+use super::traffic::{repeated, send_of};
 use crate::sim::{EPOCH, MILLISECOND, Micros};
 use crate::world::World;
 use crate::world::command::{Command, When};
@@ -134,9 +134,12 @@ impl Schedule {
         let mut simpler = Vec::new();
         simpler.extend((0..self.injections.len()).map(|at| self.changed(|schedule| _ = schedule.injections.remove(at))));
         // A late write can break the promise without its fault, if the scenario's own faults have had their effect by then.
-        for (at, injection) in self.injections.iter().enumerate().filter(|(_, injection)| injection.late_write.is_some()) {
+        for (at, injection) in self.injections.iter().enumerate() {
+            let Some(late_write) = injection.late_write else { continue };
+            let writes = late_write.commands(&scope.base.world, &scope.promise, &self.meanwhile);
+            let start = (injection.when.at - self.begin) / MILLISECOND * MILLISECOND;
             simpler.push(self.changed(|schedule| {
-                schedule.meanwhile.extend(self.late_traffic(injection, &scope.base.world));
+                schedule.meanwhile.extend(writes.iter().map(|command| repeated(command, start, "alone")));
                 schedule.injections.remove(at);
             }));
         }
@@ -153,17 +156,6 @@ impl Schedule {
             }
         }
         simpler
-    }
-
-    /// The late write of an injection, as commands to apply when the search begins.
-    fn late_traffic(&self, injection: &Injection, world: &World) -> Vec<Command> {
-        let start = (injection.when.at - self.begin) / MILLISECOND * MILLISECOND;
-        let (commands, delay) = match injection.late_write {
-            Some(LateWrite::After(delay)) => (self.meanwhile.iter().filter(|of| is_repeatable(of)).cloned().collect(), start + delay),
-            Some(LateWrite::Stream(index)) => (late_streams(world, &self.meanwhile, index), start),
-            None => (Vec::new(), start),
-        };
-        commands.iter().map(|command| repeated(command, delay, "late")).collect()
     }
 
     /// Returns the schedules in which one fault is of a milder kind, whether or not that kind is in the search's scope.

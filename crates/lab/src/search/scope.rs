@@ -108,7 +108,7 @@ impl Scope {
         let left_out = LeftOut {
             kinds,
             unmatched,
-            has_long_timeout: durations::has_long_timeout(&trial.world),
+            has_long_timeout: durations::has_long_timeout(&trial.world, &spec.lasts),
             roles,
             brokers: nodes.iter().filter(|node| !matters(node)).count(),
             topics: traffic::idle_topics(&trial.world, &spec.meanwhile),
@@ -161,9 +161,23 @@ impl Scope {
         let classes = NodeClass::ALL.into_iter().filter(|class| spec.nodes.contains(&NodeSelector::Role(*class)));
         let late = |class: NodeClass| {
             let known = class.nodes(&self.base.world);
-            class.nodes(&self.trial.world).into_iter().find(|node| !known.contains(node))
+            // A client can have been closed again.
+            let added =
+                self.trial.world.clients.keys().filter(|node| class == NodeClass::Clients && !self.base.world.clients.contains_key(node));
+            class.nodes(&self.trial.world).into_iter().chain(added.copied()).find(|node| !known.contains(node))
         };
         classes.filter_map(late).next()
+    }
+
+    /// A partition that is added during the search to a topic of the traffic, and that gets no record.
+    pub(super) fn late_partition(&self, spec: &SearchSpec) -> Option<TopicPartition> {
+        let topics: BTreeSet<&Rc<str>> = spec.meanwhile.iter().filter_map(traffic::send_of).map(|(_, send)| &send.topic).collect();
+        let added = |topic: &Rc<str>| {
+            let known = self.base.world.partitions(topic).len();
+            self.trial.world.partitions(topic).into_iter().skip(known).filter(move |_| known > 0)
+        };
+        let added = Vec::from_iter(topics.into_iter().flat_map(added));
+        added.first().filter(|_| added.iter().all(|partition| self.trial.world.ledger.acknowledged_count(partition) == 0)).cloned()
     }
 
     /// How long after this fault the traffic can be repeated. If a write that meets a silent node waits until the cluster has

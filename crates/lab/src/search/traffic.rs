@@ -39,6 +39,22 @@ pub(super) enum LateWrite {
 }
 
 impl LateWrite {
+    /// The commands to apply together with the fault. For `key-order`, only the first records of `traffic` come after the delay, and all
+    /// of it later: a gap takes a batch that expires and a later one that does not. A second batch that is still unsent would take in the
+    /// later records, and expire with them.
+    pub(super) fn commands(self, world: &World, promise: &Promise, traffic: &[Command]) -> Vec<Command> {
+        let delay = match self {
+            LateWrite::After(delay) => delay,
+            LateWrite::Stream(index) => return late_streams(world, traffic, index),
+        };
+        let is_split = *promise == Promise::KeyOrder && transactional_producers(world).is_empty();
+        let all = || traffic.iter().filter(|command| is_repeatable(command));
+        let first = all().filter(|command| is_split && !matches!(command, Command::After { .. }));
+        let first = first.map(|command| repeated(command, delay, "single"));
+        let delay = if is_split { delay + super::durations::delivery_margin(world) } else { delay };
+        first.chain(all().map(|command| repeated(command, delay, "late"))).collect()
+    }
+
     /// No further fault follows a stream, because each of its records would add instants to try.
     pub(super) fn is_stream(self) -> bool {
         matches!(self, LateWrite::Stream(_))
@@ -47,7 +63,7 @@ impl LateWrite {
 
 /// Returns a steady stream for each producer of `traffic`, to the one of its destinations with this index. A stream has no transactions, and
 /// replaces one that the producer has already.
-pub(super) fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command> {
+fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command> {
     let (transactional, mut destinations) = (transactional_producers(world), SortedMap::<&Rc<str>, Vec<SendSpec>>::new());
     for (producer, send) in traffic.iter().filter_map(send_of).filter(|(producer, _)| !transactional.contains(producer)) {
         // Without a partition, the key selects it.
