@@ -481,6 +481,8 @@ fn a_loss_over_several_days_has_dates_and_obeys_the_minimum_isr_of_its_leader() 
     let (_, period) = report.split_once("Records acknowledged from ").expect("a risk for all records");
     let dates = Vec::from_iter(period.split("**").filter(|part| part.contains('-') && part.contains(':')).map(|time| &time[..10]));
     assert!(dates[0] < dates[1], "{report}");
+    // On Kafka 4.4.0, a leader that was cut off lost records that it had acknowledged 26 s after this period.
+    assert!(period.contains("may have acknowledged more such records until it came back"), "{report}");
 }
 
 #[test]

@@ -355,10 +355,10 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
 fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> Option<Rich> {
     let leader = format!("broker-{}", election.leader);
     let of_leader = |en, ko| say(lang, en, ko, &[Arg::Name(&leader)]);
-    let earlier = || {
+    let margins = || {
         let (en, ko) = (
-            "With `acks=1`, the risk begins earlier: a replica can stay in the ISR for 45 s after it has stopped copying (1.5 × `replica.lag.time.max.ms`).",
-            "`acks=1`이면 위험이 더 일찍 시작됩니다. 복제가 멈춘 복제본도 45초(`replica.lag.time.max.ms`의 1.5배) 동안 ISR에 남을 수 있습니다.",
+            "If the old leader was only cut off, it may have acknowledged more such records until it came back. With `acks=1`, the risk begins earlier: a replica can stay in the ISR for 45 s after it has stopped copying (1.5 × `replica.lag.time.max.ms`).",
+            "이전 리더가 단절되기만 했다면, 돌아올 때까지 이런 레코드에 계속 ack를 보냈을 수 있습니다. `acks=1`이면 위험이 더 일찍 시작됩니다. 복제가 멈춘 복제본도 45초(`replica.lag.time.max.ms`의 1.5배) 동안 ISR에 남을 수 있습니다.",
         );
         say(lang, en, ko, &[])
     };
@@ -369,7 +369,7 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
                 "%0|은 재시작도 했으므로, 호스트의 전원이 나갔다면 그 전의 레코드도 유실됐을 수 있습니다.",
             );
             Rich::join_sentences(
-                [unclean(lang, incident, election, (from, to), all), earlier()].into_iter().chain(has_crashed.then(|| of_leader(en, ko))),
+                [unclean(lang, incident, election, (from, to), all), margins()].into_iter().chain(has_crashed.then(|| of_leader(en, ko))),
             )
         }
         ElectionRisk::FromElr { from, to } => Rich::join_sentences([
@@ -379,7 +379,7 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
                 "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 ELR에서 리더로 선출되었습니다. `acks=all` 레코드는 모두 가지고 있습니다.",
                 &[Arg::Name(&format_risk_start(lang, incident, from)), Arg::Name(&format_log_time(incident.times, to)), Arg::Name(&leader)],
             ),
-            earlier(),
+            margins(),
         ]),
         ElectionRisk::NewDisk => of_leader(
             "All earlier records may be gone: %0 came back with a new log directory, and became the leader.",
