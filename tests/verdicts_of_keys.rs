@@ -84,3 +84,17 @@ fn a_duplicate_that_leaves_a_key_with_an_outdated_value_breaks_the_order() {
     assert_eq!(assert_verdict(scenario, "key-order", (Broken, Some(Finding::OutOfOrder))), 1);
     assert_verdict(&format!("{scenario} · produce p t key=a value=3"), "key-order", (Kept, None));
 }
+
+#[test]
+fn a_retry_after_a_slow_acknowledgement_keeps_its_place() {
+    // Why: Java's producer had timed out, and retried in another order. That counted as new writes of the application, in order.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    server.connect(2, "app", 1);
+    server.apply_line("on Produce orders delay request 1200ms");
+    for (connection, records) in [(1, ["k=0", "k=1"]), (2, ["k=1", "k=0"])] {
+        (1..).zip(records).for_each(|(call, record)| _ = server.request(connection, call, produce(-1, &[record])));
+        server.run(2 * SECOND);
+    }
+    assert_says(&server.open_recording(), &["BROKEN      Records with the same key stay in order"]);
+}

@@ -95,3 +95,26 @@ fn a_closed_consumer_has_begun_to_read_a_topic_that_is_deleted_later() {
     let steps = "consumer c assign=t-0 · wait 1s · produce p t value=a · wait 1s · close c · delete t";
     assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (Kept, None));
 }
+
+#[test]
+fn a_reset_does_not_end_the_wait_of_records_that_were_never_read() {
+    // Why: all records counted from the reset on.
+    let steps = "consumer c topics=t group=g · wait 5s · produce p t value=a · wait 1s · close c · produce p t value=b · wait 100s \
+        · reset g t-0@0 · start c · wait 5s";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (Broken, Some(Finding::ReadDelay)));
+}
+
+#[test]
+fn a_replay_can_be_the_first_read() {
+    // Why: without an earlier read, nothing showed that the record lies before the first position.
+    let steps = "produce p t value=a · consumer c topics=t group=g · wait 60s · seek c t-0 0 · wait 1s";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (Kept, None));
+}
+
+#[test]
+fn a_deleted_topic_does_not_hide_a_partition_that_was_never_read() {
+    // Why: the consumer had read another partition, and so counted as started.
+    let steps = "topic u replicas=2 · cut 2 c · consumer c assign=t-0,u-0 auto.offset.reset=earliest · produce p t value=a · produce p u value=b \
+        · wait 100s · delete u";
+    assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (NotTested, Some(Finding::NeverStarted)));
+}

@@ -88,7 +88,7 @@ class Driver:
         partition = random.choice(self.cluster.partitions) if partition is None else partition
         key = random.choice(["-", f"a{partition}", f"a{partition}", f"b{partition}"])
         for _ in range(count):
-            send = Send("writer", partition, key, f"v{len(self.sends)}", sent=int(bool(self.history.starts)), unseen_ack=True)
+            send = Send("writer", partition, None if key == "-" else key, f"v{len(self.sends)}", sent=int(bool(self.history.starts)), unseen_ack=True)
             if self.transaction is not None:
                 self.transaction.append(send)
             self.sends[send.value] = send

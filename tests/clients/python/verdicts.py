@@ -293,6 +293,39 @@ def the_position_of_a_process_that_got_no_record_counts():
     reader.commit(asynchronous=False)
 
 
+@case("read-all", "kept")
+def a_first_position_below_the_log_start_is_no_skip():
+    write(producer(), "a", "b", "c")
+    command("delete-records orders-0 2")
+    reader = consumer(topic=None)
+    reader.assign([TopicPartition("orders", 0, 0)])
+    read(reader, 1)
+    reader.commit(asynchronous=False)
+
+
+@case("read-within 2s", "NOT TESTED")
+def a_consumer_behind_an_open_transaction_has_not_finished():
+    writer, blocker, reader = producer(), producer("t", transactional_id="t"), consumer(topic=None, isolation_level="read_committed")
+    reader.assign([TopicPartition("orders", 0, 0)])
+    write(writer, "a")
+    read(reader, 2, seconds=2)
+    blocker.begin_transaction()
+    write(blocker, "open")
+    write(writer, "b")
+    read(reader, 1, seconds=4)
+
+
+@case("read-within 3s", "kept")
+def a_group_starts_anew_under_the_client_id_of_a_producer():
+    writer, first = producer("c"), consumer()
+    write(writer, "a")
+    read(first, 1)
+    first.close()
+    second = consumer(group_id="second", auto_offset_reset="latest")
+    read(second, 1, seconds=9)
+    second.close()
+
+
 def check(name):
     _, promise, outcome = CASES[name]
     with tempfile.TemporaryDirectory() as folder:

@@ -59,7 +59,7 @@ struct DeletedPartition {
     partition: TopicPartition,
     account: PartitionAccount,
     at: Micros,
-    /// The consumers that had neither been assigned a partition nor read anything by then.
+    /// The consumers that had not been assigned a partition by then.
     starting: Vec<NodeId>,
 }
 
@@ -122,6 +122,8 @@ pub struct ClientAccounting {
     empty_groups: BTreeSet<Rc<str>>,
     /// The partitions that each external client was reading when it disconnected, while its group was unknown.
     ended_reads: BTreeSet<(NodeId, TopicPartition)>,
+    /// The groups in which a member's session has expired.
+    groups_with_expiry: BTreeSet<Rc<str>>,
     /// The external clients that have left a group, each with that group.
     former_members: BTreeSet<(NodeId, Rc<str>)>,
     /// The time at which each producer first asked for a commit that has not been confirmed.
@@ -383,7 +385,10 @@ impl ClientAccounting {
             }
             Fact::OffsetsSkipped { partition, from, to, .. } => self.move_position(at, node, partition, (*from, *to), false),
             Fact::PositionReset { partition, offset } => self.move_position(at, node, partition, (*offset, *offset), true),
-            Fact::MemberLeft { group, expired, .. } => self.left = Some(group.clone()).filter(|_| !expired),
+            Fact::MemberLeft { group, expired, .. } => {
+                self.left = Some(group.clone()).filter(|_| !expired);
+                self.groups_with_expiry.extend(expired.then(|| group.clone()));
+            }
             Fact::GroupEmpty { group } => {
                 self.empty_groups.insert(group.clone());
                 if self.left.take().is_some_and(|left| left == *group) {
@@ -404,6 +409,10 @@ impl ClientAccounting {
                 if entry.fact != Fact::Killed {
                     self.on_assigning_consumer_left(node);
                     self.on_subscriber_closed(node);
+                    // A consumer without a group gets no assignment.
+                    if self.tallies.clients.get(&ReportedClient::Consumer(node)).is_some_and(|tally| tally.read > 0) {
+                        self.starting.remove(&node);
+                    }
                 }
                 if self.outside.contains(&node) {
                     self.last_disconnect_at = at;
@@ -418,12 +427,11 @@ impl ClientAccounting {
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
             Fact::TopicDeleted { topic } => {
                 let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);
-                let has_read = |node: &NodeId| self.tallies.clients.get(&ReportedClient::Consumer(*node)).is_some_and(|of| of.read > 0);
                 self.deleted.extend(deleted.map(|(partition, of)| DeletedPartition {
                     partition: partition.clone(),
                     account: of.clone(),
                     at,
-                    starting: self.starting.keys().copied().filter(|node| !has_read(node)).collect(),
+                    starting: self.starting.keys().copied().collect(),
                 }));
                 self.partitions.retain(|partition, _| partition.topic != *topic);
             }

@@ -9,6 +9,7 @@ mod summary;
 mod transactions;
 
 use super::history::FactAt;
+use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
 use crate::kafka::protocol::{Api, Isolation};
 use crate::kafka::record::{OffsetRange, RecordDigest, Topic, TopicPartition, is_internal};
@@ -169,6 +170,11 @@ impl Audit {
             .is_some_and(|of| !of.compacted.is_empty())
     }
 
+    pub(super) fn has_transactions(&self, partition: &TopicPartition) -> bool {
+        let of = self.topics.get(&partition.topic).and_then(|topic| topic.partitions.get(&partition.partition));
+        of.is_some_and(|of| !of.transactions.batches.is_empty())
+    }
+
     fn group(&mut self, group: &Rc<str>, partition: &TopicPartition) -> &mut GroupProgress {
         self.partition(partition).groups.entry(group.clone()).or_default()
     }
@@ -268,6 +274,9 @@ impl Audit {
                     self.last_trouble = when.fact;
                 }
                 return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
+            }
+            Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: Some(ErrorCode::OffsetOutOfRange) } => {
+                self.partition(partition).reads_without_group.get_mut(&node)?.on_out_of_range();
             }
             Fact::RequestFailed { request, partition, .. } => {
                 if matches!(request, Api::Produce | Api::InitProducerId | Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn) {

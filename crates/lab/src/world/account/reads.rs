@@ -31,6 +31,8 @@ pub(super) struct KeyedRecord {
 pub(super) struct ReaderProgress {
     /// The time at which this reader started reading the partition.
     pub(super) since: Micros,
+    /// `read_to` and `since` from before an operator's reset, until the group is back at that offset. Those records go on waiting.
+    before_reset: Option<(i64, Micros)>,
     /// Whether the group left after reading everything, so that new records count as unread only if it comes back.
     pub(super) is_done: bool,
     /// Whether an external owner has got an assignment without this partition. If no other member takes it, the group has unsubscribed.
@@ -138,7 +140,10 @@ impl ClientAccounting {
                 reader.is_done = reader.waits_since.is_none();
             }
         }
-        // Another program can use the client id of an external member after it has left.
+        // Another program can use the client id of an external member after it has left. One that was removed may still be reading.
+        if self.groups_with_expiry.contains(group) {
+            return;
+        }
         let members = self.groups.iter().filter(|(node, groups)| self.outside.contains(node) && groups.contains(group));
         for (node, is_only_group) in Vec::from_iter(members.map(|(node, groups)| (*node, groups.len() == 1))) {
             self.former_members.insert((node, group.clone()));
@@ -175,12 +180,17 @@ impl ClientAccounting {
                 }
             }
         } else if is_new {
-            for (_, partition) in self.ended_reads.iter().filter(|(other, _)| *other == node) {
+            let own = |of: &PartitionAccount| of.readers.get(&ReportedClient::Consumer(node)).cloned();
+            // A restart shows only in repeated reads if another client with the same id stays connected.
+            let has_restarted = |(partition, of): &(&TopicPartition, &PartitionAccount)| {
+                self.ended_reads.contains(&(node, (*partition).clone()))
+                    || own(of).is_some_and(|own| own.read_count > own.read_offsets().len())
+            };
+            for (partition, _) in self.partitions.iter().filter(has_restarted) {
                 let case =
                     WorstCase { client: Some(ReportedClient::Group(group.clone())), ..WorstCase::of_record(partition, -1, None, at) };
-                self.tallies.findings.add(Finding::RestartedBeforeCommit, u64::from(partitions.contains(partition)), Some(case));
+                self.tallies.findings.add(Finding::RestartedBeforeCommit, 1, Some(case));
             }
-            let own = |of: &PartitionAccount| of.readers.get(&ReportedClient::Consumer(node)).cloned();
             for (partition, own) in Vec::from_iter(self.partitions.iter().filter_map(|(partition, of)| Some((partition.clone(), own(of)?))))
             {
                 self.add_earlier_reads(node, group, &partition, &own);
@@ -285,6 +295,7 @@ impl ClientAccounting {
             let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && is_memberless && !is_transactional;
             reader.committed = reader.committed.max(*offset);
             if is_reset && *offset < reader.read_to {
+                reader.before_reset.get_or_insert((reader.read_to, reader.since));
                 (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
                 reader.records = reader.records.within(0..*offset);
                 // The records that it has never read have waited until now.
@@ -409,11 +420,11 @@ impl ClientAccounting {
                     self.tallies.findings.add_wait(Finding::ReadDelay, case);
                 }
             }
-            if let Some(offset) = reader.first_passed(ranges).filter(|_| is_primary)
-                && let Some(stored) = of.history.stored_at(offset)
-            {
+            let passed = reader.first_passed(ranges).map(|offset| (offset, 0));
+            for (offset, since) in passed.into_iter().chain(reader.before_reset.take_if(|(offset, _)| *offset <= last)) {
+                let Some(stored) = of.history.stored_by(offset).filter(|_| is_primary) else { continue };
                 let (partition, client) = (partition.clone(), Some(client.clone()));
-                let case = WorstCase { partition, offset, client, from: stored.at, to: at, fact: Some(fact) };
+                let case = WorstCase { partition, offset, client, from: stored.at.max(since), to: at, fact: Some(fact) };
                 self.tallies.findings.add_wait(Finding::ReadDelay, case);
             }
             // The delivery count does not show every redelivery, because a new leader starts it from the persisted state (KIP-932).
@@ -511,7 +522,14 @@ impl ClientAccounting {
             if reset && is_independent(&self.groups, &client) && !self.is_unassigned_external(&client) {
                 self.check_first_position(at, &client, partition, to);
             }
-            let Some(reader) = self.partitions.get_mut(partition).and_then(|of| of.readers.get_mut(&client)) else { continue };
+            let Some((end, reader)) = self.partitions.get_mut(partition).and_then(|of| Some((of.end, of.readers.get_mut(&client)?))) else {
+                continue;
+            };
+            // The records before the first position do not wait, even if the reader goes back to them.
+            if reader.next.is_none() && reader.read_to < to.min(end) {
+                reader.gaps.add(OffsetRange { epoch: 0, from: reader.read_to, to: to.min(end) });
+                reader.read_to = to.min(end);
+            }
             if let Some(from) = reader.next.map(|next| next.max(reader.read_to)).filter(|from| reset && !starts_anew && *from < to) {
                 reader.passed.add(OffsetRange { epoch: 0, from, to });
             }
@@ -598,8 +616,8 @@ impl ClientAccounting {
             let Some(ReaderProgress { waits_since: Some(since), next, was_caught_up, .. }) = of.readers.remove(&client) else { continue };
             if !(may_have_finished && was_caught_up) {
                 self.tallies.add_unread(&client, is_independent, next.unwrap_or(0), ClientWait::new(Some(partition), since, at));
-            } else if !self.faults.is_empty() && at - since > SECOND {
-                // Its fetches may have hung or failed.
+            } else if (!self.faults.is_empty() || self.audit.has_transactions(partition)) && at - since > SECOND {
+                // Its fetches may have hung or failed, or an open transaction may have held it up.
                 let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, next.unwrap_or(0), None, at) };
                 self.tallies.findings.add(Finding::PendingReads, 1, Some(case));
             }

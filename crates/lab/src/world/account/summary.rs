@@ -231,9 +231,8 @@ impl ClientAccounting {
                 SubscriptionSpec::Topics(topics) => topics.contains(&partition.topic),
                 SubscriptionSpec::Partitions(partitions) => partitions.contains(partition),
             };
-            let has_read = self.tallies.clients.get(&ReportedClient::Consumer(*node)).is_some_and(|tally| tally.read > 0);
             // A consumer that has had its assignment and was closed is not expected to come back.
-            let is_expected = world.is_up(*node) || self.killed.contains_key(node) || (self.starting.contains_key(node) && !has_read);
+            let is_expected = world.is_up(*node) || self.killed.contains_key(node) || self.starting.contains_key(node);
             let deleted = self.deleted.iter().filter(|of| of.starting.contains(node)).map(|of| (&of.partition, &of.account));
             let has_started = |reader: &ReaderProgress| reader.next.is_some() || reader.owner.is_some();
             for (partition, of) in self.partitions.iter().filter(|_| is_expected).chain(deleted) {

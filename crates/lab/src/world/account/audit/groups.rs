@@ -61,6 +61,13 @@ impl UngroupedReads {
         self.passed.add_all(&appended.within(from..offset));
     }
 
+    /// Forgets a first position that turns out to be out of range.
+    pub(super) fn on_out_of_range(&mut self) {
+        if self.fetches.is_empty() && self.first_position.is_some_and(|(offset, _)| Some(offset) == self.position) {
+            (self.first_position, self.position) = (None, None);
+        }
+    }
+
     /// The records that were read before the fact with this number.
     pub(super) fn before(&self, fact: u64) -> RecordSet {
         self.fetches.iter().take_while(|(_, when)| when.fact < fact).flat_map(|(ranges, _)| ranges.iter().copied()).collect()

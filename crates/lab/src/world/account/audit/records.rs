@@ -128,8 +128,10 @@ impl Records {
         let may_be_new = !has_reason || (digest.is_tombstone() && known.acknowledged_at.is_some());
         known.is_ambiguous |= may_be_new;
         self.has_equal_records |= may_be_new;
-        // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order.
-        if known.acknowledged_at.take().is_some() || !known.latest.wants_ack {
+        // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order. But a
+        // client that has timed out does not read a slow acknowledgement, and retries the batch with its timestamps.
+        let is_client_retry = waited >= SLOW_ACK_DURATION && known.latest.max_timestamp_ms == send.max_timestamp_ms;
+        if (known.acknowledged_at.take().is_some() && !is_client_retry) || !known.latest.wants_ack {
             self.sends += 1;
             (known.sequence, known.first) = (self.sends, send);
         }

@@ -437,6 +437,8 @@ impl OutsideNode {
         partitions.sort();
         self.members.insert(member_id.clone(), partitions.clone());
         self.drop_unassigned_reads();
+        // The new member may belong to another group than the one that has left.
+        self.reads.retain(|_, read| !read.has_left);
         partitions.iter().for_each(|partition| _ = self.read_mut(partition));
         Some(Fact::PartitionsAssigned { group, generation, partitions })
     }
