@@ -481,8 +481,6 @@ fn a_loss_over_several_days_has_dates_and_obeys_the_minimum_isr_of_its_leader() 
     let (_, period) = report.split_once("Records acknowledged from ").expect("a risk for all records");
     let dates = Vec::from_iter(period.split("**").filter(|part| part.contains('-') && part.contains(':')).map(|time| &time[..10]));
     assert!(dates[0] < dates[1], "{report}");
-    // On Kafka 4.4.0, a leader that was cut off lost records that it had acknowledged 26 s after this period.
-    assert!(period.contains("may have acknowledged more such records until it came back"), "{report}");
 }
 
 #[test]
@@ -505,4 +503,15 @@ fn a_log_with_unread_records_is_never_called_free_of_problems() {
     let report = report_of_topic(&[(60, r#"payload: {"type":"FUTURE_RECORD","version":0,"data":{}}"#)]);
     assert!(report.starts_with("# Incident report\n\nSome records of the log are missing or could not be read."), "{report}");
     assert!(!report.contains("Nothing went wrong"), "{report}");
+}
+
+#[test]
+fn a_loss_lasts_until_a_leader_that_was_cut_off_is_back() {
+    // Why: on Kafka 4.4.0, such a leader acknowledged records for 26 s after the reported period, and they were lost too.
+    let brokers = [register_broker_record(1, 'Q'), register_broker_record(2, 'g')];
+    let (alone, unclean) = (partition_change_record(r#""isr":[1]"#), partition_change_record(r#""isr":[2],"leader":2"#));
+    let (fenced, back) = (fence_broker_record(1, 'Q', 1), fence_broker_record(1, 'Q', -1));
+    let log = [(0, &*brokers[0]), (0, &brokers[1]), (1, TOPIC), (1, PARTITION), (50, &alone), (60, &fenced), (60, &unclean), (100, &back)];
+    let risk = IncidentReport::new(&dump(&log).expect("a log")).elections[0].risk;
+    assert!(matches!(risk, ElectionRisk::Unclean { from: Some(from), to, .. } if to - from == 50_000), "{risk:?}");
 }

@@ -93,7 +93,7 @@ fn a_retry_after_a_slow_acknowledgement_keeps_its_place() {
     server.connect(2, "app", 1);
     server.apply_line("on Produce orders delay request 1200ms");
     for (connection, records) in [(1, ["k=0", "k=1"]), (2, ["k=1", "k=0"])] {
-        (1..).zip(records).for_each(|(call, record)| _ = server.request(connection, call, produce(-1, &[record])));
+        (1..).zip(records).for_each(|(call, record)| server.request(connection, call, produce(-1, &[record])));
         server.run(2 * SECOND);
     }
     assert_says(&server.open_recording(), &["BROKEN      Records with the same key stay in order"]);

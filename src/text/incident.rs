@@ -357,8 +357,8 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
     let of_leader = |en, ko| say(lang, en, ko, &[Arg::Name(&leader)]);
     let margins = || {
         let (en, ko) = (
-            "If the old leader was only cut off, it may have acknowledged more such records until it came back. With `acks=1`, the risk begins earlier: a replica can stay in the ISR for 45 s after it has stopped copying (1.5 × `replica.lag.time.max.ms`).",
-            "이전 리더가 단절되기만 했다면, 돌아올 때까지 이런 레코드에 계속 ack를 보냈을 수 있습니다. `acks=1`이면 위험이 더 일찍 시작됩니다. 복제가 멈춘 복제본도 45초(`replica.lag.time.max.ms`의 1.5배) 동안 ISR에 남을 수 있습니다.",
+            "A leader that is only cut off can acknowledge such records until it comes back or restarts. With `acks=1`, the risk begins earlier: a replica can stay in the ISR for 45 s after it has stopped copying (1.5 × `replica.lag.time.max.ms`).",
+            "단절되기만 한 리더는 돌아오거나 재시작할 때까지 이런 레코드에 ack를 보낼 수 있습니다. `acks=1`이면 위험이 더 일찍 시작됩니다. 복제가 멈춘 복제본도 45초(`replica.lag.time.max.ms`의 1.5배) 동안 ISR에 남을 수 있습니다.",
         );
         say(lang, en, ko, &[])
     };
@@ -375,8 +375,8 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
         ElectionRisk::FromElr { from, to } => Rich::join_sentences([
             say(
                 lang,
-                "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync then, and was elected from the ELR. It has all records with `acks=all`.",
-                "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 ELR에서 리더로 선출되었습니다. `acks=all` 레코드는 모두 가지고 있습니다.",
+                "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync, and was elected from the ELR. It has all records with `acks=all`.",
+                "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. ISR에 없던 %2|이 ELR에서 리더로 선출되었습니다. `acks=all` 레코드는 모두 가지고 있습니다.",
                 &[Arg::Name(&format_risk_start(lang, incident, from)), Arg::Name(&format_log_time(incident.times, to)), Arg::Name(&leader)],
             ),
             margins(),
@@ -410,13 +410,13 @@ fn unclean(lang: Lang, incident: &Incident, election: &RiskyElection, (from, to)
         (format_risk_start(lang, incident, from), format_log_time(incident.times, to), format!("broker-{}", election.leader));
     let (en, ko) = if all {
         (
-            "Records acknowledged from %0 to %1 may be gone: %2 was out of sync then, and became the leader.",
-            "%0부터 %1까지 ack를 받은 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 리더가 되었습니다.",
+            "Records acknowledged from %0 to %1 may be gone: %2 was out of sync, and became the leader.",
+            "%0부터 %1까지 ack를 받은 레코드가 유실됐을 수 있습니다. ISR에 없던 %2|이 리더가 되었습니다.",
         )
     } else {
         (
-            "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync then, and became the leader. `acks=all` needed more replicas than were in sync.",
-            "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 리더가 되었습니다. `acks=all`은 ISR이 모자라 ack를 받을 수 없었습니다.",
+            "Records with `acks=1` or `acks=0` from %0 to %1 may be gone: %2 was out of sync, and became the leader. `acks=all` needed more replicas than were in sync.",
+            "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. ISR에 없던 %2|이 리더가 되었습니다. `acks=all`은 ISR이 모자라 ack를 받을 수 없었습니다.",
         )
     };
     let cause = election.partitions.first().and_then(|id| explain_change(incident, *id, election.moment)).map(|step| step.cause);

@@ -1,7 +1,7 @@
 //! Finds the elections that may have lost acknowledged records, from what the new leader had missed or lost.
 
 use super::min_isr::MinIsr;
-use super::past::{Incident, IndexedPartition, StateHistory};
+use super::past::{Incident, IndexedPartition, StateHistory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::rc::Rc;
@@ -109,11 +109,10 @@ fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &M
     // A snapshot does not say since when a replica has been out of sync, nor what was acknowledged meanwhile.
     let (left, oldest) = *without.last()?;
     let from = (left >= incident.initial_moments).then(|| time(left));
-    let to = match without.iter().position(|(_, state)| state.leader != NO_LEADER) {
-        Some(0) => time(moment),
-        Some(led) => time(without[led - 1].0),
-        None => time(left),
-    };
+    let led = without.iter().position(|(_, state)| state.leader != NO_LEADER);
+    let deposed = led.map_or(left, |led| if led == 0 { moment } else { without[led - 1].0 });
+    // A leader that is cut off from the controller does not learn that it is fenced, and goes on acknowledging records.
+    let to = time(led.and_then(|led| return_of_same_process(incident, without[led].1.leader, deposed)).unwrap_or(deposed));
     match status {
         ReplicaStatus::InSync if had_leader => None,
         _ if without.iter().any(|(_, state)| !state.replicas.contains(&leader)) => Some(ElectionRisk::NewReplica),
@@ -124,7 +123,7 @@ fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &M
         ReplicaStatus::Eligible if from.is_none() && oldest.adding_replicas.contains(&leader) => Some(ElectionRisk::NewReplica),
         ReplicaStatus::Eligible => {
             let was_last_leader = without.iter().all(|(_, state)| state.leader == NO_LEADER) && oldest.last_known_elr == [leader];
-            from.map_or(!was_last_leader, |from| from < to).then_some(ElectionRisk::FromElr { from, to })
+            from.map_or(!was_last_leader, |from| from < time(deposed)).then_some(ElectionRisk::FromElr { from, to })
         }
         ReplicaStatus::OutOfSync => {
             let mut changes = without.iter().map(|(moment, _)| *moment).chain(min_isr.changes().filter(|at| (left..moment).contains(at)));
@@ -134,6 +133,14 @@ fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &M
             Some(ElectionRisk::Unclean { from, to, all, has_crashed: from.is_some() && has_crashed(incident, leader, past, moment) })
         }
     }
+}
+
+/// If a broker was fenced together with the change at index `moment` and came back without a restart, returns the change with which it did.
+fn return_of_same_process(incident: &Incident, broker: i32, moment: usize) -> Option<usize> {
+    let batch = incident.changes_in_same_batch(moment);
+    let before = incident.broker(broker, batch.start).filter(|_| !incident.is_active(broker, batch.end))?;
+    let (back, registration) = incident.brokers.get(&broker)?.iter().find(|(at, state)| *at >= batch.end && is_active(state))?;
+    (registration.as_ref()?.incarnation == before.incarnation).then_some(back)
 }
 
 /// If the partition ends without a leader, and its last leader and all that are in its ISR or ELR have lost their directories, returns the
