@@ -319,7 +319,7 @@ fn a_failed_rack_and_a_topic_that_tolerates_no_failure_are_reported() {
     ]);
     let said = report_text(&incident.expect("a log"));
     assert!(said.contains("All of rack **b** was away at once: **broker-2 and broker-4**."), "{said}");
-    assert!(said.contains("equals the number of replicas: `t`."), "{said}");
+    assert!(said.contains("requires all replicas: `t`."), "{said}");
 }
 
 #[test]
@@ -512,6 +512,8 @@ fn a_loss_lasts_until_a_leader_that_was_cut_off_is_back() {
     let (alone, unclean) = (partition_change_record(r#""isr":[1]"#), partition_change_record(r#""isr":[2],"leader":2"#));
     let (fenced, back) = (fence_broker_record(1, 'Q', 1), fence_broker_record(1, 'Q', -1));
     let log = [(0, &*brokers[0]), (0, &brokers[1]), (1, TOPIC), (1, PARTITION), (50, &alone), (60, &fenced), (60, &unclean), (100, &back)];
-    let risk = IncidentReport::new(&dump(&log).expect("a log")).elections[0].risk;
+    let incident = dump(&log).expect("a log");
+    assert!(report_text(&incident).contains("goes on serving its clients"));
+    let risk = IncidentReport::new(&incident).elections[0].risk;
     assert!(matches!(risk, ElectionRisk::Unclean { from: Some(from), to, .. } if to - from == 50_000), "{risk:?}");
 }

@@ -168,3 +168,11 @@ fn a_shorter_lock_or_transaction_timeout_is_a_remedy_for_late_reads() {
         assert_eq!(all.iter().find(|of| of.setting.starts_with(setting)).map(|of| &of.replay), Some(&Kept), "{all:?}");
     }
 }
+
+#[test]
+fn a_broker_that_a_waiting_line_names_can_fail() {
+    // Why: it got its replica only after a fault, so no examined partition seemed to depend on it.
+    let scenario = "cluster brokers=4\ntopic t replicas=1,2\nproducer p\nwait 2s\non LeaderElected t-0 reassign t-0 4\n";
+    let report = search(spec(scenario, &[FaultKind::LoseDisk], 0));
+    assert_eq!(report.faults, ["lose-disk 1", "lose-disk 2", "lose-disk 4"]);
+}

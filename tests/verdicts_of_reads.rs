@@ -118,3 +118,12 @@ fn a_deleted_topic_does_not_hide_a_partition_that_was_never_read() {
         · wait 100s · delete u";
     assert_verdict(&format!("{CLUSTER} · {steps}"), "read-within 20s", (NotTested, Some(Finding::NeverStarted)));
 }
+
+#[test]
+fn a_share_group_skips_a_record_that_is_lost_between_its_acquisition_and_its_delivery() {
+    // Why: the acquisition counted as a read, and a lost record did not count as undelivered.
+    let scenario = "cluster brokers=1 · topic t replicas=1 · producer p · config group=g share.auto.offset.reset=earliest \
+        · share c topics=t group=g · wait 12s · produce p t value=a · wait 200ms · cut 1 -> c · produce p t value=b · wait 25s \
+        · power-loss 1 · wait 15s · heal · start 1 · wait 2m";
+    assert_eq!(assert_verdict(scenario, "read-all", (Broken, Some(Finding::Skipped))), 1);
+}

@@ -273,7 +273,8 @@ pub fn report_sections(lang: Lang, incident: &Incident, report: &IncidentReport)
         });
         IncidentSection::new(harm, count, title(lang, count, subject, en, ko), lines)
     };
-    let refused = say(lang, "It refused writes with `acks=all`.", "`acks=all` 레코드를 받지 않았습니다.", &[]);
+    let refused =
+        say(lang, "A leader that knows this refuses writes with `acks=all`.", "이를 아는 리더는 `acks=all` 쓰기를 거부합니다.", &[]);
     let were = "partition was|partitions were";
     let offline = (were, "without a leader", "리더가 없던 파티션");
     let short = (were, "under `min.insync.replicas`", "`min.insync.replicas`에 못 미친 파티션");
@@ -497,7 +498,7 @@ fn away(lang: Lang, incident: &Incident, report: &IncidentReport) -> IncidentSec
     let mut section = IncidentSection::new(HarmCategory::BrokerAway, count, title, lines);
     section.lines.extend(report.total_outages.iter().take(MAX_SECTION_LINES).map(|span| IncidentLine {
         who: lang.pick("all brokers", "모든 브로커").to_owned(),
-        text: Rich::plain(lang.pick("No broker was left.", "남은 브로커가 없었습니다.")),
+        text: Rich::plain(lang.pick("The controller had no active broker left.", "컨트롤러가 보기에 활성 브로커가 하나도 없었습니다.")),
         ..line(incident, span)
     }));
     section
@@ -544,8 +545,8 @@ pub fn report_notes(lang: Lang, incident: &Incident, report: &IncidentReport) ->
         let args = [Arg::Code(&format_list(&report.topics_needing_all_replicas))];
         notes.push(say(
             lang,
-            "`min.insync.replicas` equals the number of replicas: %0. If any of their brokers fails, writes with `acks=all` stop.",
-            "`min.insync.replicas`가 복제본 수와 같은 토픽: %0. 브로커가 하나만 죽어도 `acks=all` 쓰기가 멈춥니다.",
+            "`min.insync.replicas` requires all replicas: %0. If any of their brokers fails, writes with `acks=all` stop.",
+            "`min.insync.replicas`가 복제본 수 이상인 토픽: %0. 브로커가 하나만 죽어도 `acks=all` 쓰기가 멈춥니다.",
             &args,
         ));
     }
@@ -560,6 +561,14 @@ pub fn report_notes(lang: Lang, incident: &Incident, report: &IncidentReport) ->
             lang,
             "A broker that sends no heartbeats is fenced after `broker.session.timeout.ms` (9 s by default), so it actually failed earlier.",
             "하트비트가 끊긴 브로커는 `broker.session.timeout.ms`(기본 9초)가 지나야 차단되므로, 실제로는 그 전부터 없었습니다.",
+            &[],
+        ));
+    }
+    if report.absences.iter().any(|absence| absence.reason != AbsenceReason::Stopped && absence.same_process != Some(false)) {
+        notes.push(say(
+            lang,
+            "This is the controller's view. A broker that is only cut off from the controller goes on serving its clients, so they may have had no outage.",
+            "이 보고서는 컨트롤러가 본 내용입니다. 컨트롤러와만 단절된 브로커는 클라이언트 요청을 계속 처리하므로, 클라이언트는 장애를 겪지 않았을 수 있습니다.",
             &[],
         ));
     }

@@ -169,8 +169,11 @@ impl<'a> Classifier<'a> {
 
     /// Whether a client has a changed link, or is named in a waiting line. It then can't stand for other clients with its settings.
     pub(super) fn is_singled_out(&self, client: NodeId) -> bool {
-        self.deferred_words.iter().any(|(_, nodes)| nodes.contains(&client))
-            || self.world.network.changed_links().any(|((from, to), _)| *from == client || *to == client)
+        self.is_named_in_waiting_line(client) || self.world.network.changed_links().any(|((from, to), _)| *from == client || *to == client)
+    }
+
+    pub(super) fn is_named_in_waiting_line(&self, node: NodeId) -> bool {
+        self.deferred_words.iter().any(|(_, nodes)| nodes.contains(&node))
     }
 
     /// The kinds of the faults that involve a node.

@@ -89,6 +89,8 @@ impl Scope {
         let partitions = followed_partitions(&classifier, &trial, &spec.meanwhile);
         let mut brokers = brokers_of(&trial.world, &partitions);
         brokers.extend(brokers_of(world, &partitions));
+        // An `on` line can move a partition to another broker only after a fault.
+        brokers.extend(nodes.iter().filter(|node| classifier.is_named_in_waiting_line(**node)));
         // A client can ask any broker for metadata, so every broker of a small cluster can delay it.
         let keeps_all = follows_readers && world.brokers.len() < LARGE_CLUSTER_BROKERS;
         let matters = |node: &NodeId| {

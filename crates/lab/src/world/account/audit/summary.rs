@@ -396,11 +396,11 @@ impl<'a> Fates<'a> {
     }
 
     /// Finds the records that a share group has acquired, but that no member has received, for example because the responses were lost.
-    fn summarize_undelivered(&self, group: &ReportedClient, acquired: &RecordSet, summary: &mut Summary) {
-        let Some(of) = summary.partition_account(&self.partition, self.deleted_at) else { return };
-        let Some(reader) = of.readers.get(group) else { return };
+    fn summarize_undelivered(&self, group: &ReportedClient, acquired: &RecordSet, summary: &mut Summary) -> Option<RecordSet> {
+        let of = summary.partition_account(&self.partition, self.deleted_at)?;
+        let reader = of.readers.get(group)?;
         let undelivered = acquired.without(&self.aborted).without(&self.open).without(&reader.records);
-        let Some(first) = undelivered.lowest() else { return };
+        let first = undelivered.lowest()?;
         let to = summary.application_end().into_iter().chain(self.deleted_at).fold(summary.now, Micros::min);
         let from = of.history.stored_by(first.offset).map_or(to, |stored| stored.at.max(reader.since)).min(to);
         let case = WorstCase { from, to, client: Some(group.clone()), ..WorstCase::of_record(&self.partition, first.offset, None, to) };
@@ -408,6 +408,7 @@ impl<'a> Fates<'a> {
             summary.tallies.findings.add_wait(Finding::ReadDelay, case.clone());
             summary.tallies.findings.add(Finding::Undelivered, undelivered.len(), Some(case));
         }
+        Some(undelivered)
     }
 
     fn summarize_group(&self, group: &Rc<str>, progress: &GroupProgress, summary: &mut Summary) {
@@ -422,9 +423,8 @@ impl<'a> Fates<'a> {
         if progress.has_shared_member {
             return summary.tallies.findings.add(Finding::SharedClientId, expected.len(), case(&expected, &|_| None));
         }
-        if progress.is_share_group {
-            self.summarize_undelivered(&client, &progress.read, summary);
-        }
+        let undelivered = progress.is_share_group.then(|| self.summarize_undelivered(&client, &progress.read, summary));
+        let undelivered = undelivered.flatten().unwrap_or_default();
         let unattributed = self.unattributed_reads(progress, summary);
         summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
         let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();
@@ -434,7 +434,7 @@ impl<'a> Fates<'a> {
         let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
         let position = progress.position.max(furthest_read);
         let mut skipped = unread.within(0..position);
-        skipped.add_all(&from_start(&self.losses.acknowledged).without(&read));
+        skipped.add_all(&from_start(&self.losses.acknowledged).without(&read.without(&undelivered)));
         let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
         let delegated = self.possibly_read_for(progress, &skipped, summary);
         summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
@@ -466,7 +466,7 @@ impl<'a> Fates<'a> {
             let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
             summary.tallies.findings.add(Finding::FetchedBeforeRestart, 1, Some(case));
         }
-        summary.coverage.read_by_groups += progress.read.without(&self.aborted).without(&self.open).len();
+        summary.coverage.read_by_groups += progress.read.without(&undelivered).without(&self.aborted).without(&self.open).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
         summary.coverage.transactional_inputs += expected.within(0..committed).len();
         let aborted = self.aborted.intersection(&progress.read).within(0..committed);
