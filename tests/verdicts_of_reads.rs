@@ -127,3 +127,13 @@ fn a_share_group_skips_a_record_that_is_lost_between_its_acquisition_and_its_del
         · power-loss 1 · wait 15s · heal · start 1 · wait 2m";
     assert_eq!(assert_verdict(scenario, "read-all", (Broken, Some(Finding::Skipped))), 1);
 }
+
+#[test]
+fn a_record_that_arrives_after_its_loss_is_not_the_one_that_has_its_offset() {
+    // Why: its wait was measured from the append of the new record, and the new record counted as read twice.
+    let scenario = "cluster brokers=3 · topic t replicas=1 · producer p acks=1 · consumer c topics=t group=g · wait 12s · produce p t value=a \
+        · wait 200ms · freeze c · produce p t value=b · wait 1s · power-loss 1 keep=t-0:1 · wait 12s · start 1 · produce p t value=c \
+        · thaw c · wait 30s";
+    assert_verdict(scenario, "read-once", (Kept, None));
+    assert_verdict(scenario, "read-within 5s", (Broken, Some(Finding::ReadDelay)));
+}

@@ -1,5 +1,6 @@
 //! Tracks when the records of a partition were stored, and which of them a later leader lacks.
 
+use crate::kafka::record::OffsetRange;
 use crate::sim::Micros;
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::overwrite::Overwrite;
@@ -89,6 +90,12 @@ impl History {
     /// The first offset that was stored after the time `at`, and the fact that stored it.
     pub(super) fn first_stored_after(&self, at: Micros) -> Option<(i64, FactAt)> {
         self.log.get(self.log.partition_point(|batch| batch.stored.at <= at)).map(|batch| (batch.first, batch.stored))
+    }
+
+    /// The first of these records that the log has lost, and the fact that had stored it.
+    pub(super) fn first_lost(&self, range: OffsetRange) -> Option<(i64, FactAt)> {
+        let lost = self.gone.iter().filter(|batch| batch.epoch == range.epoch && batch.first < range.to && range.from <= batch.last);
+        lost.min_by_key(|batch| batch.first).map(|batch| (batch.first.max(range.from), batch.stored))
     }
 
     /// The fact that revealed the loss of this record, and its time.

@@ -402,6 +402,9 @@ impl ClientAccounting {
         let (has_group, is_member, was_compacted) = (readers.len() > 1, self.is_member(node), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let of = self.partitions.entry(partition.clone()).or_default();
+        // A response can arrive after the log has lost its records, and has given their offsets to others.
+        let lost = ranges.iter().find_map(|range| Some((range.epoch, of.history.first_lost(*range)?)));
+        let lost_from = lost.map_or(i64::MAX, |(_, (offset, _))| offset);
         for client in readers {
             // A read counts once for its partition: for the group if there is one, and otherwise for the consumer.
             let is_primary = matches!(client, ReportedClient::Group(_)) == has_group;
@@ -427,6 +430,13 @@ impl ClientAccounting {
                 let case = WorstCase { partition, offset, client, from: stored.at.max(since), to: at, fact: Some(fact) };
                 self.tallies.findings.add_wait(Finding::ReadDelay, case);
             }
+            if let Some((epoch, (offset, stored))) = lost
+                && is_primary
+                && !reader.records.has(OffsetAndEpoch { epoch, offset })
+            {
+                let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
+                self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
+            }
             // The delivery count does not show every redelivery, because a new leader starts it from the persisted state (KIP-932).
             if is_shared {
                 let count = read.len() - new.len();
@@ -435,6 +445,7 @@ impl ClientAccounting {
             }
             let returned = read.intersection(&reader.records).within(read_to..i64::MAX);
             let mut repeated = reader.add_read(ranges.iter().copied());
+            reader.read_to = reader.read_to.min(lost_from.max(read_to));
             repeated.add_all(&returned);
             ranges.iter().for_each(|range| reader.records.add(*range));
             reader.next = reader.next.max(Some(last + 1));
