@@ -145,6 +145,21 @@ fn a_partition_that_is_added_late_is_no_all_clear() {
         format!("{CLUSTER}producer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 10s\nafter 1s partitions t 2\n");
     let outcome = search(of_node(&scenario, Promise::ReadWithin(100 * SECOND), FaultKind::Pause, "3", 1)).outcome();
     assert_eq!(outcome, NotTested(NotTestedReason::LatePartition("t-1".into())));
+    let scenario = format!("{}after 3s send p t partition=1 value=a\n", scenario.replace("partitions t 2", "partitions t 3"));
+    let outcome = search(of_node(&scenario, Promise::ReadWithin(400 * SECOND), FaultKind::Pause, "3", 1)).outcome();
+    assert_eq!(outcome, NotTested(NotTestedReason::LatePartition("t-2".into())));
+}
+
+#[test]
+fn a_size_limit_that_a_log_has_reached_makes_its_partition_differ() {
+    // Why: a limit of a million bytes or more counted as out of reach, so another topic stood for this one.
+    let (group, value) = ("consumer c topics=a,b group=g auto.offset.reset=earliest", "x".repeat(1_000));
+    let scenario = format!(
+        "cluster brokers=3\ntopic a replicas=1\ntopic b replicas=1 retention.bytes=1000000\nproducer p\n{group}\nwait 8s\n\
+         produce p b value={value} count=1100\nproduce p a value=1\nwait 8s\n"
+    );
+    let outcome = search(of_node(&scenario, Promise::ReadAll, FaultKind::Pause, "c", 50)).outcome();
+    assert!(matches!(outcome, NotTested(NotTestedReason::RetentionExceeded { .. })), "{outcome:?}");
 }
 
 #[test]

@@ -147,9 +147,9 @@ pub struct Incident {
 }
 
 impl Incident {
-    /// Whether records of the period are missing or could not be decoded.
+    /// Whether records of the period are missing or could not be decoded, or a file is damaged.
     pub fn has_unread_records(&self) -> bool {
-        self.unknown > 0 || !self.missing.is_empty()
+        self.unknown > 0 || !self.missing.is_empty() || !self.damage.is_empty()
     }
 
     /// Returns the number of metadata changes up to and including the record at `offset`.

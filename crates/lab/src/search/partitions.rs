@@ -5,17 +5,21 @@ use super::fault::{CandidateFault, FaultKind};
 use super::hash::hash;
 use crate::kafka::config::{self, Scope};
 use crate::kafka::fault::partition_matches_name;
+use crate::kafka::log::Log;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
+use crate::world::cluster::RateStream;
 use crate::world::command::{Command, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// No run of a search reaches a limit of this many bytes or records, or lasts this many milliseconds longer than its faults.
-const UNREACHED_LIMIT: i64 = 1_000_000;
+/// The traffic of a search has fewer bytes than this, and no run lasts this many milliseconds longer than its faults.
+const LIMIT_MARGIN: i64 = 1_000_000;
+/// A record that is alone in its batch takes at most this many bytes beyond its key and value.
+const MAX_RECORD_OVERHEAD: usize = 100;
 
 /// `flush.messages`, `flush.ms`, `retention.ms` and `retention.bytes` of a topic, if a run can reach them.
 type Limits = [Option<i64>; 4];
@@ -98,6 +102,8 @@ pub(super) struct Classifier<'a> {
     limits: SortedMap<&'a Rc<str>, Limits>,
     /// No record gets this old, in milliseconds.
     unreached_age: i64,
+    /// No log gets this many bytes or records.
+    unreached_size: i64,
     /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
     deferred_words: Vec<(String, Vec<NodeId>)>,
 }
@@ -106,7 +112,8 @@ impl<'a> Classifier<'a> {
     /// If `with_readers` is false, it does not matter who reads a partition. The faults of one run last for at most `duration` in all.
     pub(super) fn new(world: &'a World, faults: &'a [CandidateFault], with_readers: bool, duration: Micros) -> Classifier<'a> {
         let unreached_age =
-            (world.deferred_times().fold(world.now, Micros::max) - EPOCH).saturating_add(duration) / MILLISECOND + UNREACHED_LIMIT;
+            (world.deferred_times().fold(world.now, Micros::max) - EPOCH).saturating_add(duration) / MILLISECOND + LIMIT_MARGIN;
+        let unreached_size = unreached_size(world, unreached_age);
         let mut faults_by_node: BTreeMap<NodeId, Vec<&CandidateFault>> = BTreeMap::new();
         for fault in faults {
             fault.nodes.iter().for_each(|node| faults_by_node.entry(*node).or_default().push(fault));
@@ -150,16 +157,17 @@ impl<'a> Classifier<'a> {
         let limits = |topic| {
             let of = world.brokers.values().next()?.read_log_config(topic);
             let values = [
-                (of.flush.messages, UNREACHED_LIMIT),
+                (of.flush.messages, unreached_size),
                 (of.flush_interval / MILLISECOND, unreached_age),
                 (of.retention_ms().unwrap_or(-1), unreached_age),
-                (of.retention_bytes(), UNREACHED_LIMIT),
+                (of.retention_bytes(), unreached_size),
             ];
             Some((topic, values.map(|(value, unreached)| (0..unreached).contains(&value).then_some(value))))
         };
         Classifier {
             limits: user_topics(world).filter_map(limits).collect(),
             unreached_age,
+            unreached_size,
             world,
             faults_by_node,
             readers,
@@ -232,7 +240,7 @@ impl<'a> Classifier<'a> {
 
     /// Whether a topic configuration can change the result of a search. The class has the minimum ISR already.
     fn can_matter(&self, name: &str, value: &str) -> bool {
-        let unreached = if name.ends_with(".ms") { self.unreached_age } else { UNREACHED_LIMIT };
+        let unreached = if name.ends_with(".ms") { self.unreached_age } else { self.unreached_size };
         let is_unreached = value.parse().is_ok_and(|number| !(0..unreached).contains(&number));
         !is_unreached && name != "min.insync.replicas" && config::lookup(Scope::Topic, name).is_some_and(|key| key.simulated)
     }
@@ -280,6 +288,22 @@ impl<'a> Classifier<'a> {
             chosen.extend(members.into_iter().min_by_key(|partition| brokers_of(self.world, [partition]).difference(&known).count()));
         }
     }
+}
+
+/// A size in bytes that no log reaches in a run that is over within `duration_ms`.
+fn unreached_size(world: &World, duration_ms: i64) -> i64 {
+    let logs = world.brokers.values().flat_map(|broker| broker.replicas.keys().filter_map(|partition| broker.log(partition)));
+    let streamed = |RateStream { rate, send, .. }: &RateStream| {
+        let size = MAX_RECORD_OVERHEAD + send.key.iter().chain(&send.value).map(|text| text.len()).sum::<usize>();
+        (duration_ms.saturating_mul(MILLISECOND) / rate.per.max(1)).saturating_mul(i64::from(rate.count) * size as i64)
+    };
+    let streams = world.producers().filter_map(|(_, producer)| producer.rate.as_ref()).map(streamed);
+    streams.chain(logs.map(log_size).max()).fold(LIMIT_MARGIN, i64::saturating_add)
+}
+
+/// The size of a log in bytes.
+pub(super) fn log_size(log: &Log) -> i64 {
+    log.batches(log.start_offset(), log.end_offset()).map(|batch| i64::from(batch.size_bytes())).sum()
 }
 
 /// Whether the controller in a node's process is the active one, or `None` if the process has no controller.

@@ -2,6 +2,7 @@
 //! promise is then checked.
 
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
+use super::partitions::log_size;
 use super::retries::Retries;
 use super::traffic::LateWrite;
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
@@ -535,9 +536,8 @@ impl SearchRun {
             let wait_ms = tally.unread.as_ref()?.duration() / MILLISECOND;
             let deletes = |broker: &Broker| {
                 let (log, config) = (broker.log(partition)?, broker.read_log_config(&partition.topic));
-                let size = || log.batches(log.start_offset(), log.end_offset()).map(|batch| i64::from(batch.size_bytes())).sum::<i64>();
                 let is_too_large =
-                    wait_ms * MILLISECOND > PROMPT_DURATION && config.retention_bytes() >= 0 && config.retention_bytes() < size();
+                    wait_ms * MILLISECOND > PROMPT_DURATION && config.retention_bytes() >= 0 && config.retention_bytes() < log_size(log);
                 config.retention_ms().filter(|ms| *ms < wait_ms).map(|_| "retention.ms").or(is_too_large.then_some("retention.bytes"))
             };
             let forgets = |broker: &Broker| broker.settings.groups.offsets_retention_minutes * 60_000 < wait_ms;

@@ -178,8 +178,7 @@ impl Scope {
             let known = self.base.world.partitions(topic).len();
             self.trial.world.partitions(topic).into_iter().skip(known).filter(move |_| known > 0)
         };
-        let added = Vec::from_iter(topics.into_iter().flat_map(added));
-        added.first().filter(|_| added.iter().all(|partition| self.trial.world.ledger.acknowledged_count(partition) == 0)).cloned()
+        topics.into_iter().flat_map(added).find(|partition| self.trial.world.ledger.acknowledged_count(partition) == 0)
     }
 
     /// How long after this fault the traffic can be repeated. If a write that meets a silent node waits until the cluster has

@@ -7,6 +7,7 @@ use super::{Broker, respond};
 use crate::broker::coordinator::AppendCallback;
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
+use crate::group::coordinator::coordinator_error;
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::share::{ShareRequest, ShareResponse};
 use crate::protocol::{Request, Response};
@@ -204,13 +205,5 @@ impl Broker {
 pub(in crate::broker) fn respond_after_write(result: Result<(), ErrorCode>, answer: Option<PendingShareResponse>, out: &mut Effects) {
     if let Some((ticket, response)) = answer {
         respond(ticket, result.map_err(coordinator_error).and(response), out);
-    }
-}
-
-/// The error that a coordinator's callers see after a failed write (CoordinatorOperationExceptionHelper).
-fn coordinator_error(error: ErrorCode) -> ErrorCode {
-    match error {
-        ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError => ErrorCode::NotCoordinator,
-        _ => ErrorCode::CoordinatorNotAvailable,
     }
 }

@@ -181,7 +181,7 @@ impl Producer {
             self.on_init_producer_id(now, &reply, out);
         } else if self.on_coordinator_reply(&reply, out) {
         } else if self.metadata.on_reply(now, &reply, out) == MetadataEvent::Updated {
-            self.disconnect_from_old_leaders(out);
+            self.cancel_connects_to_old_leaders(out);
         }
         self.poll(now, out);
     }
@@ -227,7 +227,7 @@ impl Producer {
         let metadata_at = self.metadata.poll(now, out);
         if self.metadata.version() != version {
             // The client has rebootstrapped, which cleared its cached leaders.
-            self.disconnect_from_old_leaders(out);
+            self.cancel_connects_to_old_leaders(out);
         }
         if self.closing && self.waiting.is_empty() && self.accumulator.is_empty() && !self.abort_to_close(now, out) {
             self.closed = true;

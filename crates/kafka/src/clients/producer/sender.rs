@@ -166,7 +166,7 @@ impl Producer {
 
     /// Cancels pending connection attempts to former leaders, so that batches can go to the new leader without waiting for the connection
     /// setup timeout.
-    pub(super) fn disconnect_from_old_leaders(&self, out: &mut Effects) {
+    pub(super) fn cancel_connects_to_old_leaders(&self, out: &mut Effects) {
         let metadata = &self.metadata;
         let moved = |(partition, _): &(TopicPartition, BatchId), to| metadata.leader(partition).is_some_and(|(leader, _)| leader != to);
         let nodes: BTreeSet<NodeId> = self

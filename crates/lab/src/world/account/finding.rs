@@ -4,6 +4,7 @@ use super::history::FactAt;
 use super::report::ReportedClient;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, SortedMap};
+use std::ops::Range;
 
 /// Something that was observed in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -177,6 +178,17 @@ impl WorstCase {
     pub(super) fn of_record(partition: &TopicPartition, offset: i64, shown: Option<FactAt>, now: Micros) -> WorstCase {
         let at = shown.map_or(now, |shown| shown.at);
         WorstCase { partition: partition.clone(), offset, client: None, from: at, to: at, fact: shown.map(|shown| shown.fact) }
+    }
+
+    /// The case of a record that has waited for a reader during `time`. `fact` is the read, if there was one.
+    pub(super) fn of_wait(
+        partition: &TopicPartition,
+        offset: i64,
+        client: &ReportedClient,
+        time: Range<Micros>,
+        fact: Option<u64>,
+    ) -> Self {
+        WorstCase { partition: partition.clone(), offset, client: Some(client.clone()), from: time.start, to: time.end, fact }
     }
 
     pub fn duration(&self) -> Micros {

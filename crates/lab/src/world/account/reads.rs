@@ -209,8 +209,8 @@ impl ClientAccounting {
         let offsets = own.read_offsets();
         let first_new = offsets.within(reader.read_to..i64::MAX).lowest().map(|first| first.offset);
         if let Some((offset, stored)) = first_new.and_then(|offset| Some((offset, of.history.stored_by(offset)?))) {
-            let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
-            self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
+            let case = WorstCase::of_wait(partition, offset, &client, stored.at.max(reader.since)..at, Some(fact));
+            self.tallies.findings.add_wait(Finding::ReadDelay, case);
         }
         if let Some(since) = reader.waits_since.take().filter(|since| *since < at) {
             self.tallies.add_stall(&client, true, ClientWait::new(Some(partition), since, at));
@@ -414,28 +414,30 @@ impl ClientAccounting {
             let read: RecordSet = ranges.iter().copied().collect();
             // A share group can get a record after later ones. A consumer that seeks back to before its first position has not waited.
             let new = if is_shared { read.without(&reader.records) } else { read.within(read_to..i64::MAX) };
-            if let Some(OffsetAndEpoch { offset, .. }) = new.lowest().filter(|_| is_primary) {
+            let mut add_delay = |offset, from| {
+                if is_primary {
+                    self.tallies
+                        .findings
+                        .add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, &client, from..at, Some(fact)));
+                }
+            };
+            if let Some(OffsetAndEpoch { offset, .. }) = new.lowest() {
                 // A record that was compacted before the reader came to it has waited too.
                 let compacted = reader.next.filter(|_| was_compacted).and_then(|next| of.history.stored_at(next.min(first).max(read_to)));
                 if let Some(stored) = compacted.or_else(|| of.history.stored_by(offset)) {
-                    let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
-                    let case = WorstCase { partition, offset, client, from, to: at, fact: Some(fact) };
-                    self.tallies.findings.add_wait(Finding::ReadDelay, case);
+                    add_delay(offset, stored.at.max(reader.since));
                 }
             }
             let passed = reader.first_passed(ranges).map(|offset| (offset, 0));
             for (offset, since) in passed.into_iter().chain(reader.before_reset.take_if(|(offset, _)| *offset <= last)) {
-                let Some(stored) = of.history.stored_by(offset).filter(|_| is_primary) else { continue };
-                let (partition, client) = (partition.clone(), Some(client.clone()));
-                let case = WorstCase { partition, offset, client, from: stored.at.max(since), to: at, fact: Some(fact) };
-                self.tallies.findings.add_wait(Finding::ReadDelay, case);
+                if let Some(stored) = of.history.stored_by(offset) {
+                    add_delay(offset, stored.at.max(since));
+                }
             }
             if let Some((epoch, (offset, stored))) = lost
-                && is_primary
                 && !reader.records.has(OffsetAndEpoch { epoch, offset })
             {
-                let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
-                self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
+                add_delay(offset, stored.at.max(reader.since));
             }
             // The delivery count does not show every redelivery, because a new leader starts it from the persisted state (KIP-932).
             if is_shared {
@@ -559,9 +561,7 @@ impl ClientAccounting {
         let Some(of) = self.partitions.get(partition) else { return };
         let Some(reader) = of.readers.get(client).filter(|reader| reader.next.is_none()) else { return };
         if let Some((offset, stored)) = of.history.first_stored_after(reader.since).filter(|(offset, _)| *offset < to) {
-            let case =
-                WorstCase { partition: partition.clone(), offset, client: Some(client.clone()), from: stored.at, to: at, fact: None };
-            self.tallies.findings.add_wait(Finding::ReadDelay, case);
+            self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, client, stored.at..at, None));
         }
         let late_start = self.late_start(at, client, partition, to);
         self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
@@ -575,7 +575,7 @@ impl ClientAccounting {
         let readers = || self.partitions.values().filter_map(|of| of.readers.get(client));
         let (offset, stored) = of.history.first_stored_after(readers().map(|reader| reader.since).min()?)?;
         let was_reading = readers().filter_map(|reader| reader.first).any(|first| first.at < stored.at.min(assigned_at));
-        let case = WorstCase { partition: partition.clone(), offset, client: Some(client.clone()), from: stored.at, to: at, fact: None };
+        let case = WorstCase::of_wait(partition, offset, client, stored.at..at, None);
         (offset < to && (was_reading || case.duration() > MAX_START_DURATION)).then_some(case)
     }
 
@@ -676,9 +676,8 @@ impl Tallies {
 
     /// Adds a stall at whose end the record at `offset` is still unread.
     pub(super) fn add_unread(&mut self, client: &ReportedClient, is_independent: bool, offset: i64, wait: ClientWait) {
-        if let Some(partition) = wait.partition.clone().filter(|_| is_independent) {
-            let case = WorstCase { partition, offset, client: Some(client.clone()), from: wait.from, to: wait.to, fact: None };
-            self.findings.add_wait(Finding::ReadDelay, case);
+        if let Some(partition) = wait.partition.as_ref().filter(|_| is_independent) {
+            self.findings.add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, client, wait.from..wait.to, None));
         }
         self.add_stall(client, is_independent, wait);
     }

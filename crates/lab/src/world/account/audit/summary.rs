@@ -396,6 +396,7 @@ impl<'a> Fates<'a> {
     }
 
     /// Finds the records that a share group has acquired, but that no member has received, for example because the responses were lost.
+    /// Returns them, or `None` if there are none.
     fn summarize_undelivered(&self, group: &ReportedClient, acquired: &RecordSet, summary: &mut Summary) -> Option<RecordSet> {
         let of = summary.partition_account(&self.partition, self.deleted_at)?;
         let reader = of.readers.get(group)?;
@@ -403,7 +404,7 @@ impl<'a> Fates<'a> {
         let first = undelivered.lowest()?;
         let to = summary.application_end().into_iter().chain(self.deleted_at).fold(summary.now, Micros::min);
         let from = of.history.stored_by(first.offset).map_or(to, |stored| stored.at.max(reader.since)).min(to);
-        let case = WorstCase { from, to, client: Some(group.clone()), ..WorstCase::of_record(&self.partition, first.offset, None, to) };
+        let case = WorstCase::of_wait(&self.partition, first.offset, group, from..to, None);
         if summary.now - from > IN_FLIGHT_DURATION {
             summary.tallies.findings.add_wait(Finding::ReadDelay, case.clone());
             summary.tallies.findings.add(Finding::Undelivered, undelivered.len(), Some(case));
