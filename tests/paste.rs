@@ -479,6 +479,23 @@ fn a_cluster_without_a_cluster_wide_minimum_has_no_elr() {
 }
 
 #[test]
+fn elr_follows_the_features_and_is_otherwise_called_a_guess() {
+    // Why: a real 4.4 cluster that came from 3.9 lost records which its import kept. These are lines of such a cluster.
+    let partition = "Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1 Elr: LastKnownElr:\n";
+    let features = "\
+Feature: eligible.leader.replicas.version          SupportedMinVersion: 0                SupportedMaxVersion: 1                FinalizedVersionLevel: 0                Epoch: 13
+Feature: metadata.version                          SupportedMinVersion: 3.3-IV3          SupportedMaxVersion: 4.4-IV2          FinalizedVersionLevel: 3.9-IV0          Epoch: 13
+Feature: transaction.version                       SupportedMinVersion: 0                SupportedMaxVersion: 2                FinalizedVersionLevel: 0                Epoch: 13
+";
+    for (features, options) in [("", ""), (features, " elr=off"), (&features.replacen("Level: 0", "Level: 1", 1), "")] {
+        let paste = read_without_errors(&format!("{partition}{features}"));
+        assert_eq!(assert_builds(&paste).lines().next(), Some(&*format!("cluster brokers=1{options}")));
+        assert_eq!(paste.remarks.contains(&ImportNote::AssumedElr), features.is_empty());
+        assert_eq!(paste.remarks.contains(&ImportNote::NotSimulated { names: vec!["transaction.version".into()] }), !features.is_empty());
+    }
+}
+
+#[test]
 fn a_zookeeper_cluster_in_trouble_is_rebuilt() {
     // Why: the ZooKeeper controller has its own code for creating topics, and it refused the pasted leaders and ISRs.
     let text = assert_builds(&read_without_errors(

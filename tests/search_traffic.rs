@@ -316,3 +316,17 @@ fn a_topic_whose_retention_a_fault_outlasts_is_written_to() {
     let spec = SearchSpec { promise: Promise::ReadAll, nodes, lasts, ..spec(scenario, &[FaultKind::Kill], 1) };
     assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn one_request_in_flight_does_not_keep_the_order_without_idempotence() {
+    // Why: on Kafka 4.4.0, a request that had timed out arrived after its retry and the later records, and its old value won.
+    let scenario = |idempotence| {
+        format!(
+            "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p enable.idempotence={idempotence} \
+             max.in.flight.requests.per.connection=1 delivery.timeout.ms=2147483647\nwait 8s\n"
+        )
+    };
+    assert_ne!(outcome(&scenario(false), Promise::KeyOrder, FaultKind::Cut, "1,p"), SearchOutcome::Kept);
+    assert_eq!(outcome(&scenario(false), Promise::KeyOrder, FaultKind::Kill, "1"), SearchOutcome::Kept);
+    assert_eq!(outcome(&scenario(true), Promise::KeyOrder, FaultKind::Cut, "1,p"), SearchOutcome::Kept);
+}

@@ -550,7 +550,10 @@ fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
              wait 12s\nproduce p t value=first\nwait 6s\n"
         );
         let lasts = vec![FaultDuration::For(50 * SECOND)];
-        search(SearchSpec { promise: Promise::KeyOrder, lasts, ..spec(&scenario, &[FaultKind::CutOneWay], 1) }).outcome()
+        // With a key, a late duplicate of the first record would break the order already.
+        let lines = ["send p t partition=0 value=a", "after 10ms send p t partition=0 value=b"];
+        let meanwhile = lines.map(|line| Command::parse(line).expect("a command")).into();
+        search(SearchSpec { promise: Promise::KeyOrder, lasts, meanwhile, ..spec(&scenario, &[FaultKind::CutOneWay], 1) }).outcome()
     };
     assert_eq!(outcome("enable.idempotence=false"), SearchOutcome::Broken);
     // The search gives no stream to a slow consumer.

@@ -137,3 +137,35 @@ fn a_record_that_arrives_after_its_loss_is_not_the_one_that_has_its_offset() {
     assert_verdict(scenario, "read-once", (Kept, None));
     assert_verdict(scenario, "read-within 5s", (Broken, Some(Finding::ReadDelay)));
 }
+
+/// The topic `t` keeps the aborted record `a` and loses its marker. The next transaction writes to it, and is committed.
+const LOST_ABORT_MARKER: &str = "cluster brokers=4 transaction.state.log.min.isr=1 share.coordinator.state.topic.min.isr=1 \
+    · topic t replicas=1,2 unclean.leader.election.enable=true · topic in replicas=3,4 · producer seed · producer p transactional.id=x \
+    · consumer c topics=in group=g auto.offset.reset=earliest enable.auto.commit=false · wait 15s · produce seed in value=1 · wait 1s \
+    · begin p · produce p t value=a · stop 2 · wait 2s · abort p · wait 2s · kill 1 · wait 15s · start 2 · wait 15s \
+    · seek c in-0 0 · wait 2s · begin p · produce p t value=a · offsets p c · commit p · wait 5s";
+
+#[test]
+fn an_aborted_record_that_the_log_commits_is_no_all_clear() {
+    // Why: on Kafka 4.4.0, a `read_committed` consumer got the output of one input twice, and so did a share group. All promises were kept.
+    assert_eq!(assert_verdict(LOST_ABORT_MARKER, "effect-once", (Broken, Some(Finding::AbortedOutputCommitted))), 1);
+    assert_verdict(LOST_ABORT_MARKER, "no-aborted-read", (NotTested, Some(Finding::AbortUndone)));
+    let shared = |isolation| {
+        format!(
+            "{LOST_ABORT_MARKER} · config group=s share.auto.offset.reset=earliest share.isolation.level={isolation} \
+             · share s topics=t group=s · wait 20s"
+        )
+    };
+    assert_eq!(assert_verdict(&shared("read_committed"), "no-aborted-read", (Broken, Some(Finding::AbortedRead))), 1);
+    assert_verdict(&shared("read_uncommitted"), "no-aborted-read", (NotTested, Some(Finding::AbortUndone)));
+}
+
+#[test]
+fn a_record_that_is_read_and_lost_and_retried_is_read_twice() {
+    // Why: on Kafka 4.4.0 the consumer got the record twice, but the copies counted as two records, and only one of them as stored.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest · wait 10s · produce p t value=a · wait 1s · stop 2 · wait 3s \
+        · cut 1 -> p · send p t value=b · wait 2s · kill 1 · wait 12s · start 2 · wait 60s";
+    assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::RetryReadAgain))), 1);
+    assert_verdict(scenario, "stored-once", (Kept, None));
+}

@@ -13,8 +13,8 @@ const MAX_LISTED_BROKERS: usize = 12;
 pub fn describe_supported_outputs(lang: Lang) -> Rich {
     say(
         lang,
-        "the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`",
-        "`kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`의 출력",
+        "the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`, `kafka-features.sh describe`",
+        "`kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`, `kafka-features.sh describe`의 출력",
         &[],
     )
 }
@@ -182,6 +182,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "%0 of a topic is a guess, because it may be inherited from one of the brokers. To be sure, add the output of `kafka-configs.sh --describe --entity-type topics`",
             "%0: 토픽이 브로커 하나에서 물려받은 값일 수 있어 추정값을 적용. `kafka-configs.sh --describe --entity-type topics` 출력을 추가하세요",
             &[Arg::Code(name)],
+        ),
+        ImportNote::AssumedElr => say(
+            lang,
+            "ELR is assumed to be on, but an upgraded cluster may have it off and lose more. To be sure, add the output of `kafka-features.sh describe`",
+            "ELR이 켜져 있다고 가정. 업그레이드한 클러스터는 꺼져 있어 유실이 더 많을 수 있음. `kafka-features.sh describe` 출력을 추가하세요",
+            &[],
         ),
         ImportNote::AssumedConfigs { brokers } => say(
             lang,

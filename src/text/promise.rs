@@ -131,6 +131,14 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "커밋되지 않은 트랜잭션의 레코드 %0개를 읽었습니다. 첫 레코드는 %1입니다.",
         ),
         Finding::ReadTwice => ("%0 record|s read again.", "레코드 %0개를 다시 읽었습니다."),
+        Finding::RetryReadAgain => (
+            "Group %3 read %0 record|s again, first %1. The log had lost the first copy, and the producer sent it again.",
+            "그룹 %3|이 레코드 %0개를 다시 읽었습니다. 첫 레코드는 %1입니다. 먼저 읽은 사본이 로그에서 유실되어 프로듀서가 다시 보냈습니다.",
+        ),
+        Finding::AbortUndone | Finding::AbortedOutputCommitted => (
+            "The log has committed %0 aborted record|s, first %1, because the abort marker was lost. A `read_committed` consumer gets them.",
+            "중단 마커가 유실되어, 중단된 레코드 %0개가 로그에서 커밋된 상태입니다. 첫 레코드는 %1입니다. `read_committed` 컨슈머도 이 레코드를 받습니다.",
+        ),
         Finding::WriteFailed if has_case => (
             "%0 record|s failed; the first went from %3 to %1.",
             "레코드 %0개가 전송에 실패했습니다. 첫 레코드는 %3|이 %1에 보낸 것입니다.",

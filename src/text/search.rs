@@ -75,7 +75,14 @@ pub fn describe_late_writes(lang: Lang, report: &SearchReport) -> Option<Rich> {
         ),
         false => ("In further cases, they are sent again %0 after some faults.", "일부 장애에서는 %0 뒤에 한 번 더 보냅니다."),
     };
-    (!delays.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&delays)]))
+    let split = (report.question.promise == Promise::KeyOrder).then(|| {
+        let (en, ko) = (
+            "Without transactions, only the first record comes then, and all of them after three quarters of `delivery.timeout.ms`.",
+            "트랜잭션이 없으면 그때는 첫 레코드만 보내고, `delivery.timeout.ms`의 4분의 3이 지난 뒤에 전체를 보냅니다.",
+        );
+        say(lang, en, ko, &[])
+    });
+    (!delays.is_empty()).then(|| Rich::join_sentences([say(lang, en, ko, &[Arg::Text(&delays)])].into_iter().chain(split)))
 }
 
 /// Describes what a producer sends while faults are injected.

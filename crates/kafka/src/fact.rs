@@ -191,7 +191,7 @@ pub enum Fact {
     /// A leader has loaded a share group's state of a partition. The group goes on from `offset`.
     SharePositionLoaded { group: Rc<str>, partition: TopicPartition, offset: i64 },
     /// A leader has handed these records to a member of a share group. Up to `end`, it has also passed markers and aborted records.
-    ShareRecordsDelivered { group: Rc<str>, partition: TopicPartition, ranges: Rc<[OffsetRange]>, end: i64 },
+    ShareRecordsDelivered { group: Rc<str>, partition: TopicPartition, ranges: Rc<[OffsetRange]>, end: i64, isolation: Isolation },
     /// Records of a share group changed state at the partition leader. `member` is the group member that acquired or held the records.
     RecordsShared {
         group: Rc<str>,

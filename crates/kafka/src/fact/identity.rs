@@ -52,7 +52,9 @@ impl Fact {
             Fact::RebalanceStarted { group: _, generation } => *generation = 0,
             Fact::GroupStable { group: _, generation, protocol: _, members: _ } => *generation = 0,
             Fact::SharePositionLoaded { group: _, partition: _, offset } => *offset = 0,
-            Fact::ShareRecordsDelivered { group: _, partition: _, ranges, end } => (*ranges, *end) = (Rc::default(), 0),
+            Fact::ShareRecordsDelivered { group: _, partition: _, ranges, end, isolation } => {
+                (*ranges, *end, *isolation) = (Rc::default(), 0, Isolation::HighWatermark)
+            }
             Fact::RecordsShared { group: _, partition: _, first_offset, last_offset, member: _, change: _ } => {
                 (*first_offset, *last_offset) = (0, 0)
             }

@@ -74,8 +74,8 @@ fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (PastedCl
         PastedCluster { configs: configs(incident, Scope::Broker, &Resource::Broker(None), moments), ..PastedCluster::default() };
     paste.brokers = brokers.map(|(id, broker)| paste::PastedBroker { id, rack: broker.rack.clone() }).collect();
     paste.running = paste.brokers.iter().map(|broker| broker.id).filter(|id| incident.is_active(*id, moments)).collect();
-    paste.has_elr =
-        incident.features.get("eligible.leader.replicas.version").and_then(|past| past.after(moments)).is_some_and(|level| *level > 0);
+    let elr_level = incident.features.get("eligible.leader.replicas.version").and_then(|past| past.after(moments));
+    paste.elr_feature = Some(elr_level.is_some_and(|level| *level > 0));
     let now = |(_, topic): &(u32, &TopicHistory)| topic.exists_after(moments) && !is_internal(&topic.name) && !topic.partitions.is_empty();
     let mut topics: Vec<(u32, &TopicHistory)> = (0..).zip(&incident.topics).filter(now).collect();
     topics.sort_by_cached_key(|(index, topic)| (Some(*index) != first, topic.partitions.len()));

@@ -79,7 +79,7 @@ impl RunMetrics {
             skipped: report.findings.count(Finding::Skipped),
             stored_twice: report.findings.count(Finding::StoredTwice),
             out_of_order: report.findings.count(Finding::OutOfOrder),
-            read_twice: report.findings.count(Finding::ReadTwice),
+            read_twice: report.findings.count(Finding::ReadTwice) + report.findings.count(Finding::RetryReadAgain),
             leaderless: report.leaderless(),
             slowest_ack: report.findings.longest(Finding::WriteDelay),
         }

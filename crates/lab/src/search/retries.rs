@@ -2,14 +2,19 @@
 
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
+use crate::kafka::record::RecordId;
+use crate::sim::{NodeId, SortedMap};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
+use std::collections::BTreeSet;
 
 /// What has happened to the writes of producers without transactions.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Retries {
     has_retry: bool,
-    /// Whether a batch was retried although its producer's settings let a later batch overtake it.
+    /// The first record of each batch that a producer without idempotence has had stored since its latest retry.
+    stored_since_retry: SortedMap<NodeId, BTreeSet<RecordId>>,
+    /// Whether a batch was retried although a later batch could overtake it, or could overtake its first attempt.
     pub(super) can_reorder: bool,
     /// Whether a batch that may be stored was sent again, in a way that a broker can't recognize.
     pub(super) can_duplicate: bool,
@@ -25,8 +30,14 @@ impl Retries {
             Fact::BatchRetried { error, .. } => {
                 let Some(config) = config() else { return };
                 self.has_retry = true;
+                self.stored_since_retry.extend((!config.idempotence).then(|| (*node, BTreeSet::new())));
                 self.can_reorder |= !config.idempotence && config.max_in_flight > 1;
                 self.can_duplicate |= !config.idempotence && *error != ErrorCode::NotEnoughReplicas;
+            }
+            // A request that has timed out can stay in its old connection, so one request in flight does not keep the order.
+            Fact::Appended { partition, records, .. } if !self.stored_since_retry.is_empty() && world.leader(partition) == Some(node.0) => {
+                let Some(first) = records.first() else { return };
+                self.can_reorder |= self.stored_since_retry.get_mut(&NodeId(first.producer)).is_some_and(|stored| !stored.insert(*first));
             }
             Fact::RecordFailed { error, .. } => {
                 let Some(config) = config() else { return };

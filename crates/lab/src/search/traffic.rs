@@ -159,8 +159,8 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         traffic.left_out.extend(partitions.drain(partitions.len().min(MAX_PARTITIONS_PER_PRODUCER)..));
         let name = || producer.name.clone();
         let send = |partition: &TopicPartition, value: &str| {
-            // A compacted topic refuses records without a key.
-            let key = world.is_compacted(&partition.topic).then(|| own_key(partition.partition));
+            // A compacted topic refuses records without a key, and only a key can be left with an outdated value.
+            let key = (world.is_compacted(&partition.topic) || *promise == Promise::KeyOrder).then(|| own_key(partition.partition));
             let (topic, partition) = (partition.topic.clone(), Some(partition.partition));
             Command::Send { producer: name(), send: SendSpec { topic, partition, key, value: Some(value.into()), count: None } }
         };

@@ -1,5 +1,5 @@
-//! Parses the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe` and `kafka-metadata-quorum.sh describe`. Every line is
-//! either understood or reported as an error, and an error affects only its own line.
+//! Parses the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe`, `kafka-metadata-quorum.sh describe` and
+//! `kafka-features.sh describe`. Every line is either understood or reported as an error, and an error affects only its own line.
 //!
 //! The parser follows the output formats of `TopicCommand`, `ConfigCommand` and `MetadataQuorumCommand` in Kafka 4.1.1. It also accepts
 //! older formats.
@@ -152,6 +152,8 @@ pub enum ImportNote {
     /// The text does not say whether the topics that show this configuration have set it, or inherit it from one of the brokers, which
     /// differ. If the setting protects records, the less safe case is assumed.
     MaybeInherited { name: String },
+    /// The text does not show whether the cluster has eligible leader replicas (ELR). It is simulated with them.
+    AssumedElr,
     /// The text shows some configurations only for other brokers. These brokers get the same values.
     AssumedConfigs { brokers: Vec<i32> },
     /// The topic has no partitions, so it is left out.
@@ -211,8 +213,10 @@ pub struct PastedCluster {
     pub(crate) version: Option<(u32, u32)>,
     /// Whether the brokers keep their metadata in ZooKeeper.
     pub(crate) has_zookeeper: bool,
-    /// Whether the cluster has eligible leader replicas (ELR), as inferred from the pasted partitions.
-    pub(crate) has_elr: bool,
+    /// Whether eligible leader replicas (ELR) are enabled, if the text has that line of `kafka-features.sh`.
+    pub(crate) elr_feature: Option<bool>,
+    /// Whether the pasted partitions have a list of ELR. Since Kafka 4.0, they have one even if the feature is disabled.
+    pub(crate) has_elr_column: bool,
     /// Whether the text shows that `min.insync.replicas` has no cluster-wide value. A cluster with ELR always has one.
     pub(crate) lacks_cluster_wide_min_isr: bool,
     /// The brokers that are known to be running, even if no ISR contains them. The tools' output does not provide this information.
@@ -422,7 +426,7 @@ fn is_noise(line: &str) -> bool {
         "log4j",
         "defaulted container ",
     ];
-    const TOOLS: &[&str] = &["kafka-topics", "kafka-configs", "kafka-metadata-quorum"];
+    const TOOLS: &[&str] = &["kafka-topics", "kafka-configs", "kafka-metadata-quorum", "kafka-features"];
     let line = line.to_ascii_lowercase();
     BEGINNINGS.iter().any(|beginning| line.starts_with(beginning)) || TOOLS.iter().any(|tool| line.contains(tool))
 }
@@ -480,6 +484,10 @@ impl PastedCluster {
         if words.iter().take(2).any(|word| word.text.starts_with("Topic:")) {
             *section = Section::None;
             return self.topic_line(line).map(|()| LineStatus::Understood);
+        }
+        if first.text == "Feature:" {
+            *section = Section::None;
+            return self.feature(line, &words).map(|()| LineStatus::Understood);
         }
         if first.text == "NodeId" {
             *section = Section::Replication;
@@ -691,7 +699,7 @@ impl PastedCluster {
             let partition = format!("{}-{}", self.topics[topic].name, self.topics[topic].partitions[at].number);
             self.remark(ImportNote::Observers { partition, brokers: observers });
         }
-        self.has_elr |= elr.is_some();
+        self.has_elr_column |= elr.is_some();
         let elr = elr.unwrap_or_default();
         let known = PartitionRegistration {
             leader,
@@ -742,6 +750,23 @@ impl PastedCluster {
         })
     }
 
+    // ---- kafka-features.sh
+
+    /// Parses `Feature: name  SupportedMinVersion: 0  SupportedMaxVersion: 1  FinalizedVersionLevel: 1  Epoch: 7`.
+    fn feature(&mut self, line: &str, words: &[Part<'_>]) -> PasteResult<()> {
+        let names = ["Feature", "FinalizedVersionLevel"];
+        let field = |pair: &[Part<'_>]| names.into_iter().find(|name| pair[0].text.strip_suffix(':') == Some(name));
+        let fields: Vec<_> = words.windows(2).filter_map(|pair| Some((field(pair)?, pair[1]))).collect();
+        let [name, level] = names.map(|name| required_field(&fields, name, line));
+        let (name, level) = (name?.text, level?);
+        match name {
+            "eligible.leader.replicas.version" => self.elr_feature = Some(level.number()? > 0),
+            "transaction.version" if level.number()? < 2 => _ = self.unsimulated.insert(name.into()),
+            _ => {}
+        }
+        Ok(())
+    }
+
     // ---- the whole text
 
     fn remark(&mut self, remark: ImportNote) {
@@ -755,6 +780,9 @@ impl PastedCluster {
         self.place_controllers();
         if self.describes_cluster() {
             self.place_configs();
+            if self.profile().has_elr() && self.shown_elr().is_none() {
+                self.remark(ImportNote::AssumedElr);
+            }
         }
         for topic in &self.topics {
             let described = topic.partitions.iter().filter(|partition| partition.state.is_some()).count();
@@ -776,8 +804,8 @@ impl PastedCluster {
         }
         // The page shows only the first remarks, and a stopped node or a guessed setting changes every result.
         self.remarks.sort_by_cached_key(|remark| {
-            use ImportNote::{MaybeInherited, Profile, Stopped, UnknownRacks, UnknownRoles, VoterBehind};
-            let is_guess = matches!(remark, MaybeInherited { .. } | UnknownRacks { .. } | UnknownRoles { .. });
+            use ImportNote::{AssumedElr, MaybeInherited, Profile, Stopped, UnknownRacks, UnknownRoles, VoterBehind};
+            let is_guess = matches!(remark, AssumedElr | MaybeInherited { .. } | UnknownRacks { .. } | UnknownRoles { .. });
             !is_guess && !matches!(remark, Profile(_) | Stopped { .. } | VoterBehind { .. })
         });
     }

@@ -125,9 +125,9 @@ impl Promise {
                     F::FetchedAndLost,
                 ],
             ),
-            Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
+            Promise::NoAbortedRead => (&[F::AbortedRead], &[F::AbortUndone]),
             Promise::EffectOnce => (
-                &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput],
+                &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput, F::AbortedOutputCommitted],
                 &[
                     F::MissingOutput,
                     F::HangingTransaction,
@@ -142,9 +142,10 @@ impl Promise {
                     F::UnattributedReads,
                 ],
             ),
-            Promise::ReadOnce => {
-                (&[F::ReadTwice], &[F::SharedClientId, F::UnattributedReads, F::RestartedBeforeCommit, F::ReadOfFormerTopic])
-            }
+            Promise::ReadOnce => (
+                &[F::ReadTwice, F::RetryReadAgain],
+                &[F::SharedClientId, F::UnattributedReads, F::RestartedBeforeCommit, F::ReadOfFormerTopic],
+            ),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
                 &[F::HiddenWait, F::DelayedStart, F::HeldBack, F::OpenTransaction, F::PendingWrites],

@@ -484,7 +484,7 @@ impl Broker {
             let ShareKey { group, partition, topic_id } = key;
             let fetched = ShareFetchedPartition { partition: partition.clone(), topic_id, error: ErrorCode::None, acquired, batches };
             if let Some(end) = end {
-                out.fact(Fact::ShareRecordsDelivered { group, partition, ranges: fetched.acquired_ranges().into(), end });
+                out.fact(Fact::ShareRecordsDelivered { group, partition, ranges: fetched.acquired_ranges().into(), end, isolation });
             }
             records.extend(Some(fetched).filter(|fetched| !fetched.acquired.is_empty()));
         }

@@ -37,7 +37,7 @@ struct PartitionAudit {
     unidentified: RecordSet,
     transactions: Transactions,
     high_watermark: i64,
-    /// What `read_committed` consumers have read, and the highest offset that one has reached.
+    /// What `read_committed` consumers have read or share groups have acquired, and the highest offset that one has reached.
     committed_reads: RecordSet,
     committed_reads_end: i64,
     /// The offsets and the fact of each such read, in partitions that have transactions.
@@ -76,18 +76,23 @@ impl PartitionAudit {
     }
 
     fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
-        let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
+        let Fact::RecordsRead { last_offset, ranges, isolation, .. } = fact else { return };
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
         ranges.iter().for_each(|range| self.read.add(*range));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
             self.reads_without_group.entry(node).or_default().add(ranges, when, &self.appended);
         }
         if *isolation == Isolation::LastStable {
-            ranges.iter().for_each(|range| self.committed_reads.add(*range));
-            self.committed_reads_end = self.committed_reads_end.max(last_offset + 1);
-            if !self.transactions.batches.is_empty() {
-                self.committed_read_facts.push((*first_offset..last_offset + 1, when));
-            }
+            self.on_committed_read(ranges, last_offset + 1, when);
+        }
+    }
+
+    /// Handles records that a broker has given to a `read_committed` reader, which has then reached the offset `end`.
+    fn on_committed_read(&mut self, ranges: &[OffsetRange], end: i64, when: FactAt) {
+        ranges.iter().for_each(|range| self.committed_reads.add(*range));
+        self.committed_reads_end = self.committed_reads_end.max(end);
+        if let Some(first) = ranges.first().filter(|_| !self.transactions.batches.is_empty()) {
+            self.committed_read_facts.push((first.from..end, when));
         }
     }
 }
@@ -376,11 +381,14 @@ impl Audit {
                 }
             }
             Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),
-            Fact::ShareRecordsDelivered { group, partition, ranges, .. } => {
+            Fact::ShareRecordsDelivered { group, partition, ranges, end, isolation } => {
                 if ranges.iter().any(|range| self.group(group, partition).read.overlaps(*range)) {
                     self.last_trouble = when.fact;
                 }
                 self.group(group, partition).on_share_delivery(ranges, when);
+                if *isolation == Isolation::LastStable {
+                    self.partition(partition).on_committed_read(ranges, *end, when);
+                }
             }
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
             // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).

@@ -34,12 +34,16 @@ pub enum Finding {
     AbortedRead,
     /// A group read records again.
     ReadTwice,
+    /// A group read a record that was then lost, and also the copy that its producer's retry stored.
+    RetryReadAgain,
     /// A producer gave up on records.
     WriteFailed,
     /// Transactions failed or timed out.
     TransactionFailed,
     /// A pipeline's committed output was lost.
     LostOutput,
+    /// A pipeline's aborted output is committed in the log, because the abort marker was lost.
+    AbortedOutputCommitted,
     /// Committed transactions processed input records twice.
     EffectTwice,
     /// A transaction committed the offsets of input records that only an aborted transaction had processed.
@@ -108,6 +112,8 @@ pub enum Finding {
     OpenTransaction,
     /// Records of a committed transaction have no marker, so `read_committed` consumers can't read them.
     HangingTransaction,
+    /// Aborted records are committed in the log, because their marker was lost. `read_committed` consumers can read them.
+    AbortUndone,
     /// Records had no outcome when the run ended, or when their producer was killed.
     PendingWrites,
     /// Records were still waiting for a group or consumer when the run ended.
@@ -151,11 +157,15 @@ impl Finding {
         Finding::UnknownKeys,
     ];
 
-    /// Whether this doubt rests on a sign of harm: an acknowledged record may be lost, or may not have taken effect exactly once.
+    /// Whether this doubt rests on a sign of harm: an acknowledged record may be lost, or may not have taken effect exactly once,
+    /// or an aborted record is readable.
     pub(crate) fn suggests_harm(self) -> bool {
-        use Finding::{AbortedInput, MissingOutput, PossibleOmission, PossibleRepeat, PossibleSkip, SeparateCommit};
+        use Finding::{AbortUndone, AbortedInput, MissingOutput, PossibleOmission, PossibleRepeat, PossibleSkip, SeparateCommit};
         Finding::LOSS_DOUBTS.contains(&self)
-            || matches!(self, PossibleSkip | PossibleOmission | PossibleRepeat | SeparateCommit | MissingOutput | AbortedInput)
+            || matches!(
+                self,
+                PossibleSkip | PossibleOmission | PossibleRepeat | SeparateCommit | MissingOutput | AbortedInput | AbortUndone
+            )
     }
 }
 

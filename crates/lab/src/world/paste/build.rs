@@ -113,9 +113,9 @@ impl PastedCluster {
         self.topics.iter().flat_map(|topic| &topic.partitions).filter_map(|partition| partition.state.as_ref())
     }
 
-    /// Whether eligible leader replicas (ELR) appear to be disabled. This is assumed if the tools print `N/A`. It is also assumed if all
-    /// ELRs are empty while some ISR is below `min.insync.replicas`, or while that setting has no cluster-wide value.
-    fn has_no_elr(&self) -> bool {
+    /// Whether eligible leader replicas (ELR) are enabled, or `None` if the text does not show it. They are disabled if the tools print
+    /// `N/A`, or if all ELRs are empty while some ISR is below `min.insync.replicas` or that setting has no cluster-wide value.
+    pub(super) fn shown_elr(&self) -> Option<bool> {
         let default = self.defaults().int("min.insync.replicas");
         let (mut short, mut kept) = (false, false);
         for topic in &self.topics {
@@ -126,7 +126,8 @@ impl PastedCluster {
                 short |= p.isr.len() < least.min(p.replicas.len()) || (p.leader == NO_LEADER && !p.isr.is_empty());
             }
         }
-        !self.topics.is_empty() && (!self.has_elr || ((short || self.lacks_cluster_wide_min_isr) && !kept))
+        let is_disabled = !self.topics.is_empty() && (!self.has_elr_column || short || self.lacks_cluster_wide_min_isr);
+        self.elr_feature.or(kept.then_some(true)).or(is_disabled.then_some(false))
     }
 
     fn commands(&self) -> Vec<Command> {
@@ -204,7 +205,7 @@ impl PastedCluster {
             controller_racks: if has_controller_racks { self.controller_racks.clone() } else { Vec::new() },
             racks,
             profile: self.profile(),
-            elr: (self.profile().has_elr() && self.has_no_elr()).then_some(false),
+            elr: self.shown_elr().filter(|is_enabled| !is_enabled && self.profile().has_elr()),
             configs,
             ..NewCluster::default()
         }

@@ -33,7 +33,7 @@ pub(super) struct Input<'a> {
     has_unattributed_reads: bool,
     records: Rc<InputRecords>,
     /// The ids of the producers that have committed its offsets.
-    producers: BTreeSet<i64>,
+    pub(super) producers: BTreeSet<i64>,
     /// The commits that move the offset forward, in their order, each with the producer whose output it stands for.
     advances: Vec<(i64, &'a TransactionalCommit)>,
 }
@@ -120,7 +120,7 @@ fn digests(batch: &TransactionalBatch) -> impl Iterator<Item = &RecordDigest> {
     batch.digests.iter().flat_map(|digests| digests.iter())
 }
 
-fn record_count(batch: &TransactionalBatch) -> u64 {
+pub(super) fn record_count(batch: &TransactionalBatch) -> u64 {
     (batch.offsets.to - batch.offsets.from) as u64
 }
 

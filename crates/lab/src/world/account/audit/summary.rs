@@ -2,7 +2,7 @@
 
 use super::compaction::Compaction;
 use super::groups::{GroupProgress, UngroupedReads};
-use super::pipelines::{Input, InputRecords, Pipelines};
+use super::pipelines::{Input, InputRecords, Pipelines, record_count};
 use super::records::{Records, Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
@@ -16,6 +16,7 @@ use crate::world::account::report::ReportedClient;
 use crate::world::account::summary::Summary;
 use crate::world::fate::Losses;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// A record that was sent or stored less than this long ago may still be on its way.
@@ -27,6 +28,8 @@ struct Fates<'a> {
     audit: &'a PartitionAudit,
     losses: Losses,
     aborted: RecordSet,
+    /// The aborted records that the log shows as committed.
+    revived: RecordSet,
     /// The records of open transactions.
     open: RecordSet,
     /// The records of transactions whose commit their producer has not asked for.
@@ -97,13 +100,22 @@ impl Audit {
                         lost.lowest().map(|first| (lost.len(), WorstCase::of_record(&fates.partition, first.offset, None, summary.now))),
                     );
                 }
-                losses.push((fates.audit, fates.losses.gone));
+                losses.push((fates.partition, fates.audit, fates.losses.gone));
             }
         }
         if inputs.iter().any(|input| !input.progress.transactional_commits.is_empty()) {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
             refused_outputs.into_iter().for_each(|case| summary.tallies.findings.add(Finding::MissingOutput, 1, Some(case)));
-            let outputs: Vec<_> = losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)).collect();
+            let mut outputs = Vec::new();
+            for (partition, audit, gone) in &losses {
+                for (batch, outcome) in audit.transactions.outcomes(gone) {
+                    if outcome == TransactionOutcome::Revived && inputs.iter().any(|input| input.producers.contains(&batch.producer_id)) {
+                        let case = WorstCase::of_record(partition, batch.offsets.from, None, summary.now);
+                        summary.tallies.findings.add(Finding::AbortedOutputCommitted, record_count(batch), Some(case));
+                    }
+                    outputs.push((batch, outcome));
+                }
+            }
             Pipelines::new(&inputs, &outputs, &self.decisions).summarize(&mut summary.tallies.findings);
         }
     }
@@ -183,12 +195,27 @@ impl TopicAudit {
         let is_final = |copy: &StoredCopy| counts(copy) && fates.get(&copy.partition).is_some_and(|of| !of.open.has(copy.position));
         let open_duplicates = self.records.extra_copies(&counts).count() - self.records.extra_copies(&is_final).count();
         summary.tallies.findings.add(Finding::OpenDuplicate, open_duplicates as u64, None);
-        for (copy, is_certain) in self.records.extra_copies(&is_final).chain(lost_duplicates) {
+        let is_readable = |copy: &StoredCopy| is_final(copy) || fates.get(&copy.partition).is_some_and(|of| of.revived.has(copy.position));
+        for (copy, is_certain) in self.records.extra_copies(&is_readable).chain(lost_duplicates) {
             let case = case(copy);
             if is_certain {
                 summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.stored_twice += 1);
             }
             summary.tallies.findings.add(if is_certain { Finding::StoredTwice } else { Finding::EqualContents }, 1, Some(case));
+        }
+        // A group that has read a lost copy gets the record again when its producer retries.
+        for (copies, _) in self.records.copies_of_repeated() {
+            let mut has_read_lost_copy = BTreeSet::new();
+            for (copy, of) in copies.iter().filter(|copy| was_read(copy)).filter_map(|copy| Some((copy, fates.get(&copy.partition)?))) {
+                for (group, _) in of.audit.groups.iter().filter(|(_, group)| group.read.has(copy.position) && !group.has_shared_member) {
+                    if has_read_lost_copy.contains(group) {
+                        let client = Some(ReportedClient::Group(group.clone()));
+                        summary.tallies.count(&of.partition, client.clone(), |tally| tally.read_twice += 1);
+                        summary.tallies.findings.add(Finding::RetryReadAgain, 1, Some(WorstCase { client, ..case(copy) }));
+                    }
+                    has_read_lost_copy.extend((!counts(copy)).then_some(group));
+                }
+            }
         }
         let with_falling_epochs: Vec<i32> =
             fates.iter().filter(|(_, of)| of.has_falling_epochs(summary.world)).map(|(index, _)| *index).collect();
@@ -254,14 +281,17 @@ impl<'a> Fates<'a> {
         let (world, partition) = (summary.world, TopicPartition::new(topic, index));
         let mut losses =
             deleted_at.map_or_else(|| world.ledger.losses(world, &partition), |at| world.ledger.losses_at_deletion(&partition, at));
-        let [mut aborted, mut open, mut undone] = [(); 3].map(|()| RecordSet::default());
+        let [mut aborted, mut revived, mut open, mut undone] = [(); 4].map(|()| RecordSet::default());
         for (batch, outcome) in audit.transactions.outcomes(&losses.gone) {
             match outcome {
                 TransactionOutcome::Committed => {}
                 TransactionOutcome::Open => open.add(batch.offsets),
                 TransactionOutcome::Undone => undone.add(batch.offsets),
-                TransactionOutcome::Aborted => {
+                TransactionOutcome::Aborted | TransactionOutcome::Revived => {
                     aborted.add(batch.offsets);
+                    if outcome == TransactionOutcome::Revived {
+                        revived.add(batch.offsets);
+                    }
                     let count = RecordSet::from_iter([batch.offsets]).intersection(&audit.acknowledged).len();
                     let producer = batch.sender.map(ReportedClient::Producer);
                     summary.tallies.count(&partition, producer, |tally| tally.acknowledged = tally.acknowledged.saturating_sub(count));
@@ -283,6 +313,7 @@ impl<'a> Fates<'a> {
             audit,
             losses,
             aborted,
+            revived,
             open,
             unrequested: audit.transactions.unrequested.clone(),
             unmarked,
@@ -330,10 +361,12 @@ impl<'a> Fates<'a> {
         let mut uncommitted = self.aborted.clone();
         uncommitted.add_all(&self.open);
         uncommitted.add_all(&self.unrequested);
-        let exposed = uncommitted.intersection(&audit.committed_reads);
+        let exposed = uncommitted.intersection(&audit.committed_reads).intersection(&audit.read);
         let read_in = |offset| audit.committed_read_facts.iter().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
         let case = exposed.lowest().map(|first| WorstCase::of_record(partition, first.offset, read_in(first.offset), summary.now));
         summary.tallies.findings.add(Finding::AbortedRead, exposed.len(), case);
+        let case = self.revived.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));
+        summary.tallies.findings.add(Finding::AbortUndone, self.revived.len(), case);
 
         self.summarize_readers_without_group(summary);
         for (group, progress) in &audit.groups {

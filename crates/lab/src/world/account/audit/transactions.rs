@@ -41,6 +41,8 @@ pub(super) enum TransactionOutcome {
     Aborted,
     /// The producer was told that the transaction is committed, but a marker aborts the batch.
     Undone,
+    /// The transaction was aborted, but that marker is lost, and the marker of a later transaction commits the batch.
+    Revived,
 }
 
 /// A transaction as its producer sees it. The coordinator may see two, because a delayed EndTxn ends the next transaction if the producer's
@@ -76,6 +78,7 @@ impl Transactions {
             let outcome = match (following().next().map(|marker| marker.commit), in_log.map(|marker| marker.commit)) {
                 (None, _) => TransactionOutcome::Open,
                 (Some(false), _) if self.confirmed.has(last) => TransactionOutcome::Undone,
+                (Some(false), Some(true)) if !gone.has(last) => TransactionOutcome::Revived,
                 (Some(false), _) => TransactionOutcome::Aborted,
                 // The commit marker was lost, and the marker of the next transaction takes its place.
                 (Some(true), Some(false)) if !gone.has(last) => TransactionOutcome::Undone,
