@@ -595,6 +595,26 @@ fn the_controllers_get_the_settings_that_are_shown_for_them() {
 }
 
 #[test]
+fn dedicated_controllers_do_not_decide_about_the_brokers_settings_and_need_racks() {
+    // Why: three controllers' defaults outvoted the only broker that was shown, and they survived every rack failure without a word.
+    let node = |id, role, rack: &str, lag| {
+        let line = |(name, value)| format!("  {name}={value} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{name}={value}}}\n");
+        let settings = [("process.roles", role), ("replica.lag.time.max.ms", lag), ("broker.rack", rack)];
+        format!(
+            "All configs for broker {id} are:\n{}",
+            String::from_iter(settings.into_iter().filter(|(_, value)| !value.is_empty()).map(line))
+        )
+    };
+    for rack in ["", "a"] {
+        let controllers = [7, 8, 9].map(|id| node(id, "controller", rack, "30000")).concat();
+        let topic = "Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n";
+        let paste = read_without_errors(&format!("{topic}{}{controllers}", node(1, "broker", "a", "100000")));
+        assert!(paste.configs.contains(&("replica.lag.time.max.ms".into(), "100000".into())), "{:?}", paste.configs);
+        assert_eq!(paste.remarks.contains(&ImportNote::UnknownControllerRacks), rack.is_empty());
+    }
+}
+
+#[test]
 fn the_import_names_what_it_leaves_out_and_what_it_does_not_know() {
     // Why: one broker's settings gave a quorum of one and a rack of one, and a setting that affects duplicates vanished without a word.
     let line = |name, value: &str| format!("  {name}={value} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{name}={value}}}\n");

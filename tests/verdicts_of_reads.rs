@@ -169,3 +169,68 @@ fn a_record_that_is_read_and_lost_and_retried_is_read_twice() {
     assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::RetryReadAgain))), 1);
     assert_verdict(scenario, "stored-once", (Kept, None));
 }
+
+#[test]
+fn a_transaction_that_its_coordinator_has_forgotten_is_committed_by_the_next() {
+    // Why: the abort succeeded without a marker, and all promises were kept.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 min.insync.replicas=2 flush.messages=1 · producer p transactional.id=x \
+        · wait 15s · stop 1 · start 1 · wait 5s · stop 2 · start 2 · wait 5s · stop 3 · start 3 · wait 10s · begin p \
+        · produce p t value=aborted · power-loss 1 · power-loss 2 · power-loss 3 · wait 12s · start 1 · start 2 · start 3 \
+        · wait 15s · abort p · wait 2s · begin p · produce p t value=good · commit p · wait 5s";
+    assert_verdict(scenario, "no-aborted-read", (NotTested, Some(Finding::AbortUndone)));
+    let pipeline = "cluster brokers=4 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1 transaction.state.log.num.partitions=1 \
+        · topic t replicas=3,4 · topic in replicas=3,4 · producer seed · producer p transactional.id=x \
+        · consumer c topics=in group=g auto.offset.reset=earliest enable.auto.commit=false · wait 15s \
+        · produce seed in value=1 · wait 1s · stop transaction-coordinator:x · start transaction-coordinator:x · wait 10s \
+        · begin p · produce p t key=A value=a · power-loss transaction-coordinator:x · wait 12s \
+        · start transaction-coordinator:x · wait 10s · abort p · wait 2s · seek c in-0 0 · wait 2s · begin p \
+        · produce p t key=B value=b · offsets p c · commit p · wait 5s";
+    assert_verdict(pipeline, "effect-once", (Broken, Some(Finding::AbortedOutputCommitted)));
+}
+
+#[test]
+fn a_value_that_compaction_replaces_with_an_aborted_one_is_lost() {
+    // Why: this counted only while some replica still had the value. Kafka 4.4.0 also ends without it.
+    let scenario = "cluster brokers=4 transaction.state.log.min.isr=1 \
+        · topic t replicas=1,2 unclean.leader.election.enable=true cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01 \
+        · producer p transactional.id=x · wait 15s · begin p · produce p t key=k value=good · commit p · wait 1s · begin p \
+        · produce p t key=k value=aborted · stop 2 · wait 2s · abort p · wait 2s · kill 1 · wait 15s · start 2 · wait 15s \
+        · start 1 · wait 10s · begin p · produce p t key=j value=1 · commit p · wait 5s · begin p \
+        · produce p t key=j value=2 · commit p · wait 60s";
+    assert_eq!(assert_verdict(scenario, "nothing-lost", (Broken, Some(Finding::LostInCompaction))), 1);
+}
+
+#[test]
+fn a_lost_record_has_still_overtaken_an_earlier_one() {
+    // Why: the consumer got `b` before `a`, but only `a` is in the log.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2 unclean.leader.election.enable=true \
+        · producer p enable.idempotence=false retry.backoff.ms=1000 \
+        · consumer c topics=t group=g auto.offset.reset=earliest · wait 10s · produce p t key=k value=0 · wait 1s · stop 2 \
+        · wait 3s · slow 1 p latency=50ms · on Produce t-0 error NOT_ENOUGH_REPLICAS · send p t key=k value=a \
+        · after 10ms send p t key=k value=b · wait 500ms · kill 1 · wait 12s · start 2 · wait 60s";
+    assert_verdict(scenario, "key-order", (Broken, Some(Finding::OutOfOrder)));
+}
+
+#[test]
+fn an_abort_before_the_first_position_tests_nothing() {
+    // Why: the promise was kept, although no reader had come to the aborted record.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=x · wait 5s · begin p \
+        · produce p t value=a · abort p · wait 2s · consumer c topics=t group=g isolation.level=read_committed · wait 10s \
+        · begin p · produce p t value=b · commit p · wait 3s";
+    assert_verdict(scenario, "no-aborted-read", (NotTested, None));
+    assert_verdict(&scenario.replace("group=g", "group=g auto.offset.reset=earliest"), "no-aborted-read", (Kept, None));
+}
+
+#[test]
+fn neither_a_reset_nor_a_lost_duplicate_is_a_retry_that_was_read_again() {
+    // Why: an operator asked for the second read in one run. In the other, the copies were lost only after both had been read.
+    let reset = "cluster brokers=5 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest · wait 20s · produce p t value=a · wait 1s · stop 2 \
+        · wait 3s · cut 1 -> p · send p t value=b · wait 2s · close c · kill 1 · wait 12s · start 2 · wait 60s \
+        · reset g t-0@0 · start c · wait 20s";
+    assert_verdict(reset, "read-once", (Kept, None));
+    let duplicate = "cluster brokers=3 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p enable.idempotence=false \
+        · consumer c topics=t group=g auto.offset.reset=earliest · wait 10s · produce p t value=a · wait 1s · stop 2 \
+        · wait 3s · on Produce t-0 lose response · produce p t value=b · wait 10s · kill 1 · wait 12s · start 2 · wait 30s";
+    assert_verdict(duplicate, "read-once", (Kept, None));
+}

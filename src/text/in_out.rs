@@ -225,6 +225,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ImportNote::NotSimulated { names } => {
             say(lang, "Not simulated, and so left out: %0", "시뮬레이션하지 않아 제외: %0", &[Arg::Text(&format_list(names))])
         }
+        ImportNote::UnknownControllerRacks => say(
+            lang,
+            "A controller without a rack survives every rack failure. For each, add lines such as `node.id=9`, `process.roles=controller` and `broker.rack=a`",
+            "랙 정보가 없는 컨트롤러는 랙 장애에 포함되지 않음. 컨트롤러마다 `node.id=9`, `process.roles=controller`, `broker.rack=a` 같은 행을 추가하세요",
+            &[],
+        ),
         ImportNote::UnknownRacks { brokers } => say(
             lang,
             "No rack is shown for %0, so no rack failure includes them. Add their settings",

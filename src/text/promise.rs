@@ -108,8 +108,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "레코드 %0개가 ack를 받았지만 저장되지 않았습니다. 프로듀서가 %1의 시퀀스 번호를 다시 써서 리더가 중복으로 판단했습니다.",
         ),
         Finding::LostInCompaction => (
-            "Compaction has undone %0 acknowledged record|s, first %1. A replica that is behind for longer than delete.retention.ms misses tombstones and abort markers.",
-            "컴팩션으로 ack를 받은 레코드 %0개가 무효가 되었습니다. 첫 레코드는 %1입니다. delete.retention.ms보다 오래 뒤처진 복제본은 툼스톤과 중단 마커를 놓칩니다.",
+            "Compaction has undone %0 acknowledged record|s, first %1. A replica that is behind for longer than delete.retention.ms misses tombstones and abort markers, and an unclean election can lose a marker.",
+            "컴팩션으로 ack를 받은 레코드 %0개가 무효가 되었습니다. 첫 레코드는 %1입니다. delete.retention.ms보다 오래 뒤처진 복제본은 툼스톤과 중단 마커를 놓치고, unclean 선출로도 마커가 유실될 수 있습니다.",
         ),
         Finding::LostAfterRead => ("%0 record|s read and then lost, such as %1.", "읽은 뒤 유실된 레코드가 %0개입니다(예: %1)."),
         Finding::MissingWithoutAck => ("%0 record|s sent with `acks=0` went missing.", "`acks=0`으로 보낸 레코드 %0개가 사라졌습니다."),
@@ -136,8 +136,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|이 레코드 %0개를 다시 읽었습니다. 첫 레코드는 %1입니다. 먼저 읽은 사본이 로그에서 유실되어 프로듀서가 다시 보냈습니다.",
         ),
         Finding::AbortUndone | Finding::AbortedOutputCommitted => (
-            "The log has committed %0 aborted record|s, first %1, because the abort marker was lost. A `read_committed` consumer gets them.",
-            "중단 마커가 유실되어, 중단된 레코드 %0개가 로그에서 커밋된 상태입니다. 첫 레코드는 %1입니다. `read_committed` 컨슈머도 이 레코드를 받습니다.",
+            "The log shows %0 record|s as committed that the producer did not commit, first %1. The marker of another transaction applies, so `read_committed` does not help.",
+            "프로듀서가 커밋하지 않은 레코드 %0개가 로그에는 커밋된 것으로 남았습니다. 첫 레코드는 %1입니다. 다른 트랜잭션의 마커가 적용되므로 `read_committed`로도 걸러지지 않습니다.",
         ),
         Finding::WriteFailed if has_case => (
             "%0 record|s failed; the first went from %3 to %1.",

@@ -38,6 +38,8 @@ class History:
     logs: dict = field(default_factory=dict)  # Partition: {offset: value, "COMMIT" or "ABORT"}. One transactional id writes to each.
     deleted: list = field(default_factory=list)  # The parts of logs that `delete-records` removed, in the same form.
     starts: dict = field(default_factory=dict)  # (group, partition): its first position.
+    possible_rereads: dict = field(default_factory=dict)  # Value: why a group may have got it again, although `reads` has it once.
+    moved: set = field(default_factory=set)  # Each (group, partition) whose position a seek or a reset has changed.
     prefetches: bool = False  # Whether a consumer can fetch records that the application never gets.
 
 
@@ -48,6 +50,7 @@ class Finding:
     unseen: int = 0  # How many more the cluster may count.
     undecided: dict = field(default_factory=dict)  # Value: why the clients can't tell whether it was harmed.
     unread: set = field(default_factory=set)  # The values that a group has not reached.
+    exposed: set = field(default_factory=set)  # The aborted values that a COMMIT marker follows in the log.
     invented: set = field(default_factory=set)  # The missing values whose ack had no offset, so no broker gave it.
 
 
@@ -68,7 +71,10 @@ def check(history):
     first_copy = {value: (deletion.get(value, len(history.deleted)), min(offsets)) for value, offsets in copies.items()}
     last_copy = {value: (deletion.get(value, len(history.deleted)), max(offsets)) for value, offsets in copies.items()}
     # An ABORT marker doesn't settle an unanswered commit: a COMMIT marker before it may have been lost.
-    unknown = {value for value, send in sends.items() if send.transaction == "unknown" and marker.get(value) != "COMMIT"}
+    # Nor does a COMMIT marker, in a partition that has lost records.
+    damaged = {send.partition for value, send in sends.items() if send.offset is not None and value not in copies}
+    is_settled = lambda send: marker.get(send.value) == "COMMIT" and send.partition not in damaged
+    unknown = {value for value, send in sends.items() if send.transaction == "unknown" and not is_settled(send)}
     aborted = {value for value, send in sends.items() if send.transaction in ("aborted", "abandoned")}
     # A committed record is of no use if its marker was lost and a later one aborts it.
     stored = {value for value in copies if value not in aborted and marker[value] != "ABORT"}
@@ -89,9 +95,11 @@ def check(history):
         "stored-once": finding(stored, {f"{value}@{offset}" for value in stored for offset in sorted(copies[value])[1:]}, hanging),
         "key-order": key_order(history, {value: first_copy[value] for value in stored}, last_copy, acked, aborted | unknown - stored),
         "read-all": read_all(history, sends, copies, stored, acked, unknown, len(read)),
+        "read-once": read_once(history, copies, aborted | unknown),
         "no-aborted-read": finding(aborted | unknown, read_committed & (aborted | unknown)),
     }
     add_harm_of_lost_copies(history, sends, copies, findings)
+    findings["no-aborted-read"].exposed = {value for value in aborted & copies.keys() if marker[value] == "COMMIT"}
     if history.prefetches:
         findings["nothing-read-lost"].undecided |= dict.fromkeys(acked - stored - read, "a lost record may have been fetched")
     findings["nothing-lost"].invented = findings["read-all"].invented = {value for value in acked - stored if sends[value].offset < 0}
@@ -113,6 +121,10 @@ def add_harm_of_lost_copies(history, sends, copies, findings):
         same_key = (other for other in later if (other.producer, other.partition, other.key) == (send.producer, send.partition, send.key))
         if any(min(offsets[other.value], default=offset) < offset for other in same_key):
             findings["key-order"].undecided[value] = "a lost record was read, and a later one had a lower offset"
+    for earlier, later in combinations(history.sends, 2):
+        if (earlier.producer, earlier.partition, earlier.key) == (later.producer, later.partition, later.key):
+            if any(value == later.value and offset <= min(offsets[earlier.value], default=-1) for value, offset in lost):
+                findings["key-order"].undecided[earlier.value] = "a lost record was read, and an earlier one had no lower offset"
 
 
 def key_order(history, first_copy, last_copy, acked, aborted):
@@ -157,4 +169,25 @@ def read_all(history, sends, copies, stored, acked, unknown, read_count):
                 found.harmed.add(value)
             else:
                 found.unread.add(value)
+    return found
+
+
+def read_once(history, copies, aborted):
+    found, earlier = Finding(len(history.reads), set(), undecided=dict(history.possible_rereads)), defaultdict(set)
+    for read in history.reads:
+        offsets = earlier[read.group, read.value]
+        # The two copies of a duplicate are two records, unless the log has lost the first before it stored the second.
+        stored = copies.get(read.value, set())
+        follows_lost_copy = any(read.offset in stored or read.offset < first for first in offsets - stored)
+        if (read.group, read.partition) in history.moved and offsets:
+            found.undecided[read.value] = "a record was read again after a seek or a reset"
+        elif read.value in aborted and offsets:
+            found.undecided[read.value] = "a record of an aborted transaction was read again"
+        elif read.offset in offsets or follows_lost_copy:
+            found.harmed.add(read.value)
+        elif offsets - stored:
+            found.undecided[read.value] = "two copies were read, and both are lost"
+        offsets.add(read.offset)
+    if history.prefetches:
+        found.undecided[None] = "a consumer may have fetched a record twice"
     return found

@@ -16,6 +16,7 @@ PROMISES = {
     "stored-once": "No record is stored twice",
     "key-order": "Records with the same key stay in order",
     "read-all": "Every group reads every record",
+    "read-once": "No group reads a record twice",
     "no-aborted-read": "A read_committed consumer reads nothing that was aborted",
 }
 OUTCOMES = ("BROKEN", "kept", "NOT TESTED")
@@ -71,6 +72,8 @@ def compare(promise, found, outcome, text, prefetches=False):
         if prefetches and promise == "read-all" and int(text.split()[0]) >= found.checked + len(found.harmed):
             return True, "kept, but the client fetched records that it never gave to the application"
         return False, "false all-clear"
+    if outcome == "kept" and found.exposed:
+        return False, "kept, but the log has committed an aborted record"
     if outcome == "kept" and found.unread:
         return prefetches, "kept, but the application had not got every record when the run ended"
     if outcome == "kept" and not found.checked and not found.unseen:
@@ -79,7 +82,7 @@ def compare(promise, found, outcome, text, prefetches=False):
         return True, "BROKEN, the checker can't decide: a group has not read a record, nor any later one"
     if outcome == "BROKEN" and not found.harmed and not found.undecided:
         return False, "false alarm"
-    if found.undecided and not found.harmed and not (outcome == "kept" and promise == "nothing-read-lost" and prefetches):
+    if found.undecided and not found.harmed and not (outcome == "kept" and promise in ("nothing-read-lost", "read-once") and prefetches):
         return True, f"{outcome}, the checker can't decide: {min(found.undecided.values())}"
     if (pattern := COUNTS.get((promise, outcome))) and not found.undecided:
         count, match = len(found.harmed) if outcome == "BROKEN" else found.checked, re.search(pattern, text)

@@ -3,6 +3,11 @@
 from compare import PROMISES
 
 ERRORS = "NOT_ENOUGH_REPLICAS NOT_ENOUGH_REPLICAS_AFTER_APPEND NOT_LEADER_OR_FOLLOWER REQUEST_TIMED_OUT INVALID_RECORD".split()
+SHARE_SETTINGS = (
+    " group.share.min.session.timeout.ms=3000 group.share.session.timeout.ms=3000 group.share.min.heartbeat.interval.ms=500"
+    " group.share.heartbeat.interval.ms=500 group.share.min.record.lock.duration.ms=2000 group.share.record.lock.duration.ms=2000"
+    " share.coordinator.state.topic.num.partitions=1 share.coordinator.state.topic.min.isr=1"
+)
 
 
 class Cluster:
@@ -26,6 +31,7 @@ class Cluster:
             " group.initial.rebalance.delay.ms=0 group.min.session.timeout.ms=500 min.insync.replicas=1"
             " group.consumer.min.session.timeout.ms=3000 group.consumer.session.timeout.ms=3000"
             " group.consumer.min.heartbeat.interval.ms=500 group.consumer.heartbeat.interval.ms=500"
+            + ("" if self.has_zookeeper else SHARE_SETTINGS) +
             f" offsets.topic.num.partitions=1 offsets.topic.replication.factor={internal}"
             f" transaction.state.log.num.partitions=1 transaction.state.log.replication.factor={internal} transaction.state.log.min.isr=1",
             f"topic t replicas={replicas} min.insync.replicas={random.randint(1, min(replication, 2))}"

@@ -36,6 +36,11 @@ class Scenario:
                 " request.timeout.ms=4000 metadata.max.age.ms=3000"
             )
             self.start_consumer(group)
+        if not cluster.has_zookeeper and random.random() < 0.25:
+            isolation = random.choice(["read_committed", "read_uncommitted"])
+            self.lines.append(f"config group=s share.auto.offset.reset=earliest share.isolation.level={isolation}")
+            self.start_consumer("s")
+            self.lines.append("wait 2s")
         self.lines.append("wait 2s")
         steps = [self.send, self.wait, self.fault, self.repair, self.outcomes, self.end_transaction, self.disturb_consumer, self.delete]
         steps += [self.lose_tail, self.blackout]
@@ -65,7 +70,7 @@ class Scenario:
     def start_consumer(self, group):
         name = self.name("c")
         self.consumers[name] = group
-        self.lines.append(f"consumer {name} {self.groups[group]}")
+        self.lines.append(f"share {name} topics=t group=s" if group == "s" else f"consumer {name} {self.groups[group]}")
 
     def senders(self):
         return self.producers + [self.transactional] * bool(self.transactional)
@@ -127,6 +132,8 @@ class Scenario:
         if not self.consumers:
             return
         name, action = random.choice(list(self.consumers)), random.choice(["kill", "kill", "close", "seek", "join", "poll", "freeze", "reset"])
+        if self.consumers[name] == "s" and action in ("seek", "poll", "reset"):
+            action = "kill"
         if action == "seek":
             self.lines.append(f"seek {name} t-{random.choice(self.cluster.partitions)} {random.randrange(10)}")
         elif action == "freeze":
@@ -149,9 +156,9 @@ class Scenario:
         self.lines += [f"describe log t-{partition}", f"delete-records t-{partition} {self.random.randint(1, 5)}", f"describe log t-{partition}"]
 
     def finish(self):
-        partitions = self.cluster.partitions
+        partitions, members = self.cluster.partitions, [name for name, group in self.consumers.items() if group != "s"]
         # A deposed leader can still serve reads for a moment after the repair, so read in short steps.
-        for line in ["on off", *self.cluster.repair(), *(f"poll {name} on" for name in self.consumers), *["wait 100ms"] * 40]:
+        for line in ["on off", *self.cluster.repair(), *(f"poll {name} on" for name in members), *["wait 100ms"] * 40]:
             self.lines.append(line)
             self.read()
         self.lines += [f"elect unclean t-{partition}" for partition in partitions]
@@ -190,7 +197,12 @@ def history_of(commands):
         verb, client, settings = words[0], words[1] if len(words) > 1 else None, dict(word.split("=") for word in words if "=" in word)
         if verb == "topic":
             partitions = range(settings["replicas"].count("/") + 1)
-        elif verb == "consumer":
+        elif verb == "config":
+            share_settings = {"isolation.level": settings["share.isolation.level"], "auto.offset.reset": "earliest"}
+        elif verb in ("consumer", "share"):
+            if verb == "share":
+                settings |= share_settings
+                history.possible_rereads[None] = "`read` shows a share consumer's record only once"
             group, read_committed = consumers[client] = settings["group"], settings["isolation.level"] == "read_committed"
             for partition in partitions:  # Each group starts while the cluster is calm.
                 history.starts.setdefault((group, partition), old if partition == 0 and settings["auto.offset.reset"] == "latest" else 0)
@@ -209,9 +221,13 @@ def history_of(commands):
                 del transactions[client]
             elif verb == "commit":
                 committing.add(client)
+        elif verb in ("seek", "reset"):
+            history.moved.add((consumers[client][0] if verb == "seek" else client, int(words[2][2:].split("@")[0])))
         elif verb == "read":
-            for partition, offset, value in re.findall(r"t-(\d+)@(\d+) \S+=(\S+)", " ".join(answer)):
+            for partition, offset, value, mark in re.findall(r"t-(\d+)@(\d+) \S+=(\S+)( \(again\))?", " ".join(answer)):
                 history.reads.append(Read(*consumers[client], int(partition), int(offset), value))
+                if mark:
+                    history.possible_rereads[value] = "an offset came twice between two reads"
         elif verb == "describe" and step > len(commands) - len(partitions):
             history.logs[int(words[2][2:])] = leader_log(answer)
         elif verb == "describe":  # Before and after `delete-records`. What a replica held below its start offset was deleted on purpose.

@@ -169,6 +169,8 @@ pub enum ImportNote {
     NotSimulated { names: Vec<Rc<str>> },
     /// The text shows the rack of some brokers, but not of these.
     UnknownRacks { brokers: Vec<i32> },
+    /// The brokers have racks, but the text does not show in which racks the controllers are.
+    UnknownControllerRacks,
     /// The voters are known only from the roles of some nodes. These brokers may be voters too.
     UnknownRoles { brokers: Vec<i32> },
     /// The profile does not have this configuration, so it is left out.
@@ -804,8 +806,11 @@ impl PastedCluster {
         }
         // The page shows only the first remarks, and a stopped node or a guessed setting changes every result.
         self.remarks.sort_by_cached_key(|remark| {
-            use ImportNote::{AssumedElr, MaybeInherited, Profile, Stopped, UnknownRacks, UnknownRoles, VoterBehind};
-            let is_guess = matches!(remark, AssumedElr | MaybeInherited { .. } | UnknownRacks { .. } | UnknownRoles { .. });
+            use ImportNote::{
+                AssumedElr, MaybeInherited, Profile, Stopped, UnknownControllerRacks, UnknownRacks, UnknownRoles, VoterBehind,
+            };
+            let is_guess =
+                matches!(remark, AssumedElr | MaybeInherited { .. } | UnknownRacks { .. } | UnknownControllerRacks | UnknownRoles { .. });
             !is_guess && !matches!(remark, Profile(_) | Stopped { .. } | VoterBehind { .. })
         });
     }

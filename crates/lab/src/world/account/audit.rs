@@ -21,6 +21,7 @@ use crate::world::{FIRST_CLIENT, World};
 use groups::{GroupProgress, UngroupedReads};
 use records::{Attempt, Identity, Origin, Records, StoredCopy};
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::rc::Rc;
 use transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch, Transactions};
 
@@ -37,11 +38,12 @@ struct PartitionAudit {
     unidentified: RecordSet,
     transactions: Transactions,
     high_watermark: i64,
-    /// What `read_committed` consumers have read or share groups have acquired, and the highest offset that one has reached.
+    /// What `read_committed` consumers have read or share groups have acquired, and the offsets that these readers have
+    /// come to.
     committed_reads: RecordSet,
-    committed_reads_end: i64,
+    committed_offsets: Option<Range<i64>>,
     /// The offsets and the fact of each such read, in partitions that have transactions.
-    committed_read_facts: Vec<(std::ops::Range<i64>, FactAt)>,
+    committed_read_facts: Vec<(Range<i64>, FactAt)>,
     /// The records that a leader has removed by compaction.
     compacted: RecordSet,
     /// Whether a leader has taken a batch for a duplicate. Only then can an acknowledgement be mistaken.
@@ -76,23 +78,30 @@ impl PartitionAudit {
     }
 
     fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
-        let Fact::RecordsRead { last_offset, ranges, isolation, .. } = fact else { return };
+        let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
         ranges.iter().for_each(|range| self.read.add(*range));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
             self.reads_without_group.entry(node).or_default().add(ranges, when, &self.appended);
         }
         if *isolation == Isolation::LastStable {
-            self.on_committed_read(ranges, last_offset + 1, when);
+            self.on_committed_read(ranges, self.first_position(node).unwrap_or(*first_offset)..last_offset + 1, when);
         }
     }
 
-    /// Handles records that a broker has given to a `read_committed` reader, which has then reached the offset `end`.
-    fn on_committed_read(&mut self, ranges: &[OffsetRange], end: i64, when: FactAt) {
+    /// The first position of a consumer's group, or else that of the consumer.
+    fn first_position(&self, node: NodeId) -> Option<i64> {
+        let of_group = self.groups.values().find(|progress| progress.members.contains(&node)).and_then(|progress| progress.start);
+        of_group.or_else(|| Some(self.reads_without_group.get(&node)?.first_position?.0))
+    }
+
+    /// Handles records that a broker has given to a `read_committed` reader. The reader has now passed `offsets`.
+    fn on_committed_read(&mut self, ranges: &[OffsetRange], offsets: Range<i64>, when: FactAt) {
         ranges.iter().for_each(|range| self.committed_reads.add(*range));
-        self.committed_reads_end = self.committed_reads_end.max(end);
+        let known = self.committed_offsets.take().unwrap_or(offsets.clone());
+        self.committed_offsets = Some(known.start.min(offsets.start)..known.end.max(offsets.end));
         if let Some(first) = ranges.first().filter(|_| !self.transactions.batches.is_empty()) {
-            self.committed_read_facts.push((first.from..end, when));
+            self.committed_read_facts.push((first.from..offsets.end, when));
         }
     }
 }
@@ -364,7 +373,7 @@ impl Audit {
                 self.groups(partition).for_each(|progress| progress.on_passed(node, *from..*to, when));
                 if *isolation == Isolation::LastStable {
                     let of = self.partition(partition);
-                    of.committed_reads_end = of.committed_reads_end.max(*to);
+                    of.on_committed_read(&[], of.first_position(node).unwrap_or(*from)..*to, when);
                 }
             }
             Fact::PositionReset { partition, offset } => self.partition(partition).on_position(node, *offset, when),
@@ -380,6 +389,12 @@ impl Audit {
                     }
                 }
             }
+            Fact::ResetRequested { group, offsets } => {
+                for (partition, offset) in offsets.iter() {
+                    let of = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(&partition.partition));
+                    of.and_then(|of| of.groups.get_mut(group)).into_iter().for_each(|progress| progress.resets.push((when.fact, *offset)));
+                }
+            }
             Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),
             Fact::ShareRecordsDelivered { group, partition, ranges, end, isolation } => {
                 if ranges.iter().any(|range| self.group(group, partition).read.overlaps(*range)) {
@@ -387,7 +402,8 @@ impl Audit {
                 }
                 self.group(group, partition).on_share_delivery(ranges, when);
                 if *isolation == Isolation::LastStable {
-                    self.partition(partition).on_committed_read(ranges, *end, when);
+                    let start = self.group(group, partition).start.unwrap_or(*end);
+                    self.partition(partition).on_committed_read(ranges, start..*end, when);
                 }
             }
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),

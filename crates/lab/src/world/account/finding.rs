@@ -42,7 +42,7 @@ pub enum Finding {
     TransactionFailed,
     /// A pipeline's committed output was lost.
     LostOutput,
-    /// A pipeline's aborted output is committed in the log, because the abort marker was lost.
+    /// The log has committed output that its pipeline did not commit, for example because the abort marker was lost.
     AbortedOutputCommitted,
     /// Committed transactions processed input records twice.
     EffectTwice,
@@ -112,7 +112,7 @@ pub enum Finding {
     OpenTransaction,
     /// Records of a committed transaction have no marker, so `read_committed` consumers can't read them.
     HangingTransaction,
-    /// Aborted records are committed in the log, because their marker was lost. `read_committed` consumers can read them.
+    /// The log has committed records that their producer did not commit. `read_committed` consumers can read them.
     AbortUndone,
     /// Records had no outcome when the run ended, or when their producer was killed.
     PendingWrites,

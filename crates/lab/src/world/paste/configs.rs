@@ -130,7 +130,10 @@ impl PastedCluster {
             }
             let value_of = |one: &&ShownConfig| if &*one.value == UNSET { Rc::from(default) } else { one.value.clone() };
             let for_all = all.iter().find(|one| one.broker.is_none()).map(value_of);
-            let shared = most_common(all.iter().filter(|one| !one.is_override).map(value_of).collect()).unwrap_or(default.into());
+            let is_of_broker = |one: &&&ShownConfig| one.broker.is_none_or(|id| self.brokers.iter().any(|broker| broker.id == id));
+            let in_files = all.iter().filter(|one| !one.is_override);
+            let shared = most_common(in_files.clone().filter(is_of_broker).map(value_of).collect());
+            let shared = shared.or(most_common(in_files.map(value_of).collect())).unwrap_or(default.into());
             let mut values = BTreeMap::new();
             for broker in &self.brokers {
                 let own = all.iter().filter(|one| one.broker == Some(broker.id)).max_by_key(|one| one.is_override);

@@ -11,14 +11,24 @@ pub(super) struct Compaction {
     versions: Vec<Vec<OffsetAndEpoch>>,
     /// The records without a key. Compaction discards them although nothing replaces them.
     without_key: RecordSet,
+    /// The records that are followed by an aborted record with the same key, which the log takes for committed.
+    followed_by_aborted: RecordSet,
     /// The records that are [lost in](Compaction::lost_in) the leader's log.
     pub(super) lost: RecordSet,
 }
 
 impl Compaction {
-    pub(super) fn new(records: &Records, partition: i32, stored: &RecordSet) -> Compaction {
+    /// `revived` holds the records that the log has committed although their producer has not.
+    pub(super) fn new(records: &Records, partition: i32, stored: &RecordSet, revived: &RecordSet) -> Compaction {
+        let mut followed_by_aborted = RecordSet::default();
+        if !revived.is_empty() {
+            let in_log = records.versions(partition, &stored.ranges().chain(revived.ranges()).collect());
+            let pairs = in_log.iter().flat_map(|versions| versions.windows(2));
+            pairs.filter(|pair| revived.has(pair[1])).for_each(|pair| followed_by_aborted.add(pair[0]));
+        }
         Compaction {
-            versions: records.versions(partition, stored),
+            versions: records.versions(partition, &stored.without(revived)),
+            followed_by_aborted,
             without_key: records.without_key(partition),
             lost: RecordSet::default(),
         }
@@ -46,11 +56,11 @@ impl Compaction {
     /// tombstone that has taken all earlier values with it. A follower that has missed a tombstone keeps such a value, and one that has
     /// missed an abort marker lets the aborted record replace a committed one.
     pub(super) fn lost_in(&self, log: &Log, replicas: &[&Log], acknowledged: RecordSet) -> RecordSet {
-        let (mut latest, mut with_earlier_value) = (acknowledged.without(&self.without_key), RecordSet::default());
+        let (mut latest, mut with_wrong_value) = (acknowledged.without(&self.without_key), self.followed_by_aborted.clone());
         for (last, earlier) in self.versions.iter().filter_map(|versions| versions.split_last()) {
             earlier.iter().for_each(|version| latest.remove((*version).into()));
             if earlier.iter().any(|version| version.offset >= log.start_offset() && !is_compacted_in(log, version.offset)) {
-                with_earlier_value.add(*last);
+                with_wrong_value.add(*last);
             }
         }
         let has_value = |OffsetAndEpoch { epoch, offset }| {
@@ -59,7 +69,7 @@ impl Compaction {
             records.any(|(at, record)| at == offset && record.value.is_some())
         };
         let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
-        missing.filter(|position| with_earlier_value.has(*position) || has_value(*position)).map(Into::into).collect()
+        missing.filter(|position| with_wrong_value.has(*position) || has_value(*position)).map(Into::into).collect()
     }
 }
 

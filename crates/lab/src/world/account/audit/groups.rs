@@ -33,7 +33,7 @@ pub(super) struct TransactionalCommit {
 pub(super) struct UngroupedReads {
     pub(super) records: RecordSet,
     fetches: Vec<(Rc<[OffsetRange]>, FactAt)>,
-    first_position: Option<(i64, FactAt)>,
+    pub(super) first_position: Option<(i64, FactAt)>,
     pub(super) position: Option<i64>,
     /// The records that the consumer has passed by moving its position forward.
     pub(super) passed: RecordSet,
@@ -99,6 +99,8 @@ pub(super) struct GroupProgress {
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
     /// The fact numbers of the reads that began below the end of the previous one.
     pub(super) rewinds: Vec<u64>,
+    /// The resets that an operator has asked for, each as its fact number and its offset.
+    pub(super) resets: Vec<(u64, i64)>,
     /// Whether two consumers may have read the same record.
     pub(super) has_overlapping_readers: bool,
     /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
@@ -130,6 +132,11 @@ impl GroupProgress {
 
     pub(super) fn has_gone_back(&self) -> bool {
         !self.rewinds.is_empty()
+    }
+
+    /// Whether an operator has reset the group to `offset` or below it, after the fact with the number `since`.
+    pub(super) fn was_reset(&self, since: u64, offset: i64) -> bool {
+        self.resets.iter().any(|(fact, to)| *fact > since && *to <= offset)
     }
 
     /// The progress of the same members in a new topic with the same name.

@@ -28,7 +28,7 @@ struct Fates<'a> {
     audit: &'a PartitionAudit,
     losses: Losses,
     aborted: RecordSet,
-    /// The aborted records that the log shows as committed.
+    /// The records that the log shows as committed, although their transaction was aborted or their producer never asked for a commit.
     revived: RecordSet,
     /// The records of open transactions.
     open: RecordSet,
@@ -65,6 +65,7 @@ impl Audit {
             for copy in topic.records.unrequested_copies() {
                 fates.get_mut(&copy.partition).into_iter().for_each(|of| of.unrequested.add(copy.position));
             }
+            fates.iter_mut().for_each(|(_, of)| of.revived.add_all(&of.unrequested.intersection(&of.stored).without(&of.open)));
             topic.summarize_records(name, &fates, summary);
             let counts = |copy: &StoredCopy| is_stored(copy, &fates);
             refused_outputs.extend(
@@ -100,16 +101,16 @@ impl Audit {
                         lost.lowest().map(|first| (lost.len(), WorstCase::of_record(&fates.partition, first.offset, None, summary.now))),
                     );
                 }
-                losses.push((fates.partition, fates.audit, fates.losses.gone));
+                losses.push((fates.partition, fates.audit, fates.losses.gone, fates.revived));
             }
         }
         if inputs.iter().any(|input| !input.progress.transactional_commits.is_empty()) {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
             refused_outputs.into_iter().for_each(|case| summary.tallies.findings.add(Finding::MissingOutput, 1, Some(case)));
             let mut outputs = Vec::new();
-            for (partition, audit, gone) in &losses {
+            for (partition, audit, gone, revived) in &losses {
                 for (batch, outcome) in audit.transactions.outcomes(gone) {
-                    if outcome == TransactionOutcome::Revived && inputs.iter().any(|input| input.producers.contains(&batch.producer_id)) {
+                    if revived.overlaps(batch.offsets) && inputs.iter().any(|input| input.producers.contains(&batch.producer_id)) {
                         let case = WorstCase::of_record(partition, batch.offsets.from, None, summary.now);
                         summary.tallies.findings.add(Finding::AbortedOutputCommitted, record_count(batch), Some(case));
                     }
@@ -178,6 +179,32 @@ fn count_once(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
 }
 
 impl TopicAudit {
+    /// Finds the groups that have read a copy of a record that was lost, and then the copy that its producer's retry stored.
+    fn summarize_retried_reads(&self, fates: &SortedMap<i32, Fates>, summary: &mut Summary) {
+        let readers = |copy: StoredCopy| {
+            let groups = fates.get(&copy.partition).filter(|of| of.was_read(copy.position)).into_iter().flat_map(|of| &of.audit.groups);
+            groups.filter(move |(_, progress)| progress.read.has(copy.position) && !progress.has_shared_member)
+        };
+        for (copies, _) in self.records.copies_of_repeated() {
+            for (index, copy) in copies.iter().enumerate() {
+                // If one log has held both copies, the second is a duplicate.
+                let is_replaced =
+                    |first: &&StoredCopy| !is_stored(first, fates) && (is_stored(copy, fates) || !is_before_in_log(first, copy));
+                for (group, progress) in readers(*copy) {
+                    let has_read = |first: &StoredCopy| {
+                        readers(*first).any(|(other, _)| other == group) && !progress.was_reset(first.appended.fact, copy.position.offset)
+                    };
+                    if copies[..index].iter().filter(is_replaced).any(has_read) {
+                        let (partition, client) = (&fates[&copy.partition].partition, Some(ReportedClient::Group(group.clone())));
+                        let case = WorstCase::of_record(partition, copy.position.offset, Some(copy.appended), summary.now);
+                        summary.tallies.count(partition, client.clone(), |tally| tally.read_twice += 1);
+                        summary.tallies.findings.add(Finding::RetryReadAgain, 1, Some(WorstCase { client, ..case }));
+                    }
+                }
+            }
+        }
+    }
+
     /// Finds duplicates, reordering, and records without an acknowledgement.
     fn summarize_records(&self, topic: &Topic, fates: &SortedMap<i32, Fates>, summary: &mut Summary) {
         let now = summary.now;
@@ -203,27 +230,22 @@ impl TopicAudit {
             }
             summary.tallies.findings.add(if is_certain { Finding::StoredTwice } else { Finding::EqualContents }, 1, Some(case));
         }
-        // A group that has read a lost copy gets the record again when its producer retries.
-        for (copies, _) in self.records.copies_of_repeated() {
-            let mut has_read_lost_copy = BTreeSet::new();
-            for (copy, of) in copies.iter().filter(|copy| was_read(copy)).filter_map(|copy| Some((copy, fates.get(&copy.partition)?))) {
-                for (group, _) in of.audit.groups.iter().filter(|(_, group)| group.read.has(copy.position) && !group.has_shared_member) {
-                    if has_read_lost_copy.contains(group) {
-                        let client = Some(ReportedClient::Group(group.clone()));
-                        summary.tallies.count(&of.partition, client.clone(), |tally| tally.read_twice += 1);
-                        summary.tallies.findings.add(Finding::RetryReadAgain, 1, Some(WorstCase { client, ..case(copy) }));
-                    }
-                    has_read_lost_copy.extend((!counts(copy)).then_some(group));
-                }
-            }
-        }
+        self.summarize_retried_reads(fates, summary);
         let with_falling_epochs: Vec<i32> =
             fates.iter().filter(|(_, of)| of.has_falling_epochs(summary.world)).map(|(index, _)| *index).collect();
         let is_acknowledged = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|of| of.acknowledged.has(copy.position));
         let mut reorderings = self.records.reorderings(&counts, &is_acknowledged, &with_falling_epochs);
-        if fates.values().any(|of| !of.losses.gone.is_empty()) {
-            let as_read = self.records.reorderings(&was_read, &|_| false, &[]);
-            reorderings.extend(as_read.into_iter().filter(|found| is_read_and_lost(&found.copy)));
+        let mut known: BTreeSet<_> = reorderings.iter().map(|found| (found.copy.partition, found.copy.position)).collect();
+        for (index, of) in fates.iter().filter(|(_, of)| !of.losses.gone.is_empty()) {
+            let of_groups = of.audit.groups.values().map(|group| &group.read);
+            let readers = of_groups.chain(of.audit.reads_without_group.values().map(|reads| &reads.records));
+            for read in readers.filter(|read| !read.intersection(&of.losses.gone).is_empty()) {
+                // The reader's view of the log: what is stored, and the lost records that it has read.
+                let has_read = |copy: &StoredCopy| read.has(copy.position) && was_read(copy);
+                let is_seen = |copy: &StoredCopy| copy.partition == *index && (counts(copy) || has_read(copy));
+                let as_read = self.records.reorderings(&is_seen, &|_| false, &[]).into_iter();
+                reorderings.extend(as_read.filter(|found| has_read(&found.copy) && known.insert((*index, found.copy.position))));
+            }
         }
         for Reordering { copy, is_certain, has_changed_producer } in reorderings {
             let case = case(&copy);
@@ -339,7 +361,8 @@ impl<'a> Fates<'a> {
         summary.coverage.uncommitted_reads += audit.read.len() - audit.read.without(&self.aborted).without(&self.open).len();
         summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
-        summary.coverage.aborted_before_readers += self.aborted.without(&self.losses.gone).within(0..audit.committed_reads_end).len();
+        summary.coverage.aborted_before_readers +=
+            self.aborted.without(&self.losses.gone).within(audit.committed_offsets.clone().unwrap_or_default()).len();
 
         for first in audit.overwritten.iter().filter(|at| self.deleted_at.is_none() && replicas_differ(summary.world, partition, **at)) {
             summary.tallies.findings.add(
@@ -388,7 +411,7 @@ impl<'a> Fates<'a> {
         }
         let (world, partition, now) = (summary.world, &self.partition, summary.now);
         let case = |records: &RecordSet| records.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
-        self.compaction = Compaction::new(records, partition.partition, &self.stored.without(&self.open));
+        self.compaction = Compaction::new(records, partition.partition, &self.stored.without(&self.open), &self.revived);
         let logs: Vec<&Log> = world.brokers.values().filter_map(|broker| broker.log(partition)).collect();
         let lost_in = |log| self.compaction.lost_in(log, &logs, self.acknowledged.intersection(&self.stored));
         if !self.audit.unidentified.is_empty() {
