@@ -330,3 +330,54 @@ fn one_request_in_flight_does_not_keep_the_order_without_idempotence() {
     assert_eq!(outcome(&scenario(false), Promise::KeyOrder, FaultKind::Kill, "1"), SearchOutcome::Kept);
     assert_eq!(outcome(&scenario(true), Promise::KeyOrder, FaultKind::Cut, "1,p"), SearchOutcome::Kept);
 }
+
+#[test]
+fn each_member_of_a_share_group_gets_records() {
+    // Why: all members counted as readers of all partitions, so only one partition was written, and the others' faults did no harm.
+    let members = String::from_iter(["s1", "s2", "s3"].map(|name| format!("share {name} topics=t group=g\n")));
+    let scenario = format!("cluster brokers=1\ntopic t replicas=1/1/1\nproducer p\n{members}wait 20s\n");
+    for member in ["s1", "s2", "s3"] {
+        assert_eq!(outcome(&scenario, Promise::ReadWithin(20 * SECOND), FaultKind::Pause, member), SearchOutcome::Broken, "{member}");
+    }
+}
+
+#[test]
+fn a_member_that_is_still_joining_gets_records() {
+    // Why: its future partition looked like those of the first member, so only one of these was written to.
+    for settings in
+        ["", "group.protocol=consumer", "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor"]
+    {
+        let member = |name| format!("consumer {name} topics=t group=g auto.offset.reset=earliest {settings}\n");
+        for pause in ["", "wait 20s\n"] {
+            let scenario = format!("cluster brokers=1\ntopic t replicas=1/1/1\nproducer p\n{}{pause}{}", member("c1"), member("c2"));
+            let spec = SearchSpec { promise: Promise::ReadWithin(20 * SECOND), ..spec(&scenario, &[FaultKind::Pause], 1) };
+            let (nodes, lasts) = (vec![NodeSelector::from("c2".to_owned())], vec![FaultDuration::For(50 * SECOND)]);
+            assert_eq!(search(SearchSpec { nodes, lasts, ..spec }).outcome(), SearchOutcome::Broken, "{scenario}");
+        }
+    }
+}
+
+#[test]
+fn partitions_differ_in_their_share_coordinator() {
+    // Why: a broker without a replica keeps a share group's state of only some partitions, and none of those was written to.
+    let scenario = "cluster brokers=6\ntopic a replicas=1,2,3/1,2,3/1,2,3/1,2,3 min.insync.replicas=2\n\
+                    config group=g share.auto.offset.reset=earliest\nproducer p1\nshare c1 topics=a group=g\nwait 20s\n";
+    assert_eq!(outcome(scenario, Promise::ReadWithin(5 * SECOND), FaultKind::Kill, "6"), SearchOutcome::Broken);
+}
+
+#[test]
+fn partitions_differ_in_the_commits_of_a_group_that_is_down() {
+    // Why: the group skips what is written to the new partitions before it is back, but an old partition stood for them.
+    let scenario = "cluster brokers=3\ntopic t partitions=3 replication=3\nproducer p\nconsumer c topics=t group=g\nwait 14s\nclose c\n\
+                    partitions t 6\nwait 1s\nafter 2s start c\n";
+    assert_eq!(outcome(scenario, Promise::ReadAll, FaultKind::Pause, "1"), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_batch_that_reaches_flush_messages_is_no_all_clear() {
+    // Why: with more linger or latency, all records of the search were flushed together. A single record is not.
+    for (linger, link) in [(150, ""), (5, "slow p 1 latency=100ms\n")] {
+        let scenario = format!("cluster brokers=1\ntopic t replicas=1 flush.messages=2\nproducer p linger.ms={linger}\n{link}wait 8s\n");
+        assert_eq!(outcome(&scenario, Promise::NothingLost, FaultKind::PowerLoss, "1"), SearchOutcome::Broken, "{scenario}");
+    }
+}

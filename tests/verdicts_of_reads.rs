@@ -234,3 +234,15 @@ fn neither_a_reset_nor_a_lost_duplicate_is_a_retry_that_was_read_again() {
         · wait 3s · on Produce t-0 lose response · produce p t value=b · wait 10s · kill 1 · wait 12s · start 2 · wait 30s";
     assert_verdict(duplicate, "read-once", (Kept, None));
 }
+
+#[test]
+fn an_operator_can_reset_a_share_group() {
+    // Why: only a consumer group's reset was recognized, so the records that the operator had asked for broke `read-once`.
+    let scenario = format!(
+        "{CLUSTER} · config group=s share.auto.offset.reset=earliest · share c topics=t group=s · wait 12s · produce p t value=a count=2 \
+         · wait 3s · close c · reset s t-0@0 · wait 20s · start c · wait 30s"
+    );
+    assert_eq!(assert_verdict(&scenario, "read-once", (Kept, None)), 4);
+    assert_verdict(&scenario, "read-all", (Kept, None));
+    assert_verdict(&scenario, "read-within 10s", (Kept, None));
+}

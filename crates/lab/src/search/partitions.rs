@@ -74,14 +74,23 @@ pub(super) struct PartitionClass {
     limits: Limits,
     faults: BTreeSet<Exposure>,
     readers: BTreeSet<Reader>,
+    /// The consumers that have the partition once the scenario's rebalances and waiting lines are over, each with whether it can fail.
+    later_readers: Vec<(NodeId, bool)>,
+    /// The groups that have committed an offset, also if no member is running, each with whether the log has that offset.
+    commits: Vec<(Rc<str>, bool)>,
+    /// For each share group: the position, in the list of replicas, of the broker that keeps its state of the partition, and the faults
+    /// that affect this state.
+    share_states: Vec<(Option<usize>, BTreeSet<Exposure>)>,
     /// The position, in the list of replicas, of a producer's transaction coordinator. Only `class_for` sets it.
     transaction_coordinator: Option<usize>,
 }
 
 impl PartitionClass {
-    /// Whether a fault affects a replica or a reader of the partition.
+    /// Whether a fault affects a replica or a reader of the partition, or a share group's state of it.
     pub(super) fn can_be_hurt(&self) -> bool {
-        !self.faults.is_empty() || self.readers.iter().any(|reader| reader.can_fail)
+        let has_exposed_state = self.share_states.iter().any(|(_, faults)| !faults.is_empty());
+        let mut readers = self.readers.iter().map(|reader| reader.can_fail).chain(self.later_readers.iter().map(|(_, can_fail)| *can_fail));
+        !self.faults.is_empty() || has_exposed_state || readers.any(|can_fail| can_fail)
     }
 
     /// Whether the partition lacks a leader or an in-sync replica, so that a write may fail without any further fault.
@@ -90,7 +99,7 @@ impl PartitionClass {
     }
 
     pub(super) fn is_read(&self) -> bool {
-        !self.readers.is_empty()
+        !self.readers.is_empty() || !self.later_readers.is_empty()
     }
 }
 
@@ -99,6 +108,9 @@ pub(super) struct Classifier<'a> {
     world: &'a World,
     faults_by_node: BTreeMap<NodeId, Vec<&'a CandidateFault>>,
     readers: BTreeMap<TopicPartition, BTreeSet<Reader>>,
+    later_readers: BTreeMap<TopicPartition, Vec<NodeId>>,
+    commits: BTreeMap<TopicPartition, Vec<(Rc<str>, i64)>>,
+    share_groups: BTreeSet<&'a Rc<str>>,
     limits: SortedMap<&'a Rc<str>, Limits>,
     /// No record gets this old, in milliseconds.
     unreached_age: i64,
@@ -109,8 +121,10 @@ pub(super) struct Classifier<'a> {
 }
 
 impl<'a> Classifier<'a> {
-    /// If `with_readers` is false, it does not matter who reads a partition. The faults of one run last for at most `duration` in all.
-    pub(super) fn new(world: &'a World, faults: &'a [CandidateFault], with_readers: bool, duration: Micros) -> Classifier<'a> {
+    /// `at_rest` is what becomes of `world` without faults, or `None` if it does not matter who reads a partition. The faults of one run
+    /// last for at most `duration` in all.
+    pub(super) fn new(world: &'a World, faults: &'a [CandidateFault], at_rest: Option<&World>, duration: Micros) -> Classifier<'a> {
+        let with_readers = at_rest.is_some();
         let unreached_age =
             (world.deferred_times().fold(world.now, Micros::max) - EPOCH).saturating_add(duration) / MILLISECOND + LIMIT_MARGIN;
         let unreached_size = unreached_size(world, unreached_age);
@@ -146,8 +160,13 @@ impl<'a> Classifier<'a> {
             let partitions = topics.iter().flat_map(|topic| world.partitions(topic));
             partitions.filter(|one| !assigned.contains(&(&consumer.group, one.clone()))).for_each(|one| add(one, node, None, true));
         }
-        for (node, share) in world.share_consumers() {
-            share.topics.iter().flat_map(|topic| world.partitions(topic)).for_each(|partition| add(partition, node, None, false));
+        let running = || world.share_consumers().filter(|(node, _)| world.is_up(**node));
+        let shared: BTreeSet<_> =
+            running().flat_map(|(_, share)| share.client.assignment().iter().map(|one| (&share.group, one))).collect();
+        for (node, share) in running() {
+            share.client.assignment().iter().for_each(|partition| add(partition.clone(), node, None, false));
+            let partitions = share.topics.iter().flat_map(|topic| world.partitions(topic));
+            partitions.filter(|one| !shared.contains(&(&share.group, one))).for_each(|one| add(one, node, None, true));
         }
         let lines: Vec<String> = world.deferred_lines().map(ToString::to_string).collect();
         let with_nodes = |word: &str| {
@@ -171,6 +190,9 @@ impl<'a> Classifier<'a> {
             world,
             faults_by_node,
             readers,
+            later_readers: at_rest.map(assignments).unwrap_or_default(),
+            commits: at_rest.map(|at_rest| commits(world, at_rest)).unwrap_or_default(),
+            share_groups: world.share_consumers().filter(|_| with_readers).map(|(_, share)| &share.group).collect(),
             deferred_words: lines.iter().flat_map(|line| line.split(' ')).map(with_nodes).collect(),
         }
     }
@@ -197,7 +219,9 @@ impl<'a> Classifier<'a> {
         let log_end = |id: &i32| log(id).map(|log| log.end_offset());
         let is_dirty = |id: &i32| log(id).is_some_and(|log| log.flushed_to < log.end_offset());
         let longest = state.replicas.iter().map(log_end).max().flatten();
-        let faults = state.replicas.iter().filter_map(|id| self.faults_by_node.get(&NodeId(*id))).flatten();
+        let is_in_log = |offset: &i64| log(&state.leader).is_none_or(|log| (log.start_offset()..=log.end_offset()).contains(offset));
+        let later_readers = self.later_readers.get(partition).into_iter().flatten();
+        let share_states = self.share_groups.iter().filter_map(|group| share_state_partition(self.world, group, partition));
         let mention = |(word, nodes): &(String, Vec<NodeId>)| {
             let name = word.split(['@', ':']).any(|part| partition_matches_name(partition, part));
             let number = word.strip_prefix("partition=").is_some_and(|number| number.parse() == Ok(partition.partition));
@@ -224,8 +248,13 @@ impl<'a> Classifier<'a> {
                 .map(|(name, value)| (name.clone(), value.clone()))
                 .collect(),
             limits: self.limits.get(&partition.topic).copied().unwrap_or_default(),
-            faults: faults.filter_map(|fault| self.exposure(fault, &state.replicas)).collect(),
+            faults: self.exposures(&state.replicas),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
+            later_readers: Vec::from_iter(later_readers.map(|node| (*node, self.faults_by_node.contains_key(node)))),
+            commits: self.commits.get(partition).into_iter().flatten().map(|(group, offset)| (group.clone(), is_in_log(offset))).collect(),
+            share_states: share_states
+                .map(|of| (leading_replica(self.world, &of, &state.replicas), self.exposures(replicas_of(self.world, &of))))
+                .collect(),
             transaction_coordinator: None,
         })
     }
@@ -262,6 +291,12 @@ impl<'a> Classifier<'a> {
         hash((world.is_up(node), world.is_paused(node), controller_role(world, node), broker, properties, dynamic, links))
     }
 
+    /// The faults as a partition with these replicas sees them.
+    fn exposures(&self, replicas: &[i32]) -> BTreeSet<Exposure> {
+        let faults = replicas.iter().filter_map(|id| self.faults_by_node.get(&NodeId(*id))).flatten();
+        faults.filter_map(|fault| self.exposure(fault, replicas)).collect()
+    }
+
     /// Returns `None` for a link to a broker without a replica, which the partition does not use.
     fn exposure(&self, fault: &CandidateFault, replicas: &[i32]) -> Option<Exposure> {
         let is_link = fault.kind.affects_link();
@@ -288,6 +323,31 @@ impl<'a> Classifier<'a> {
             chosen.extend(members.into_iter().min_by_key(|partition| brokers_of(self.world, [partition]).difference(&known).count()));
         }
     }
+}
+
+/// The running consumers of each partition.
+fn assignments(world: &World) -> BTreeMap<TopicPartition, Vec<NodeId>> {
+    let of_consumers =
+        world.consumers().flat_map(|(node, of)| of.client.positions().into_iter().map(move |(partition, _)| (node, partition)));
+    let of_shares = world.share_consumers().flat_map(|(node, of)| of.client.assignment().iter().map(move |partition| (node, partition)));
+    let mut readers = BTreeMap::<_, Vec<_>>::new();
+    for (node, partition) in of_consumers.chain(of_shares).filter(|(node, _)| world.is_up(**node)) {
+        readers.entry(partition.clone()).or_default().push(*node);
+    }
+    readers
+}
+
+/// The committed offsets of each partition in `world`, for the groups that have a client now or `at_rest`.
+fn commits(world: &World, at_rest: &World) -> BTreeMap<TopicPartition, Vec<(Rc<str>, i64)>> {
+    let groups: BTreeSet<_> = world.clients.values().chain(at_rest.clients.values()).filter_map(|client| client.group()).collect();
+    let mut commits = BTreeMap::<_, Vec<_>>::new();
+    for group in groups {
+        let described = world.coordinator(group).and_then(|id| world.brokers.get(&id)?.groups.describe(group));
+        for (partition, committed) in described.into_iter().flat_map(|described| described.committed) {
+            commits.entry(partition).or_default().push((group.clone(), committed.offset));
+        }
+    }
+    commits
 }
 
 /// A size in bytes that no log reaches in a run that is over within `duration_ms`.
@@ -324,8 +384,19 @@ fn replicas_of<'a>(world: &'a World, partition: &TopicPartition) -> &'a [i32] {
 
 /// The position in `replicas` of the broker that coordinates a group or a transactional id.
 fn coordinator_replica(world: &World, topic: &str, key: &str, replicas: &[i32]) -> Option<usize> {
-    let leader = world.metadata()?.partition(&world.coordinator_partition(topic, key)?)?.leader;
+    leading_replica(world, &world.coordinator_partition(topic, key)?, replicas)
+}
+
+/// The position in `replicas` of the broker that leads another partition.
+fn leading_replica(world: &World, other: &TopicPartition, replicas: &[i32]) -> Option<usize> {
+    let leader = world.metadata()?.partition(other)?.leader;
     replicas.iter().position(|id| *id == leader)
+}
+
+/// The partition of `__share_group_state` that holds a share group's state of `partition`.
+fn share_state_partition(world: &World, group: &Rc<str>, partition: &TopicPartition) -> Option<TopicPartition> {
+    let index = world.brokers.values().find_map(|broker| broker.share.coordinator.partition_with(group, partition))?;
+    Some(TopicPartition::new(&"__share_group_state".into(), index))
 }
 
 /// Iterates over the non-internal topics.
@@ -340,8 +411,6 @@ pub(super) fn coordinator_partitions(world: &World, partitions: &BTreeSet<TopicP
     let groups = world.clients.values().filter_map(|client| client.group()).filter(|_| with_groups);
     let keys = transactions.map(|id| ("__transaction_state", id)).chain(groups.map(|group| ("__consumer_offsets", group)));
     let shares = world.share_consumers().filter(|_| with_groups).flat_map(|(_, share)| partitions.iter().map(|of| (&share.group, of)));
-    let states =
-        shares.filter_map(|(group, of)| world.brokers.values().find_map(|broker| broker.share.coordinator.partition_with(group, of)));
-    let states = states.map(|index| TopicPartition::new(&"__share_group_state".into(), index));
+    let states = shares.filter_map(|(group, of)| share_state_partition(world, group, of));
     keys.filter_map(|(topic, key)| world.coordinator_partition(topic, key)).chain(states).collect()
 }

@@ -402,6 +402,14 @@ impl SearchRun {
         halt == Some(Halt::Over)
     }
 
+    /// What becomes of the world without faults and traffic, once its groups have had the time to form.
+    pub(super) fn world_at_rest(&self) -> World {
+        let mut run = self.with_new_account();
+        run.finish_with_changes();
+        run.step_to(When { at: run.world.now + durations::settling_time(&run.world), steps: None });
+        run.world
+    }
+
     /// Runs a run without faults to its end. Returns the times at which the scenario still changed the cluster, with a waiting line or with
     /// the effect of an earlier one.
     pub(super) fn finish_with_changes(&mut self) -> Vec<Micros> {

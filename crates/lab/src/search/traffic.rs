@@ -17,6 +17,8 @@ const RECORD_INTERVAL: Micros = 10 * MILLISECOND;
 const LINGER_MARGIN: Micros = 5 * MILLISECOND;
 /// How long a new producer needs to connect. It puts the records that it gets meanwhile into one batch, where they cannot be reordered.
 const CONNECT_DURATION: Micros = 100 * MILLISECOND;
+/// How many messages follow each other from a new producer's first connection to its first ack, at most.
+const MESSAGES_PER_FIRST_WRITE: Micros = 16;
 /// The time from the beginning of a producer's transaction to that of its next one. Without a fault, the first is complete by then.
 const TRANSACTION_INTERVAL: Micros = 250 * MILLISECOND;
 const RECORDS_PER_PARTITION: Micros = 2;
@@ -186,6 +188,10 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
             let later = (first..count).zip(2..);
             traffic.commands.extend(later.map(|(step, number)| after(at(step), send(partition, &format!("record-{number}")))));
             traffic.commands.extend(is_transactional.then(|| after(at(count), Command::Commit { client: name() })));
+            // If the other records share a batch that is flushed, this one is acknowledged without a flush.
+            if !is_transactional && flushes_in_groups(world, &partition.topic) {
+                traffic.commands.push(after(at(count) + batch_duration(world, producer), send(partition, "record-alone")));
+            }
         }
     }
     // A group without a commit may skip the records that it would otherwise read again.
@@ -221,6 +227,12 @@ pub(super) fn is_repeatable(command: &Command) -> bool {
         Command::After { command, .. } => is_repeatable(command),
         _ => matches!(command, Command::Send { .. } | Command::Begin { .. } | Command::Commit { .. }),
     }
+}
+
+/// A time within which a producer gets a batch acknowledged if nothing fails, even if it has to connect first.
+fn batch_duration(world: &World, producer: &ProducerNode) -> Micros {
+    let latency = world.network.changed_links().map(|(_, link)| link.latency).max().unwrap_or_default();
+    (producer.client.config().linger + CONNECT_DURATION + MESSAGES_PER_FIRST_WRITE * latency) / MILLISECOND * MILLISECOND
 }
 
 /// Whether `flush.messages` exceeds 1 for a topic, and is low enough for the default traffic to reach it.

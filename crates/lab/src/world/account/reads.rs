@@ -270,6 +270,9 @@ impl ClientAccounting {
             self.shared.push(group.clone());
         }
         if is_start {
+            if self.group_reader(group, partition).and_then(|reader| reader.requested_reset.take()) == Some(next) {
+                self.reset_group(at, group, partition, next);
+            }
             self.check_first_position(at, &ReportedClient::Group(group.clone()), partition, next);
         }
         if let Some(reader) = self.group_reader(group, partition) {
@@ -279,6 +282,10 @@ impl ClientAccounting {
     }
 
     pub(super) fn on_reset_requested(&mut self, group: &Rc<str>, offsets: &[(TopicPartition, i64)]) {
+        // The coordinator refuses to reset a share group that has members.
+        if self.shared.contains(group) && !self.empty_groups.contains(group) {
+            return;
+        }
         for (partition, offset) in offsets {
             if let Some(reader) = self.group_reader(group, partition) {
                 reader.requested_reset = Some(*offset);
@@ -294,15 +301,21 @@ impl ClientAccounting {
             let Some(reader) = self.group_reader(group, partition) else { continue };
             let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && is_memberless && !is_transactional;
             reader.committed = reader.committed.max(*offset);
-            if is_reset && *offset < reader.read_to {
-                reader.before_reset.get_or_insert((reader.read_to, reader.since));
-                (reader.committed, reader.read_to, reader.since) = (*offset, *offset, at);
-                reader.records = reader.records.within(0..*offset);
-                // The records that it has never read have waited until now.
-                if let Some((since, next)) = reader.waits_since.zip(reader.next) {
-                    self.tallies.add_unread(&ReportedClient::Group(group.clone()), true, next, ClientWait::new(Some(partition), since, at));
-                }
+            if is_reset {
+                self.reset_group(at, group, partition, *offset);
             }
+        }
+    }
+
+    /// Handles an operator's reset that has taken effect.
+    fn reset_group(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
+        let Some(reader) = self.group_reader(group, partition).filter(|reader| offset < reader.read_to) else { return };
+        reader.before_reset.get_or_insert((reader.read_to, reader.since));
+        (reader.committed, reader.read_to, reader.since) = (offset, offset, at);
+        reader.records = reader.records.within(0..offset);
+        // The records that it has never read have waited until now.
+        if let Some((since, next)) = reader.waits_since.zip(reader.next) {
+            self.tallies.add_unread(&ReportedClient::Group(group.clone()), true, next, ClientWait::new(Some(partition), since, at));
         }
     }
 

@@ -207,6 +207,9 @@ impl OutsideNode {
                 self.group = Some(heartbeat.group.clone());
             }
             Request::Share(ShareRequest::Heartbeat { group, epoch: 0.., .. }) => self.group = Some(group.clone()),
+            Request::Share(ShareRequest::AlterOffsets { group, partition, offset }) => {
+                return vec![Fact::ResetRequested { group: group.clone(), offsets: vec![(partition.clone(), *offset)] }];
+            }
             Request::Group(GroupRequest::OffsetCommit { group, generation, offsets, .. }) => {
                 return self.on_commit(group, *generation, offsets);
             }
