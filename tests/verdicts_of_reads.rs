@@ -246,3 +246,13 @@ fn an_operator_can_reset_a_share_group() {
     assert_verdict(&scenario, "read-all", (Kept, None));
     assert_verdict(&scenario, "read-within 10s", (Kept, None));
 }
+
+#[test]
+fn the_slower_of_two_consumers_with_assign_does_not_seek() {
+    // Why: its read came after the other one's commit, and passed for a deliberate replay.
+    let consumer = |name| format!("consumer {name} assign=t-0 group=g auto.offset.reset=earliest");
+    let start = format!("{CLUSTER} · {} · produce p t value=a · wait 8s", consumer("c"));
+    let rivals = format!("{start} · {} · isolate c · wait 2s · produce p t value=b · wait 8s · heal · wait 10s", consumer("d"));
+    assert_eq!(assert_verdict(&rivals, "read-once", (Broken, Some(Finding::ReadTwice))), 1);
+    assert_verdict(&format!("{start} · seek c t-0 0 · wait 2s"), "read-once", (Kept, None));
+}

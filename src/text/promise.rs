@@ -236,6 +236,14 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "A consumer of %1 restarted before its first commit for group %3. Its earlier reads, and the wait for its restart, may belong to that group.",
             "%1의 컨슈머가 그룹 %3에 처음 커밋하기 전에 재시작했습니다. 그 전의 읽기와 재시작까지의 대기 시간이 이 그룹의 것일 수 있습니다.",
         ),
+        Finding::PossibleRestart => (
+            "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that record waited for the restart.",
+            "그룹을 알 수 없는 컨슈머가 %1 앞까지 읽었습니다. 그룹 %3의 이전 인스턴스였다면 이 레코드는 재시작을 기다린 것입니다.",
+        ),
+        Finding::PossibleSkipAtRestart => (
+            "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that group skipped %0 record|s.",
+            "그룹을 알 수 없는 컨슈머가 %1 앞까지 읽었습니다. 그룹 %3의 이전 인스턴스였다면 이 그룹은 레코드 %0개를 건너뛴 것입니다.",
+        ),
         Finding::UnattributedReads => (
             "Group %3 read %1, and so did a consumer whose group is unknown. It may belong to the same group.",
             "그룹 %3|이 읽은 %1|을, 그룹을 알 수 없는 컨슈머도 읽었습니다. 같은 그룹의 컨슈머일 수 있습니다.",

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient
 
 CLUSTER = "cluster brokers=3\ntopic orders replicas=1,2,3\ntopic other replicas=1,2,3\n"
 CASES = {}
@@ -324,6 +325,50 @@ def a_group_starts_anew_under_the_client_id_of_a_producer():
     second = consumer(group_id="second", auto_offset_reset="latest")
     read(second, 1, seconds=9)
     second.close()
+
+
+@case("read-once", "BROKEN")
+def a_consumer_with_assign_that_finds_no_commit_does_not_seek():
+    write(producer(), "a", "b")
+    reader = read_with_assign(2)
+    reader.commit(asynchronous=False)
+    reader.unassign()
+    admin = AdminClient(settings("admin", {}))
+    admin.delete_consumer_groups(["g"])["g"].result()
+    reader.assign([TopicPartition("orders", 0)])
+    assert len(read(reader, 2)) == 2
+
+
+@case("read-once", "kept")
+def a_consumer_with_assign_can_look_up_its_commit_and_then_seek():
+    write(producer(), "a", "b")
+    reader = read_with_assign(2)
+    reader.commit(asynchronous=False)
+    reader.committed([TopicPartition("orders", 0)])
+    reader.seek(TopicPartition("orders", 0, 0))
+    assert len(read(reader, 2)) == 2
+
+
+@case("read-all", "NOT TESTED")
+def a_consumer_with_assign_can_restart_under_another_client_id():
+    writer = producer()
+    read_with_assign(1, seconds=3, name="c-1", auto_offset_reset="latest").close()
+    write(writer, "missed")
+    reader = read_with_assign(1, seconds=3, name="c-2", auto_offset_reset="latest")
+    write(writer, "a")
+    read(reader, 1)
+    reader.commit(asynchronous=False)
+
+
+@case("key-order", "NOT TESTED")
+def the_delayed_write_of_a_replaced_producer_can_come_last():
+    old = producer("old", linger_ms=0)
+    write(old, "v0")
+    command("on Produce orders from=old delay request 5s")
+    old.produce("orders", key="k", value="v1")
+    old.poll(0.5)
+    write(producer("new"), "v1", "v2")
+    old.flush()
 
 
 def check(name):

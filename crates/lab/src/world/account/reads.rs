@@ -415,6 +415,7 @@ impl ClientAccounting {
         let (has_group, is_member, was_compacted) = (readers.len() > 1, self.is_member(node), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         let of = self.partitions.entry(partition.clone()).or_default();
+        let has_gone_back = of.readers.get(&ReportedClient::Consumer(node)).is_some_and(|own| first < own.read_to);
         // A response can arrive after the log has lost its records, and has given their offsets to others.
         let lost = ranges.iter().find_map(|range| Some((range.epoch, of.history.first_lost(*range)?)));
         let lost_from = lost.map_or(i64::MAX, |(_, (offset, _))| offset);
@@ -481,10 +482,10 @@ impl ClientAccounting {
                 self.tallies.partition(partition).read += records;
             }
             // A reread below the committed offset is not counted, because the consumer has sought on purpose, unless it is a former owner
-            // that goes on from its old position. A share group's redeliveries are counted above.
+            // or a consumer with `assign` that goes on from its own position. A share group's redeliveries are counted above.
             let is_counted = matches!(&client, ReportedClient::Group(_)) && !is_shared;
             if let (true, Some((before, before_at)), Some(lowest), Some(highest)) = (is_counted, before, repeated.lowest(), repeated.last())
-                && (committed <= first || !returned.is_empty() || (is_member && !is_owner))
+                && (committed <= first || !returned.is_empty() || if is_member { !is_owner } else { !has_gone_back })
             {
                 let again = Reread {
                     partition: partition.clone(),

@@ -210,10 +210,14 @@ impl Records {
             self.sends += 1;
             record.sequence = self.sends;
         }
-        // A failed record keeps its place among those of its first producer, also if another client sends it again.
-        let history = self.keys.entry((record.first.sender, record.key, copy.partition)).or_default();
-        history.is_suspect |= history.appends.last().is_some_and(|(_, sequence, _)| *sequence > record.sequence);
-        history.appends.push((identity, record.sequence, record.copies.len()));
+        // A failed record keeps its place among those of its first producer, also if another client sends it again. If the first
+        // producer's attempt arrives after that, it also follows the other client's records.
+        let successor = Some(record.latest.sender).filter(|latest| ![copy.sender, record.first.sender].contains(latest));
+        for sender in successor.into_iter().chain([record.first.sender]) {
+            let history = self.keys.entry((sender, record.key, copy.partition)).or_default();
+            history.is_suspect |= history.appends.last().is_some_and(|(_, sequence, _)| *sequence > record.sequence);
+            history.appends.push((identity, record.sequence, record.copies.len()));
+        }
         record.copies.push(copy);
         if record.copies.len() == 2 {
             self.repeated.insert(identity);

@@ -484,6 +484,10 @@ impl<'a> Fates<'a> {
         let undelivered = undelivered.flatten().unwrap_or_default();
         let unattributed = self.unattributed_reads(progress, summary);
         summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
+        let left_over = self.left_by_unknown_reader(&client, progress, summary);
+        summary.tallies.findings.add(Finding::PossibleRestart, left_over.len(), case(&left_over, &|_| None));
+        let passed = left_over.without(&expected);
+        summary.tallies.findings.add(Finding::PossibleSkipAtRestart, passed.len(), case(&passed, &|_| None));
         let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();
         read.add_all(&progress.read);
         let mut unread = self.not_compacted(world, expected.without(&read));
@@ -537,6 +541,18 @@ impl<'a> Fates<'a> {
             records.add_all(&reads.records.intersection(&progress.read));
         }
         records
+    }
+
+    /// The records that were waiting when a group with `assign` began, at the position of an external consumer whose group is unknown. That
+    /// may have been an earlier instance with another client id.
+    fn left_by_unknown_reader(&self, group: &ReportedClient, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+        let account = summary.partition_account(&self.partition, self.deleted_at).filter(|_| progress.is_manual);
+        let Some((of, reader)) = account.and_then(|of| Some((of, of.readers.get(group)?))) else { return RecordSet::default() };
+        let earlier =
+            self.reads_of_unknown_groups(summary).filter(|reads| reads.first_position.is_some_and(|(_, of)| of.at < reader.since));
+        let from = earlier.filter_map(|reads| reads.position).min().unwrap_or(i64::MAX);
+        let to = of.history.first_stored_after(reader.since).map_or(i64::MAX, |(offset, _)| offset);
+        self.stored.without(&self.open).within(from..to.max(from))
     }
 
     /// The skipped records that an external consumer may have read for the group, such as an instance that ended before its first commit.

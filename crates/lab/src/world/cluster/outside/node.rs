@@ -118,7 +118,8 @@ pub struct OutsideRead {
     pub failure: Option<OutsideFailure>,
     /// The time at which the latest fetch succeeded. `None` while the fetch is pending, and if it failed.
     pub answered_at: Option<Micros>,
-    /// The highest offset that the client has asked for or received.
+    /// The highest offset that the client has asked for or received since it looked up its committed offset. A fetch beyond it is a new
+    /// position.
     furthest: i64,
     /// Whether the latest fetch succeeded and reached the end of the partition.
     is_caught_up: bool,
@@ -425,6 +426,16 @@ impl OutsideNode {
                 GroupRequest::ConsumerGroupHeartbeat(heartbeat),
                 GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, assignment: Some(partitions), .. },
             ) => return self.on_assignment(&heartbeat.member_id, *epoch, partitions.clone()),
+            // A consumer with `assign` may now begin anew from these offsets. That is no seek, even if it had read beyond them.
+            (GroupRequest::OffsetFetch { group, .. }, GroupResponse::OffsetFetch { error: ErrorCode::None, offsets })
+                if self.group.as_ref() == Some(group) && self.members.is_empty() =>
+            {
+                for (partition, committed) in offsets {
+                    if let (Some(read), Ok(committed)) = (self.reads.get_mut(partition), committed) {
+                        read.furthest = read.furthest.min(committed.as_ref().map_or(0, |committed| committed.offset) - 1);
+                    }
+                }
+            }
             // The group has removed this member. If the client rejoins, it gets a new member id.
             (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })
             | (GroupRequest::SyncGroup { member_id, .. }, GroupResponse::SyncGroup { error: ErrorCode::UnknownMemberId, .. }) => {
