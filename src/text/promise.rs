@@ -237,8 +237,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%1의 컨슈머가 그룹 %3에 처음 커밋하기 전에 재시작했습니다. 그 전의 읽기와 재시작까지의 대기 시간이 이 그룹의 것일 수 있습니다.",
         ),
         Finding::PossibleRestart => (
-            "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that record waited for the restart.",
-            "그룹을 알 수 없는 컨슈머가 %1 앞까지 읽었습니다. 그룹 %3의 이전 인스턴스였다면 이 레코드는 재시작을 기다린 것입니다.",
+            "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that record waited %2 for the restart.",
+            "그룹을 알 수 없는 컨슈머가 %1 앞까지 읽었습니다. 그룹 %3의 이전 인스턴스였다면 이 레코드는 재시작을 %2 동안 기다린 것입니다.",
         ),
         Finding::PossibleSkipAtRestart => (
             "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that group skipped %0 record|s.",
@@ -338,8 +338,8 @@ fn kept_template(promise: &Promise, has_wait: bool) -> Template {
         Promise::KeyOrder => ("%0 record|s in order.", "레코드 %0개의 순서가 맞습니다."),
         Promise::ReadAll => ("%0 record|s read, none skipped.", "레코드 %0개를 빠짐없이 읽었습니다."),
         Promise::NoAbortedRead => (
-            "The brokers marked %0 record|s as aborted. The client has to drop them.",
-            "브로커가 레코드 %0개를 중단된 것으로 표시했습니다. 걸러 내는 일은 클라이언트가 합니다.",
+            "The brokers marked %0 record|s as aborted. The client has to drop them, except in a share group.",
+            "브로커가 레코드 %0개를 중단된 것으로 표시했습니다. 공유 그룹이 아니면 걸러 내는 일은 클라이언트가 합니다.",
         ),
         Promise::EffectOnce => {
             ("%0 input record|s committed, each by one transaction.", "입력 레코드 %0개를 각각 트랜잭션 하나가 커밋했습니다.")

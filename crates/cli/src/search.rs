@@ -360,18 +360,19 @@ fn merge_parts(parts: Vec<Vec<String>>) -> Option<SearchReport> {
 
 /// Searches one shard on all cores until `deadline`, and prints its progress to stderr.
 fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Result<SearchReport, SearchError> {
-    // Creating a search also fills in the defaults that the spec leaves unset.
+    // Each thread starts from the spec as it was given. With its default traffic filled in, a search can't tell what that leaves out.
+    let given = serde_json::to_string(&question).expect("a spec can be written as JSON");
     let prepared = FaultSearch::new(question, share)?;
     if let (Some(name), faults) = (prepared.report().left_out.unmatched.first(), &prepared.report().faults) {
         let example = faults.first().map(|fault| format!(", such as {fault:?}")).unwrap_or_default();
         return Err(SearchError::Nodes(format!("found {name:?}, expected a node, a rack or a fault of this search{example}")));
     }
-    let empty = to_json(prepared.report());
     // The smallest number of faults that is known to break the promise. Runs with more faults are then of no interest.
     let broken_by = AtomicUsize::new(usize::MAX);
     let work = |worker: &mut Worker<Vec<String>>| {
         let Shard { index, of } = worker.core;
-        let whole = FaultSearch::new(from_json(&empty).question, share).expect("the spec was accepted above");
+        let question = serde_json::from_str(&given).expect("the JSON of a spec");
+        let whole = FaultSearch::new(question, share).expect("the spec was accepted above");
         let own = share.split(of * SHARDS_PER_CORE).skip(index as usize).step_by(of as usize);
         let mut searches: Vec<FaultSearch> = own.map(|part| whole.clone().for_shard(part)).collect();
         let reports = |searches: &[FaultSearch]| searches.iter().map(|search| to_json(search.report())).collect();

@@ -110,3 +110,15 @@ fn every_broken_promise_is_explained() {
     let (code, said) = playground(&folder("explained"), &arguments);
     assert!(code == Some(1) && said.contains("could not reach a leader of t-0") && said.contains("You kill 1"), "{said}");
 }
+
+#[test]
+fn the_result_names_the_partitions_that_the_default_traffic_leaves_out() {
+    // Why: the threads began with the traffic filled in, so a slow consumer's partition was dropped without a word.
+    let folder = folder("left-out");
+    let consumers = String::from_iter((0..7).map(|index| format!("consumer c{index} assign=t-{index}\n")));
+    let scenario = format!("cluster brokers=1\ntopic t partitions=7\nproducer p\n{consumers}wait 2s\n");
+    std::fs::write(folder.join("scenario.txt"), scenario).expect("a scenario");
+    let (_, output) =
+        playground(&folder, &["scenario.txt", "--faults", "1", "--kinds", "pause", "--lasts", "1s", "--promise", "read-within 10s"]);
+    assert!(output.contains("writes to t-6"), "{output}");
+}

@@ -347,6 +347,21 @@ def a_consumer_with_assign_can_look_up_its_commit_and_then_seek():
     reader.committed([TopicPartition("orders", 0)])
     reader.seek(TopicPartition("orders", 0, 0))
     assert len(read(reader, 2)) == 2
+    write(producer(), "c")
+    read(reader, 1)
+    [before] = reader.committed([TopicPartition("orders", 0)])
+    reader.commit(asynchronous=False)
+    reader.seek(before)
+    assert len(read(reader, 1)) == 1
+
+
+@case("read-within 60s", "kept")
+def an_earlier_reader_raises_no_doubt_within_the_limit():
+    writer = producer()
+    write(writer, "a")
+    read_with_assign(1, name="peek").close()
+    write(writer, "b")
+    read_with_assign(2).commit(asynchronous=False)
 
 
 @case("read-all", "NOT TESTED")

@@ -222,7 +222,10 @@ impl FaultSearch {
     /// Fails if the report's spec is invalid.
     pub fn resume(kept: SearchReport) -> Result<FaultSearch, SearchError> {
         let share = kept.shares.first().copied().unwrap_or(Shard::ALL);
-        let search = FaultSearch::new(kept.question.clone(), share)?;
+        let mut search = FaultSearch::new(kept.question.clone(), share)?;
+        // The spec has its default traffic filled in, so only the report knows what that leaves out.
+        search.report.left_out = kept.left_out.clone();
+        search.report.evidence.has_untried_changes = kept.evidence.has_untried_changes;
         Ok(FaultSearch { resumed_report: Some(kept), ..search })
     }
 

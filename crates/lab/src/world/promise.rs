@@ -69,7 +69,9 @@ impl Promise {
         let (harms, doubts) = self.findings();
         let is_found = |finding: &Finding| match (self.wait_limit(), finding) {
             (Some((wait, limit)), _) if wait == *finding => findings.longest(wait) > limit,
-            (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack | Finding::PartlyOffline) => findings.longest(*finding) > limit,
+            (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack | Finding::PartlyOffline | Finding::PossibleRestart) => {
+                findings.longest(*finding) > limit
+            }
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
             // Without a pipeline, `nothing-lost` alone reports a missing marker.
             (_, Finding::HangingTransaction) if *self == Promise::EffectOnce && checked == 0 => false,
@@ -160,6 +162,7 @@ impl Promise {
                     F::LateStart,
                     F::PassedWithoutGroup,
                     F::RestartedBeforeCommit,
+                    F::PossibleSkipAtRestart,
                     F::PossibleRestart,
                     F::Undelivered,
                     F::PendingReads,

@@ -219,6 +219,11 @@ impl Audit {
         }
     }
 
+    /// Handles an operator's reset that has taken effect.
+    pub(super) fn on_reset(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
+        self.group(group, partition).resets.push((at, offset));
+    }
+
     /// Handles the last member leaving a group voluntarily. What its client id reads later is not read for the group. `stays` selects
     /// the consumers that read for it without being members.
     pub(super) fn on_group_left(&mut self, group: &Rc<str>, stays: impl Fn(&NodeId) -> bool) {
@@ -387,12 +392,6 @@ impl Audit {
                     if !since_decision.map(|of| (Some(of.producer_id), of.offsets.end)).any(|known| known == (*producer_id, *offset)) {
                         progress.on_commit(*offset, *producer_id, when);
                     }
-                }
-            }
-            Fact::ResetRequested { group, offsets } => {
-                for (partition, offset) in offsets.iter() {
-                    let of = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(&partition.partition));
-                    of.and_then(|of| of.groups.get_mut(group)).into_iter().for_each(|progress| progress.resets.push((when.fact, *offset)));
                 }
             }
             Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),

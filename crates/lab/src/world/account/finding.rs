@@ -90,9 +90,10 @@ pub enum Finding {
     UnattributedReads,
     /// An external consumer with `assign` read a partition and disconnected before its client id first committed for a group.
     RestartedBeforeCommit,
-    /// Records were waiting at the position of an external consumer with an unknown group when a group with `assign` began to read.
+    /// The longest time that a record waited at the position of an external consumer with an unknown group, until a group with `assign`
+    /// began to read.
     PossibleRestart,
-    /// The same, if the group began after these records.
+    /// The group began after such records.
     PossibleSkipAtRestart,
     /// A consumer got records after their topic had been replaced. Neither their delay nor an earlier read of them is known.
     ReadOfFormerTopic,

@@ -64,7 +64,7 @@ pub(super) struct ReaderProgress {
     pub(super) last: Option<(NodeId, Micros)>,
     read_count: u64,
     /// The fact of the first read.
-    first: Option<FactAt>,
+    pub(super) first: Option<FactAt>,
     /// The consumer and the time of the latest read that returned new records.
     furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
@@ -309,6 +309,7 @@ impl ClientAccounting {
 
     /// Handles an operator's reset that has taken effect.
     fn reset_group(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
+        self.audit.on_reset(at, group, partition, offset);
         let Some(reader) = self.group_reader(group, partition).filter(|reader| offset < reader.read_to) else { return };
         reader.before_reset.get_or_insert((reader.read_to, reader.since));
         (reader.committed, reader.read_to, reader.since) = (offset, offset, at);

@@ -1,7 +1,7 @@
 //! Follows a group through a partition: which records it has read, where it stands, and what its transactions have committed.
 
 use crate::kafka::record::OffsetRange;
-use crate::sim::NodeId;
+use crate::sim::{Micros, NodeId};
 use crate::world::account::history::FactAt;
 use crate::world::record_set::RecordSet;
 use std::collections::VecDeque;
@@ -99,8 +99,8 @@ pub(super) struct GroupProgress {
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
     /// The fact numbers of the reads that began below the end of the previous one.
     pub(super) rewinds: Vec<u64>,
-    /// The resets that an operator has asked for, each as its fact number and its offset.
-    pub(super) resets: Vec<(u64, i64)>,
+    /// An operator's resets, each as its time and its offset.
+    pub(super) resets: Vec<(Micros, i64)>,
     /// Whether two consumers may have read the same record.
     pub(super) has_overlapping_readers: bool,
     /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
@@ -134,9 +134,9 @@ impl GroupProgress {
         !self.rewinds.is_empty()
     }
 
-    /// Whether an operator has reset the group to `offset` or below it, after the fact with the number `since`.
-    pub(super) fn was_reset(&self, since: u64, offset: i64) -> bool {
-        self.resets.iter().any(|(fact, to)| *fact > since && *to <= offset)
+    /// Whether an operator has reset the group to `offset` or below it, after the time `since`.
+    pub(super) fn was_reset(&self, since: Micros, offset: i64) -> bool {
+        self.resets.iter().any(|(at, to)| *at > since && *to <= offset)
     }
 
     /// The progress of the same members in a new topic with the same name.

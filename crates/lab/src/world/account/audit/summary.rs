@@ -192,7 +192,7 @@ impl TopicAudit {
                     |first: &&StoredCopy| !is_stored(first, fates) && (is_stored(copy, fates) || !is_before_in_log(first, copy));
                 for (group, progress) in readers(*copy) {
                     let has_read = |first: &StoredCopy| {
-                        readers(*first).any(|(other, _)| other == group) && !progress.was_reset(first.appended.fact, copy.position.offset)
+                        readers(*first).any(|(other, _)| other == group) && !progress.was_reset(first.appended.at, copy.position.offset)
                     };
                     if copies[..index].iter().filter(is_replaced).any(has_read) {
                         let (partition, client) = (&fates[&copy.partition].partition, Some(ReportedClient::Group(group.clone())));
@@ -485,7 +485,12 @@ impl<'a> Fates<'a> {
         let unattributed = self.unattributed_reads(progress, summary);
         summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
         let left_over = self.left_by_unknown_reader(&client, progress, summary);
-        summary.tallies.findings.add(Finding::PossibleRestart, left_over.len(), case(&left_over, &|_| None));
+        let account = summary.partition_account(partition, self.deleted_at);
+        let wait = left_over.lowest().zip(account).and_then(|(first, of)| {
+            let time = of.history.stored_by(first.offset)?.at..of.readers.get(&client)?.first.map_or(now, |read| read.at);
+            Some(WorstCase::of_wait(partition, first.offset, &client, time, None))
+        });
+        wait.into_iter().for_each(|wait| summary.tallies.findings.add_wait(Finding::PossibleRestart, wait));
         let passed = left_over.without(&expected);
         summary.tallies.findings.add(Finding::PossibleSkipAtRestart, passed.len(), case(&passed, &|_| None));
         let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();

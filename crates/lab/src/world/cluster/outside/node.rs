@@ -228,6 +228,10 @@ impl OutsideNode {
     /// their offsets.
     fn on_commit(&mut self, group: &Rc<str>, generation: i32, offsets: &[(TopicPartition, OffsetAndMetadata)]) -> Vec<Fact> {
         let mut facts = Vec::new();
+        // An offset that the client has looked up earlier is no longer the committed one, so going back to it is a seek.
+        for (partition, _) in offsets {
+            self.reads.get_mut(partition).into_iter().for_each(|read| read.furthest = read.furthest.max(read.next.unwrap_or(-1)));
+        }
         if !self.reads.is_empty() {
             self.group = Some(group.clone());
             if generation < 0 && self.members.is_empty() {
