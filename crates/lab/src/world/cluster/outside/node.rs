@@ -453,10 +453,11 @@ impl OutsideNode {
     fn on_assignment(&mut self, member_id: &Rc<str>, generation: i32, mut partitions: Vec<TopicPartition>) -> Option<Fact> {
         let group = self.group.clone()?;
         partitions.sort();
+        // The new member may belong to another group than the one that has left, whose last fetch can have arrived after its leave.
+        let is_first = self.members.is_empty();
+        self.reads.retain(|partition, read| !(read.has_left || (is_first && partitions.contains(partition))));
         self.members.insert(member_id.clone(), partitions.clone());
         self.drop_unassigned_reads();
-        // The new member may belong to another group than the one that has left.
-        self.reads.retain(|_, read| !read.has_left);
         partitions.iter().for_each(|partition| _ = self.read_mut(partition));
         Some(Fact::PartitionsAssigned { group, generation, partitions })
     }
