@@ -327,8 +327,7 @@ impl<'a> Classifier<'a> {
 
 /// The running consumers of each partition.
 fn assignments(world: &World) -> BTreeMap<TopicPartition, Vec<NodeId>> {
-    let of_consumers =
-        world.consumers().flat_map(|(node, of)| of.client.positions().into_iter().map(move |(partition, _)| (node, partition)));
+    let of_consumers = world.consumers().flat_map(|(node, of)| of.client.positions().map(move |(partition, _)| (node, partition)));
     let of_shares = world.share_consumers().flat_map(|(node, of)| of.client.assignment().iter().map(move |partition| (node, partition)));
     let mut readers = BTreeMap::<_, Vec<_>>::new();
     for (node, partition) in of_consumers.chain(of_shares).filter(|(node, _)| world.is_up(**node)) {
