@@ -106,7 +106,7 @@ fn missing_and_corrupt_files_are_reported() {
     let damage = broken.damage.first().expect("damage");
     assert_eq!((damage.fault, damage.after), (DamageKind::Checksum, broken.offsets.map(|(_, last)| last)));
     assert!(damage.byte < 9_000 && damage.byte > 8_000, "{damage:?}");
-    // The unclean election lies behind that byte, so the report must not begin with an all-clear.
+    // The records after that byte are unknown, so the report must not begin with an all-clear.
     assert!(text::opening_note(Lang::En, &broken, &[]).is_some_and(|note| note.contains("could not be read")));
 }
 

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Retries {
     has_retry: bool,
-    /// The first record of each batch that a producer without idempotence has had stored since its latest retry.
+    /// For each producer without idempotence, the batches appended since its latest retry, each identified by its first record.
     stored_since_retry: SortedMap<NodeId, BTreeSet<RecordId>>,
     /// Whether a batch was retried although a later batch could overtake it, or could overtake its first attempt.
     pub(super) can_reorder: bool,

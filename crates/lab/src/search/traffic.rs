@@ -17,7 +17,7 @@ const RECORD_INTERVAL: Micros = 10 * MILLISECOND;
 const LINGER_MARGIN: Micros = 5 * MILLISECOND;
 /// How long a new producer needs to connect. It puts the records that it gets meanwhile into one batch, where they cannot be reordered.
 const CONNECT_DURATION: Micros = 100 * MILLISECOND;
-/// How many messages follow each other from a new producer's first connection to its first ack, at most.
+/// An estimate, with a margin, of the consecutive messages between a new producer's first connection and its first ack.
 const MESSAGES_PER_FIRST_WRITE: Micros = 16;
 /// The time from the beginning of a producer's transaction to that of its next one. Without a fault, the first is complete by then.
 const TRANSACTION_INTERVAL: Micros = 250 * MILLISECOND;

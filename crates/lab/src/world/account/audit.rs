@@ -38,9 +38,9 @@ struct PartitionAudit {
     unidentified: RecordSet,
     transactions: Transactions,
     high_watermark: i64,
-    /// What `read_committed` consumers have read or share groups have acquired, and the offsets that these readers have
-    /// come to.
+    /// The records that `read_committed` consumers have read, or `read_committed` share groups have acquired.
     committed_reads: RecordSet,
+    /// The range from the lowest first position of these readers to the highest offset that one has reached.
     committed_offsets: Option<Range<i64>>,
     /// The offsets and the fact of each such read, in partitions that have transactions.
     committed_read_facts: Vec<(Range<i64>, FactAt)>,

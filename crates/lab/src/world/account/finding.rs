@@ -93,7 +93,7 @@ pub enum Finding {
     /// The longest time that a record waited at the position of an external consumer with an unknown group, until a group with `assign`
     /// began to read.
     PossibleRestart,
-    /// The group began after such records.
+    /// A group with `assign` began after records that an external consumer with an unknown group had not reached.
     PossibleSkipAtRestart,
     /// A consumer got records after their topic had been replaced. Neither their delay nor an earlier read of them is known.
     ReadOfFormerTopic,
