@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -234,12 +235,23 @@ func offsets() string {
 	return "found by timestamp, deleted records"
 }
 
+// A killed broker stays in the metadata until its session expires. franz-go sends FindCoordinator to a random broker, and gives up if it
+// picks the dead one again. It then tells the application, and rejoins the group by itself.
+func isRejoiningAfterRefusedConnection(err error) bool {
+	var session *kgo.ErrGroupSession
+	return errors.As(err, &session) && errors.Is(err, syscall.ECONNREFUSED)
+}
+
 func runThroughFaults(topic string) {
 	consumer := client(kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic))
 	go func() {
 		for {
 			fetches := consumer.PollFetches(ctx)
-			fetches.EachError(func(_ string, _ int32, err error) { ReportError(err) })
+			fetches.EachError(func(_ string, _ int32, err error) {
+				if !isRejoiningAfterRefusedConnection(err) {
+					ReportError(err)
+				}
+			})
 			fetches.EachRecord(func(record *kgo.Record) { fmt.Println("read", record.Partition, string(record.Value), record.Offset) })
 		}
 	}()
