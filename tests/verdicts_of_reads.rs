@@ -256,3 +256,23 @@ fn the_slower_of_two_consumers_with_assign_does_not_seek() {
     assert_eq!(assert_verdict(&rivals, "read-once", (Broken, Some(Finding::ReadTwice))), 1);
     assert_verdict(&format!("{start} · seek c t-0 0 · wait 2s"), "read-once", (Kept, None));
 }
+
+#[test]
+fn an_abort_between_the_offsets_of_two_readers_tests_nothing() {
+    // Why: one reader had left before the aborted record and the other began after it, but the promise was kept.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=x \
+        · consumer e topics=t group=e isolation.level=read_committed auto.offset.reset=earliest · wait 10s \
+        · begin p · produce p t value=a · commit p · wait 2s · close e · wait 2s · begin p · produce p t value=b · abort p · wait 2s \
+        · consumer c topics=t group=g isolation.level=read_committed · wait 10s · begin p · produce p t value=c · commit p · wait 3s";
+    assert_verdict(scenario, "no-aborted-read", (NotTested, None));
+    assert_verdict(&scenario.replace("· close e ", ""), "no-aborted-read", (Kept, None));
+}
+
+#[test]
+fn a_reset_that_kafka_refuses_excuses_no_second_read() {
+    // Why: the group has a member, so it never went back on purpose.
+    let scenario = "cluster brokers=5 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest · wait 20s · produce p t value=a · wait 1s · stop 2 · wait 3s \
+        · cut 1 -> p · send p t value=b · wait 2s · reset g t-0@0 · kill 1 · wait 12s · start 2 · wait 60s";
+    assert_verdict(scenario, "read-once", (Broken, Some(Finding::RetryReadAgain)));
+}

@@ -40,8 +40,8 @@ struct PartitionAudit {
     high_watermark: i64,
     /// The records that `read_committed` consumers have read, or `read_committed` share groups have acquired.
     committed_reads: RecordSet,
-    /// The range from the lowest first position of these readers to the highest offset that one has reached.
-    committed_offsets: Option<Range<i64>>,
+    /// For each first position of such a reader, the highest offset that one has reached from there.
+    committed_progress: SortedMap<i64, i64>,
     /// The offsets and the fact of each such read, in partitions that have transactions.
     committed_read_facts: Vec<(Range<i64>, FactAt)>,
     /// The records that a leader has removed by compaction.
@@ -98,8 +98,8 @@ impl PartitionAudit {
     /// Handles records that a broker has given to a `read_committed` reader. The reader has now passed `offsets`.
     fn on_committed_read(&mut self, ranges: &[OffsetRange], offsets: Range<i64>, when: FactAt) {
         ranges.iter().for_each(|range| self.committed_reads.add(*range));
-        let known = self.committed_offsets.take().unwrap_or(offsets.clone());
-        self.committed_offsets = Some(known.start.min(offsets.start)..known.end.max(offsets.end));
+        let reached = self.committed_progress.entry(offsets.start).or_default();
+        *reached = offsets.end.max(*reached);
         if let Some(first) = ranges.first().filter(|_| !self.transactions.batches.is_empty()) {
             self.committed_read_facts.push((first.from..offsets.end, when));
         }

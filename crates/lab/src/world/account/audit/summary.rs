@@ -361,8 +361,9 @@ impl<'a> Fates<'a> {
         summary.coverage.uncommitted_reads += audit.read.len() - audit.read.without(&self.aborted).without(&self.open).len();
         summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
-        summary.coverage.aborted_before_readers +=
-            self.aborted.without(&self.losses.gone).within(audit.committed_offsets.clone().unwrap_or_default()).len();
+        let (aborted, mut passed) = (self.aborted.without(&self.losses.gone), RecordSet::default());
+        audit.committed_progress.iter().for_each(|(from, to)| passed.add_all(&aborted.within(*from..*to)));
+        summary.coverage.aborted_before_readers += passed.len();
 
         for first in audit.overwritten.iter().filter(|at| self.deleted_at.is_none() && replicas_differ(summary.world, partition, **at)) {
             summary.tallies.findings.add(
