@@ -10,7 +10,7 @@ use kafka_playground::lab::runner::{self, ScenarioResult};
 use kafka_playground::search::FaultSearch;
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
-use kafka_playground::search::report::{SearchSpec, Shard};
+use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
 use kafka_playground::world::World;
@@ -165,9 +165,9 @@ fn random_traffic(rng: &mut Rng, spec: &SearchSpec, world: &World) -> Vec<String
 }
 
 /// Returns the timed commands of a random schedule, in order.
-fn random_schedule(rng: &mut Rng, spec: &SearchSpec, faults: &[Fault], world: &World) -> Vec<(Micros, String)> {
-    let is_own = rng.ratio(1, 2);
-    let traffic = if is_own { random_traffic(rng, spec, world) } else { spec.meanwhile.iter().map(Command::to_string).collect() };
+fn random_schedule(rng: &mut Rng, report: &SearchReport, faults: &[Fault], world: &World) -> Vec<(Micros, String)> {
+    let (SearchReport { question: spec, durations, .. }, is_own) = (report, rng.ratio(1, 2));
+    let traffic = if is_own { random_traffic(rng, spec, world) } else { report.traffic.iter().map(Command::to_string).collect() };
     // While the scenario still changes the cluster, the time of a write matters.
     let start = world.now + if is_own && spec.scenario.contains("after") { rng.up_to(15 * SECOND) } else { 0 };
     let mut lines: Vec<(Micros, String)> = traffic.iter().map(|line| (start, line.clone())).collect();
@@ -175,7 +175,7 @@ fn random_schedule(rng: &mut Rng, spec: &SearchSpec, faults: &[Fault], world: &W
     let mut last: Option<(Fault, Micros)> = None;
     for _ in 0..spec.faults {
         let (fault, at) = (pick(rng, faults), pick(rng, &anchors) + random_delay(rng));
-        let lasts = pick(rng, &spec.lasts).finite().or((!fault.can_be_permanent).then(|| spec.lasts[0].finite()).flatten());
+        let lasts = pick(rng, durations).finite().or((!fault.can_be_permanent).then(|| durations[0].finite()).flatten());
         // A link that is cut twice would be healed early by the first fault's end.
         if last.as_ref().is_some_and(|(other, until)| *other == fault && at <= *until) {
             continue;
@@ -236,8 +236,9 @@ fn random_schedules_never_beat_the_search() {
         let mut account = ClientAccounting::begin(&World::new());
         account.on_facts(&world, &facts);
         let (faults, base) = (faults_in_scope(spec, &world), (world, account));
-        let breaking =
-            (0..schedules).map(|_| random_schedule(&mut rng, spec, &faults, &base.0)).find(|one| breaks_promise(spec, &base, one));
+        let breaking = (0..schedules)
+            .map(|_| random_schedule(&mut rng, search.report(), &faults, &base.0))
+            .find(|one| breaks_promise(spec, &base, one));
         println!("scope {seed}: {outcome:?} with {} faults; broken at random: {}", search.level().faults, breaking.is_some());
         if outcome == SearchOutcome::Broken {
             confirmed += usize::from(breaking.is_some());

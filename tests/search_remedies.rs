@@ -1,7 +1,7 @@
 //! Tests that a remedy changes what it names, and that its cost is measured where the harm is.
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
-use kafka_playground::search::evidence::SearchOutcome;
+use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
@@ -83,4 +83,14 @@ fn a_consumer_that_refuses_a_setting_does_not_keep_it_from_the_others() {
     let (nodes, lasts) = (vec![NodeSelector::from("c".to_owned())], vec![FaultDuration::For(SECOND)]);
     let all = remedies(&search(SearchSpec { promise: Promise::ReadAll, nodes, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
     assert_eq!(remedy(&all, "auto.offset.reset=earliest").replay, SearchOutcome::Kept);
+}
+
+#[test]
+fn a_remedy_is_searched_as_the_changed_scenario_would_be() {
+    // Why: its search took the first one's default traffic for the user's own, and so forgot that it ends before the last changes.
+    let changes: String = (1..=13).map(|second| format!("after {second}s cut p 3\nafter {second}s heal\n")).collect();
+    let scenario = format!("cluster brokers=3\ntopic t replicas=1\nproducer p\nwait 1s\n{changes}");
+    let (nodes, lasts) = (vec![NodeSelector::from("1".to_owned())], vec![FaultDuration::For(SECOND)]);
+    let all = remedies(&search(SearchSpec { nodes, lasts, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=3").search, Some(SearchOutcome::NotTested(NotTestedReason::TooManyChanges)));
 }

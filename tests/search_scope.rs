@@ -49,7 +49,7 @@ fn no_fault_outlasts_a_timeout_that_is_meant_never_to_expire() {
     // Why: one run of 25 days never finished.
     let scenario = format!("{CLUSTER}producer p delivery.timeout.ms=2147483647\n");
     let report = search(spec(&scenario, &[FaultKind::Kill], 0));
-    assert!(report.question.lasts.iter().all(|lasts| lasts.finite() < Some(100 * SECOND)), "{:?}", report.question.lasts);
+    assert!(report.durations.iter().all(|lasts| lasts.finite() < Some(100 * SECOND)), "{:?}", report.durations);
     assert!(report.left_out.has_long_timeout);
 }
 

@@ -131,7 +131,7 @@ fn a_leader_is_killed_after_the_isr_has_shrunk() {
 fn faults_outlast_each_timeout_and_can_be_permanent() {
     // Why: a fault that ends before a timeout never shows what happens after that timeout.
     let seconds =
-        |scenario: &str| Vec::from_iter(search(spec(scenario, &[], 0)).question.lasts.iter().map(|lasts| Some(lasts.finite()? / SECOND)));
+        |scenario: &str| Vec::from_iter(search(spec(scenario, &[], 0)).durations.iter().map(|lasts| Some(lasts.finite()? / SECOND)));
     assert_eq!(seconds(SAFE), [Some(1), Some(15), Some(50), Some(150), None]);
     assert!(seconds(&SAFE.replace("brokers=3", "brokers=3 replica.lag.time.max.ms=200000")).contains(&Some(330)));
     let promise = Promise::OnlineWithin(100 * SECOND);

@@ -360,7 +360,6 @@ fn merge_parts(parts: Vec<Vec<String>>) -> Option<SearchReport> {
 
 /// Searches one shard on all cores until `deadline`, and prints its progress to stderr.
 fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Result<SearchReport, SearchError> {
-    // Each thread starts from the spec as it was given. With its default traffic filled in, a search can't tell what that leaves out.
     let given = serde_json::to_string(&question).expect("a spec can be written as JSON");
     let prepared = FaultSearch::new(question, share)?;
     if let (Some(name), faults) = (prepared.report().left_out.unmatched.first(), &prepared.report().faults) {
@@ -480,8 +479,8 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     writeln!(out, "\n{}", describe_search_evidence(Lang::En, report))?;
     let or_none = |list: String| if list.is_empty() { "none".into() } else { list };
     writeln!(out, "Faults: {}", or_none(report.faults.join(", ")))?;
-    writeln!(out, "Each lasts: {}", describe_durations(Lang::En, &question.lasts))?;
-    writeln!(out, "Traffic: {}", or_none(format_list(&question.meanwhile)))?;
+    writeln!(out, "Each lasts: {}", describe_durations(Lang::En, &report.durations))?;
+    writeln!(out, "Traffic: {}", or_none(format_list(&report.traffic)))?;
     describe_late_writes(Lang::En, report).iter().try_for_each(|late| writeln!(out, "  {}", late.text()))?;
     for level in &report.levels {
         let unfinished = if level.is_done { "" } else { " so far" };

@@ -218,7 +218,7 @@ impl FaultSearchJob {
         SearchCostEstimate {
             cases: (0..MAX_ESTIMATED_FAULTS as u32).map(|more| first.saturating_mul((sample.next / tried).saturating_pow(more))).collect(),
             each: ((clock.now)() - began) / tried as Micros,
-            traffic: report.question.meanwhile.clone(),
+            traffic: report.traffic.clone(),
         }
     }
 }

@@ -165,7 +165,7 @@ impl FaultSearch {
     ///
     /// # Errors
     /// Fails if the spec's scenario, node names, `meanwhile` commands or promise are invalid.
-    pub fn new(mut question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
+    pub fn new(question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
         let scenario = runner::run(&question.scenario);
         let (mut evidence, mut earlier) = (Evidence::of_scenario(&scenario), ClientAccounting::begin(&World::new()));
         earlier.on_facts(&scenario.world, &scenario.facts);
@@ -182,16 +182,18 @@ impl FaultSearch {
                 base.continue_account(earlier, if is_about_partitions { 0 } else { promise.checked_count(&so_far) });
             }
         }
-        let scope = Rc::new(Scope::new(base, &mut question)?);
+        let scope = Rc::new(Scope::new(base, &question)?);
         evidence.has_untried_changes = scope.has_untried_changes;
         let late_node = scope.late_node(&question).map(|node| NotTestedReason::LateNode(scope.trial.world.name(node).to_string()));
-        evidence.late_addition = late_node.or_else(|| Some(NotTestedReason::LatePartition(scope.late_partition(&question)?.to_string())));
+        evidence.late_addition = late_node.or_else(|| Some(NotTestedReason::LatePartition(scope.late_partition()?.to_string())));
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
         let report = SearchReport {
             question,
             shares: vec![share],
             faults: scope.faults.iter().map(ToString::to_string).collect(),
+            traffic: scope.traffic.clone(),
+            durations: scope.durations.clone(),
             left_out: scope.left_out.clone(),
             evidence,
             levels: vec![SearchLevel { faults: 0, cases: 1, tally: CaseTally::default(), is_done: false }],
@@ -222,10 +224,7 @@ impl FaultSearch {
     /// Fails if the report's spec is invalid.
     pub fn resume(kept: SearchReport) -> Result<FaultSearch, SearchError> {
         let share = kept.shares.first().copied().unwrap_or(Shard::ALL);
-        let mut search = FaultSearch::new(kept.question.clone(), share)?;
-        // The spec has its default traffic filled in, so only the report knows what that leaves out.
-        search.report.left_out = kept.left_out.clone();
-        search.report.evidence.has_untried_changes = kept.evidence.has_untried_changes;
+        let search = FaultSearch::new(kept.question.clone(), share)?;
         Ok(FaultSearch { resumed_report: Some(kept), ..search })
     }
 
@@ -289,7 +288,7 @@ impl FaultSearch {
     }
 
     fn schedule_of(&self, injections: Vec<Injection>) -> Schedule {
-        Schedule { begin: self.scope.base.world.now, delay: 0, meanwhile: self.report.question.meanwhile.clone(), injections }
+        Schedule { begin: self.scope.base.world.now, delay: 0, meanwhile: self.scope.traffic.clone(), injections }
     }
 
     /// Tries the next move of the innermost branch. Returns `false` if no branch is left.
@@ -505,7 +504,7 @@ impl FaultSearch {
     /// The schedule of this shard's next random run, or `None` if all have been run.
     fn random_schedule(&self) -> Option<Schedule> {
         let number = self.shard.range(self.report.question.random).nth(self.report.random.run as usize)?;
-        Some(random::random_schedule(&self.scope, &self.report.question.meanwhile, number as u64))
+        Some(random::random_schedule(&self.scope, number as u64))
     }
 
     fn begin_random(&mut self) -> bool {

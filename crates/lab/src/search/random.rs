@@ -15,11 +15,11 @@ const MAX_FAULTS_PER_RUN: u64 = 5;
 const MAX_SLOW_LINKS: u64 = 3;
 
 /// Generates the random schedule for the seed `number`. The result is the same on every machine.
-pub(super) fn random_schedule(scope: &Scope, meanwhile: &[Command], number: u64) -> Schedule {
+pub(super) fn random_schedule(scope: &Scope, number: u64) -> Schedule {
     let (world, faults, lasts) = (&scope.base.world, &scope.faults, scope.noticeable_duration());
     let mut rng = Rng::stream(number, "search");
     let begin = world.now;
-    let mut meanwhile = meanwhile.to_vec();
+    let mut meanwhile = scope.traffic.clone();
     // Repeat each send at a random later time, while faults are active. A transactional producer can't send outside of its transactions.
     let transactional = transactional_producers(world);
     for command in meanwhile.clone() {

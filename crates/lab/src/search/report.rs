@@ -173,6 +173,11 @@ pub struct SearchReport {
     pub shares: Vec<Shard>,
     /// The name of each candidate fault, such as `kill 1`.
     pub faults: Vec<String>,
+    /// The question's `meanwhile` commands, or else the default traffic.
+    #[serde(with = "commands_as_lines")]
+    pub traffic: Vec<Command>,
+    /// The question's `lasts`, or else the durations that follow from the timeouts. They are in ascending order.
+    pub durations: Vec<FaultDuration>,
     pub left_out: LeftOut,
     pub evidence: Evidence,
     pub levels: Vec<SearchLevel>,

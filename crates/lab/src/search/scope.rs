@@ -4,7 +4,7 @@ use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass, No
 use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
 use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
-use super::traffic::LateWrite;
+use super::traffic::{LateWrite, Traffic};
 use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{SearchError, durations, traffic};
 use crate::kafka::clients::producer::ProducerConfig;
@@ -27,6 +27,8 @@ const REPETITION_DELAY: Micros = 300 * MILLISECOND;
 pub(super) struct Scope {
     pub(super) promise: Promise,
     pub(super) faults: Vec<Rc<CandidateFault>>,
+    /// The commands that are applied when the search begins.
+    pub(super) traffic: Vec<Command>,
     /// How long a fault can last, in ascending order.
     pub(super) durations: Vec<FaultDuration>,
     /// The timeouts of the cluster and its clients, in ascending order.
@@ -52,8 +54,8 @@ pub(super) struct Scope {
 }
 
 impl Scope {
-    /// Resolves `spec` for the run `base` at the end of its scenario, and fills in the spec's default traffic and durations.
-    pub(super) fn new(mut base: SearchRun, spec: &mut SearchSpec) -> Result<Scope, SearchError> {
+    /// Resolves `spec` for the run `base` at the end of its scenario.
+    pub(super) fn new(mut base: SearchRun, spec: &SearchSpec) -> Result<Scope, SearchError> {
         let (world, follows_readers) = (&base.world, base.follows_readers);
         let nodes = fault::resolve_nodes(world, &spec.nodes).map_err(SearchError::Nodes)?;
         let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
@@ -71,23 +73,22 @@ impl Scope {
         let longest = given.chain(durations::timeouts(world)).max().unwrap_or_default();
         let at_rest = follows_readers.then(|| base.world_at_rest());
         let classifier = Classifier::new(world, &faults, at_rest.as_ref(), longest.saturating_mul(spec.faults as Micros));
-        let mut unwritten = BTreeSet::new();
         // More records would change an answer, and would be outputs without an input.
         let allows_repetition = !matches!(spec.promise, Promise::Answer { .. } | Promise::EffectOnce);
         let is_default = spec.meanwhile.is_empty();
-        if is_default {
-            let traffic = traffic::default_traffic(world, &classifier, spec.topic.as_deref(), &spec.promise);
-            (spec.meanwhile, unwritten) = (traffic.commands, traffic.left_out);
-        }
+        let Traffic { commands: mut traffic, left_out: unwritten } = match is_default {
+            true => traffic::default_traffic(world, &classifier, spec.topic.as_deref(), &spec.promise),
+            false => Traffic { commands: spec.meanwhile.clone(), left_out: BTreeSet::new() },
+        };
         // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.
-        let (trial, has_untried_changes) = run_trial(&base, &mut spec.meanwhile, is_default && allows_repetition)?;
+        let (trial, has_untried_changes) = run_trial(&base, &mut traffic, is_default && allows_repetition)?;
         // A waiting line of the scenario may stop a server later.
         for step in CandidateFault::recoveries(&trial.world) {
             unmatched.retain(|name| !step.is_excluded_by(world, std::slice::from_ref(name)));
             recoveries.extend(Some(step).filter(|step| !recoveries.contains(step) && !step.is_excluded_by(world, &spec.spared)));
         }
-        let mut with_traffic = start(base.clone(), &spec.meanwhile)?;
-        let partitions = followed_partitions(&classifier, &trial, &spec.meanwhile);
+        let mut with_traffic = start(base.clone(), &traffic)?;
+        let partitions = followed_partitions(&classifier, &trial, &traffic);
         let mut brokers = brokers_of(&trial.world, &partitions);
         brokers.extend(brokers_of(world, &partitions));
         // An `on` line can move a partition to another broker only after a fault.
@@ -114,7 +115,7 @@ impl Scope {
             has_long_timeout: durations::has_long_timeout(&trial.world, &spec.lasts),
             roles,
             brokers: nodes.iter().filter(|node| !matters(node)).count(),
-            topics: traffic::idle_topics(&trial.world, &spec.meanwhile),
+            topics: traffic::idle_topics(&trial.world, &traffic),
             partitions: unwritten.iter().map(ToString::to_string).collect(),
             stopped_producers: stopped_producers.map(|(_, of)| of.name.to_string()).collect(),
         };
@@ -124,28 +125,28 @@ impl Scope {
         // The user may have chosen a duration to outlast a retention time, so no shorter one can stand for it.
         let own = spec.lasts.iter().filter(|lasts| !default_durations.contains(lasts));
         with_traffic.min_fault_age = own.filter_map(|lasts| lasts.finite()).max().unwrap_or(0);
-        if spec.lasts.is_empty() {
-            spec.lasts = default_durations;
+        let mut lasts = spec.lasts.clone();
+        if lasts.is_empty() {
             let must_end = !faults.is_empty() && !faults.iter().any(|fault| fault.can_be_permanent(world));
-            spec.lasts.retain(|lasts| lasts.finite().is_some() || !must_end);
+            lasts.extend(default_durations.into_iter().filter(|lasts| lasts.finite().is_some() || !must_end));
         }
-        spec.lasts.sort_unstable();
-        spec.lasts.dedup();
-        let can_repeat = allows_repetition && !spec.meanwhile.is_empty() && spec.meanwhile.iter().all(traffic::is_repeatable);
+        lasts.sort_unstable();
+        lasts.dedup();
+        let can_repeat = allows_repetition && !traffic.is_empty() && traffic.iter().all(traffic::is_repeatable);
         let late_writes = if can_repeat { durations::late_write_delays(&trial.world) } else { Vec::new() };
         let needs_streams = can_repeat && spec.promise != Promise::NothingLost;
-        let streams = if needs_streams { traffic::possible_streams(&trial.world, &spec.meanwhile) } else { Vec::new() };
+        let streams = if needs_streams { traffic::possible_streams(&trial.world, &traffic) } else { Vec::new() };
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
-        let (promise, durations, faults) = (spec.promise.clone(), spec.lasts.clone(), faults.into_iter().map(Rc::new).collect());
         base.min_fault_age = with_traffic.min_fault_age;
         [&mut base, &mut with_traffic].into_iter().for_each(|run| run.await_consumers_of(&trial));
         Ok(Scope {
             allows_repetition,
-            promise,
-            faults,
-            durations,
+            promise: spec.promise.clone(),
+            faults: faults.into_iter().map(Rc::new).collect(),
+            traffic,
+            durations: lasts,
             timeouts,
             late_writes,
             streams,
@@ -173,8 +174,8 @@ impl Scope {
     }
 
     /// A partition that is added during the search to a topic of the traffic, and that gets no record.
-    pub(super) fn late_partition(&self, spec: &SearchSpec) -> Option<TopicPartition> {
-        let topics: BTreeSet<&Rc<str>> = spec.meanwhile.iter().filter_map(traffic::send_of).map(|(_, send)| &send.topic).collect();
+    pub(super) fn late_partition(&self) -> Option<TopicPartition> {
+        let topics: BTreeSet<&Rc<str>> = self.traffic.iter().filter_map(traffic::send_of).map(|(_, send)| &send.topic).collect();
         let added = |topic: &Rc<str>| {
             let known = self.base.world.partitions(topic).len();
             self.trial.world.partitions(topic).into_iter().skip(known).filter(move |_| known > 0)

@@ -134,9 +134,9 @@ pub fn has_stream(world: &World) -> bool {
     world.producers().any(|(node, producer)| world.is_up(*node) && producer.rate.is_some())
 }
 
-/// What the producers write during a search if the user does not say.
+/// What the producers write during a search.
 #[derive(Default)]
-pub(super) struct DefaultTraffic {
+pub(super) struct Traffic {
     pub(super) commands: Vec<Command>,
     /// Partitions that differ from all written ones, but exceed the limit per producer.
     pub(super) left_out: BTreeSet<TopicPartition>,
@@ -144,8 +144,8 @@ pub(super) struct DefaultTraffic {
 
 /// Returns the default traffic: each running producer sends a few records to one partition of each class, in a transaction for each if it
 /// is transactional. Of several producers with the same configuration, only one writes to a class.
-pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> DefaultTraffic {
-    let mut traffic = DefaultTraffic::default();
+pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> Traffic {
+    let mut traffic = Traffic::default();
     let mut written = BTreeSet::new();
     let transactional = transactional_producers(world).into_iter().filter_map(|name| world.client(&name));
     let transactions =

@@ -13,7 +13,7 @@ use super::traffic::send_of;
 use super::{FaultSearch, SearchError};
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
-use crate::world::command::Promise;
+use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
@@ -58,6 +58,8 @@ impl RemedyResult {
 #[derive(Clone, Debug)]
 pub struct RemedyTrials {
     spec: SearchSpec,
+    /// The traffic of the first search. The cost of every remedy is measured with it.
+    traffic: Vec<Command>,
     found: Schedule,
     /// The partition that the found run harms.
     harmed: Option<TopicPartition>,
@@ -84,6 +86,7 @@ impl RemedyTrials {
         let spec = SearchSpec { random, ..report.question.clone() };
         let mut trials = RemedyTrials {
             spec,
+            traffic: report.traffic.clone(),
             found: Schedule::default(),
             harmed: None,
             waits_without: Vec::new(),
@@ -103,7 +106,7 @@ impl RemedyTrials {
         let harmed = trials.harmed.as_ref();
         let all = remedies(&spec.scenario, &scope, found, harmed.map(|harmed| &harmed.topic)).into_iter().enumerate();
         trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
-        trials.waits_without = availability::measure(&scope.base, &spec.meanwhile, found, harmed);
+        trials.waits_without = availability::measure(&scope.base, &report.traffic, found, harmed);
         trials.given_up_without = run.as_ref().map_or(0, given_up);
         trials.refused_without = report.evidence.refused.clone();
         let failing = NodeClass::ALL.into_iter().filter(|class| !scope.left_out.roles.contains(class));
@@ -143,8 +146,9 @@ impl RemedyTrials {
 
     /// Returns `None` if the remedy makes the scenario invalid, or makes Kafka refuse one of its lines.
     fn begin_trial(&self, index: usize, remedy: Remedy) -> Option<(RemedyResult, FaultSearch)> {
-        let meanwhile = self.spec.meanwhile.iter().map(|command| remedy.apply_to(command)).collect();
-        let mut spec = SearchSpec { scenario: remedy.scenario.clone(), meanwhile, ..self.spec.clone() };
+        let changed = |commands: &[Command]| Vec::from_iter(commands.iter().map(|command| remedy.apply_to(command)));
+        // Default traffic and durations are chosen anew, as they are when the user applies the remedy and searches again.
+        let mut spec = SearchSpec { scenario: remedy.scenario.clone(), meanwhile: changed(&self.spec.meanwhile), ..self.spec.clone() };
         let mut search = FaultSearch::new(spec.clone(), Shard::ALL).ok()?;
         if search.report().evidence.refused.is_some() && self.refused_without.is_none() {
             return None;
@@ -166,7 +170,7 @@ impl RemedyTrials {
         let mut replay = outcome(&run);
         // If the harmed record was written before the search began, the found run has no traffic left, and nothing would be counted.
         if matches!(replay, SearchOutcome::NotTested(_)) && found.meanwhile.iter().all(|command| send_of(command).is_none()) {
-            let with_traffic = Schedule { meanwhile: search.report().question.meanwhile.clone(), ..found.clone() };
+            let with_traffic = Schedule { meanwhile: search.scope.traffic.clone(), ..found.clone() };
             replay = with_traffic.run(base).as_ref().map(outcome).filter(|outcome| *outcome == SearchOutcome::Kept).unwrap_or(replay);
         }
         // A remedy that slows the scenario down can move the harm into it.
@@ -176,7 +180,7 @@ impl RemedyTrials {
         let is_about_loss = matches!(promise, Promise::NothingLost | Promise::NothingReadLost | Promise::ReadAll | Promise::EffectOnce);
         let result = RemedyResult {
             index,
-            setting: remedy.setting,
+            setting: remedy.setting.clone(),
             can_compare: remedy.can_compare,
             only_refuses_writes: !is_about_loss && replay != SearchOutcome::Broken && given_up(&run) > self.given_up_without,
             replay,
@@ -187,7 +191,7 @@ impl RemedyTrials {
             longest_wait: 0,
             waits: availability::compare(
                 &self.waits_without,
-                &availability::measure(base, &search.report().question.meanwhile, &found, self.harmed.as_ref()),
+                &availability::measure(base, &changed(&self.traffic), &found, self.harmed.as_ref()),
             ),
         };
         Some((result, search))

@@ -304,7 +304,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
         change(&mut more);
         SearchAct::Next(more)
     };
-    let meanwhile = match &writes(&question.meanwhile)[..] {
+    let meanwhile = match &writes(&report.traffic)[..] {
         [] => html! { ui.translate(Word::NobodySends) },
         all => all.iter().map(|(producer, to)| html! { <div>{ rich(&describe_search_traffic(ui.lang, producer, to)) }</div> }).collect(),
     };
@@ -314,7 +314,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
         <>
             <h3>{ ui.translate(Word::Tried) }</h3>
             <dl class="search-tried">
-                { pair(Word::SearchFaults, html! { describe_tried_faults(ui.lang, &report.tried_kinds(), &question.lasts) }) }
+                { pair(Word::SearchFaults, html! { describe_tried_faults(ui.lang, &report.tried_kinds(), &report.durations) }) }
                 { pair(Word::SearchWho, html! { format_list(asked.roles.iter().map(|of| node_class_label(ui.lang, *of))) }) }
                 { pair(Word::SearchMany, html! { max_faults_label(ui.lang, most) }) }
                 { pair(Word::SearchWhen, html! { describe_fault_times(ui.lang, times.len(), [&ends[0], &ends[1]]) }) }
