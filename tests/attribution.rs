@@ -387,10 +387,10 @@ fn a_consumer_that_never_began_gets_no_all_clear_when_it_or_its_topic_is_gone() 
     let start = "cluster brokers=3 · topic t replicas=1,2,3 · topic u · producer p · consumer other topics=u group=h auto.offset.reset=earliest \
         · wait 6s · produce p u · consumer c topics=t group=g auto.offset.reset=earliest";
     let recreate = "delete t · wait 2s · topic t replicas=1,2,3 · produce p t · wait 1m";
-    for rest in ["kill c · produce p t · wait 1m", "pause c · produce p t · wait 1m · delete t", &format!("wait 6s · kill c · {recreate}")]
-    {
+    for rest in ["kill c · produce p t · wait 1m", "pause c · produce p t · wait 1m · delete t"] {
         assert_verdict(&format!("{start} · {rest}"), "read-within 10s", (NotTested, Some(Finding::NeverStarted)));
     }
+    assert_verdict(&format!("{start} · wait 6s · kill c · {recreate}"), "read-within 10s", (Broken, Some(Finding::ReadDelay)));
     assert_verdict(&format!("{start} · wait 6s · close c · {recreate}"), "read-within 10s", (Kept, None));
 }
 
@@ -400,6 +400,7 @@ fn a_share_group_reads_again_when_a_new_leader_has_forgotten_the_delivery() {
     let scenario = "cluster brokers=3 · topic a replicas=1,2,3 · producer p · config group=g share.auto.offset.reset=earliest \
         · share s topics=a group=g · wait 15s · cut s -> 1 · produce p a · wait 100ms · kill 1 · wait 1m";
     assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice))), 1);
+    assert_says(&run(&format!("{scenario} · promise read-once")), &["A share group first got a-0@0 again", "What led to it"]);
 }
 
 #[test]

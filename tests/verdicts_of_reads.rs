@@ -276,3 +276,40 @@ fn a_reset_that_kafka_refuses_excuses_no_second_read() {
         · cut 1 -> p · send p t value=b · wait 2s · reset g t-0@0 · kill 1 · wait 12s · start 2 · wait 60s";
     assert_verdict(scenario, "read-once", (Broken, Some(Finding::RetryReadAgain)));
 }
+
+#[test]
+fn a_consumer_without_a_group_can_miss_a_tombstone() {
+    // Why: it keeps the deleted value for good, but that was found only for groups.
+    let scenario = "cluster brokers=3 · producer p \
+        · topic t replicas=1,2,3 cleanup.policy=compact delete.retention.ms=1000 segment.ms=1000 min.cleanable.dirty.ratio=0.01 \
+        · consumer c assign=t-0 · wait 5s · produce p t key=a value=v · wait 2s · poll c off · wait 2s · produce p t key=z value=v \
+        · wait 2s · produce p t key=a · rate p t 1/s key=b · wait 2m · rate p off · poll c on · wait 10s";
+    assert_verdict(scenario, "read-within 10m", (Broken, Some(Finding::SkippedWithoutGroup)));
+}
+
+#[test]
+fn no_reader_waits_for_a_marker_or_an_aborted_record() {
+    // Why: a new leader's log end includes the markers, and a consumer's end was judged before the transaction's.
+    let begun = "cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=x";
+    let written = "wait 5s · begin p · produce p t value=v count=3";
+    for end in ["kill", "close"] {
+        let scenario =
+            format!("{begun} · consumer c topics=t group=g · {written} · wait 1s · {end} c · commit p · wait 1s · stop 1 · wait 20s");
+        assert_verdict(&scenario, "read-within 10s", (Kept, None));
+    }
+    let closed = format!(
+        "{begun} · consumer c assign=t-0 isolation.level=read_committed · {written} · commit p · begin p · produce p t value=w \
+         · wait 20s · close c"
+    );
+    assert_verdict(&format!("{closed} · abort p · wait 2s"), "read-within 10s", (Kept, None));
+    assert_verdict(&format!("{closed} · commit p · wait 2s"), "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+}
+
+#[test]
+fn a_replay_after_a_reset_is_not_out_of_order() {
+    // Why: the replayed records were compared with those of the first pass, but only while another group was lagging.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g metadata.max.age.ms=1000 \
+        · consumer d topics=t group=h · wait 5s · close d · produce p t partition=0 key=a value=v count=2 · partitions t 2 · wait 10s \
+        · produce p t partition=1 key=a value=w count=2 · wait 10s · close c · reset g t-0@0 · start c · wait 10s";
+    assert_verdict(scenario, "key-order", (NotTested, Some(Finding::KeyInSeveralPartitions)));
+}

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient
+from confluent_kafka.admin import AdminClient, NewTopic
 
 CLUSTER = "cluster brokers=3\ntopic orders replicas=1,2,3\ntopic other replicas=1,2,3\n"
 CASES = {}
@@ -384,6 +384,65 @@ def the_delayed_write_of_a_replaced_producer_can_come_last():
     old.poll(0.5)
     write(producer("new"), "v1", "v2")
     old.flush()
+
+
+@case("read-once", "kept")
+def a_seek_after_a_rebalance_is_no_lost_commit():
+    write(producer(), "a", "b")
+    reader = consumer(heartbeat_interval_ms=200)
+    read(reader, 2)
+    reader.commit(asynchronous=False)
+    other = consumer("d", topic="other", heartbeat_interval_ms=200)
+    while not (other.assignment() and reader.assignment()):
+        read(other, 1, seconds=0.1)
+        read(reader, 1, seconds=0.1)
+    read(reader, 1, seconds=3)
+    reader.seek(TopicPartition("orders", 0, 0))
+    assert len(read(reader, 2)) == 2
+
+
+def recreate(*topics):
+    admin = AdminClient(settings("admin", {}))
+    for deletion in admin.delete_topics(list(topics)).values():
+        deletion.result()
+    for creation in admin.create_topics([NewTopic(topic, 1, 3) for topic in topics]).values():
+        creation.result()
+
+
+def run_pipeline(name, after_abort):
+    """Copies three records in a transaction each. With `after_abort`, the first transaction aborts, and that function is called."""
+    feed, reader, writer = producer(f"feed-{name}"), consumer(f"c-{name}", group_id=name), producer(name, transactional_id=name)
+    for number in range(3):
+        feed.produce("orders", key=f"k{number}", value=f"v{number}")
+    feed.flush()
+    offset = 0
+    while offset < 3:
+        [record] = read(reader, 1)
+        writer.begin_transaction()
+        writer.produce("other", key=record.key(), value=record.value().upper())
+        writer.flush()
+        if after_abort:
+            writer.abort_transaction()
+            after_abort = after_abort(reader)
+            continue
+        offset = record.offset() + 1
+        writer.send_offsets_to_transaction([TopicPartition("orders", 0, offset)], reader.consumer_group_metadata())
+        writer.commit_transaction()
+    reader.close()
+
+
+@case("effect-once", "BROKEN")
+def the_output_of_an_earlier_test_does_not_replace_an_aborted_one():
+    run_pipeline("first", None)
+    recreate("orders", "other")
+    run_pipeline("second", lambda reader: None)
+
+
+@case("effect-once", "kept")
+def the_output_of_an_earlier_test_is_not_repeated():
+    run_pipeline("first", None)
+    recreate("orders", "other")
+    run_pipeline("second", lambda reader: reader.seek(TopicPartition("orders", 0, 0)))
 
 
 def check(name):

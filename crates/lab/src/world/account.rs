@@ -51,6 +51,8 @@ struct PartitionAccount {
     readers: SortedMap<ReportedClient, ReaderProgress>,
     keyed: VecDeque<KeyedRecord>,
     history: History,
+    /// The waits that have ended without a read. Only the report knows whether their records were committed.
+    abandoned: Vec<WorstCase>,
 }
 
 /// A partition of a deleted topic. Records can have waited in it until the deletion.
@@ -347,6 +349,7 @@ impl ClientAccounting {
                 self.tallies.findings.add(Finding::TransactionFailed, 1, None)
             }
             Fact::Subscribed { group, topics } => self.on_subscribed(at, node, group, topics),
+            Fact::TopicCreated { topic, partitions, .. } => self.inherit_readers(at, topic, *partitions),
             Fact::PartitionsAdded { topic, from, to } => self.on_partitions_added(at, topic, *from..*to),
             // The records of a simulated consumer without a group wait for its restart.
             Fact::Killed if !self.outside.contains(&node) && !self.groups.contains_key(&node) => _ = self.killed.insert(node, at),

@@ -9,6 +9,7 @@ mod summary;
 mod transactions;
 
 use super::history::FactAt;
+use super::report::ReportedClient;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
 use crate::kafka::protocol::{Api, Isolation};
@@ -37,6 +38,7 @@ struct PartitionAudit {
     /// The records of external clients that have no digest.
     unidentified: RecordSet,
     transactions: Transactions,
+    log_start: i64,
     high_watermark: i64,
     /// The records that `read_committed` consumers have read, or `read_committed` share groups have acquired.
     committed_reads: RecordSet,
@@ -177,16 +179,16 @@ impl Audit {
         self.topic(partition).partitions.entry(partition.partition).or_default()
     }
 
+    fn existing(&self, partition: &TopicPartition) -> Option<&PartitionAudit> {
+        self.topics.get(&partition.topic)?.partitions.get(&partition.partition)
+    }
+
     pub(super) fn was_compacted(&self, partition: &TopicPartition) -> bool {
-        self.topics
-            .get(&partition.topic)
-            .and_then(|topic| topic.partitions.get(&partition.partition))
-            .is_some_and(|of| !of.compacted.is_empty())
+        self.existing(partition).is_some_and(|of| !of.compacted.is_empty())
     }
 
     pub(super) fn has_transactions(&self, partition: &TopicPartition) -> bool {
-        let of = self.topics.get(&partition.topic).and_then(|topic| topic.partitions.get(&partition.partition));
-        of.is_some_and(|of| !of.transactions.batches.is_empty())
+        self.existing(partition).is_some_and(|of| !of.transactions.batches.is_empty())
     }
 
     fn group(&mut self, group: &Rc<str>, partition: &TopicPartition) -> &mut GroupProgress {
@@ -197,15 +199,35 @@ impl Audit {
         self.partition(partition).groups.iter_mut().map(|(_, progress)| progress)
     }
 
-    fn partitions_of(&mut self, group: &Rc<str>) -> impl Iterator<Item = &mut GroupProgress> {
+    /// The partitions of existing and of deleted topics.
+    fn all_partitions(&mut self) -> impl Iterator<Item = &mut PartitionAudit> {
         let topics = self.topics.iter_mut().map(|(_, topic)| topic).chain(self.deleted.iter_mut().map(|(.., topic)| topic));
-        topics.flat_map(|topic| topic.partitions.iter_mut()).filter_map(move |(_, of)| of.groups.get_mut(group))
+        topics.flat_map(|topic| topic.partitions.iter_mut()).map(|(_, of)| of)
+    }
+
+    fn partitions_of(&mut self, group: &Rc<str>) -> impl Iterator<Item = &mut GroupProgress> {
+        self.all_partitions().filter_map(move |of| of.groups.get_mut(group))
+    }
+
+    /// The readers that a new partition has inherited from a deleted topic, each with its consumer.
+    pub(super) fn inherited_readers(&self, partition: &TopicPartition) -> Vec<(ReportedClient, Option<NodeId>)> {
+        let Some(of) = self.existing(partition) else { return Vec::new() };
+        let groups = of.groups.iter().map(|(group, progress)| (ReportedClient::Group(group.clone()), progress.members.last().copied()));
+        groups.chain(of.reads_without_group.keys().map(|node| (ReportedClient::Consumer(*node), None))).collect()
+    }
+
+    /// The end of a log that ends at `end`, without the transaction markers that follow its last record.
+    pub(super) fn end_of_records(&self, partition: &TopicPartition, end: i64) -> i64 {
+        let Some(of) = self.existing(partition) else { return end };
+        let is_marker =
+            |offset: &i64| !of.written.within(*offset..offset + 1).is_empty() && of.appended.within(*offset..offset + 1).is_empty();
+        (0..end).rev().take_while(is_marker).last().unwrap_or(end)
     }
 
     /// Finds the consumer that has read for a group without members, if a transaction commits `offset` for that group. The request comes
     /// from the producer, so it does not name the consumer.
     pub(super) fn unknown_reader(&self, group: &Rc<str>, partition: &TopicPartition, offset: i64) -> Option<NodeId> {
-        let of = self.topics.get(&partition.topic)?.partitions.get(&partition.partition)?;
+        let of = self.existing(partition)?;
         let unknown = GroupProgress::default();
         let progress = of.groups.get(group).unwrap_or(&unknown);
         of.reads_without_group.iter().rfind(|(_, reads)| progress.is_explained_by(reads, offset)).map(|(node, _)| *node)
@@ -239,6 +261,12 @@ impl Audit {
         // The next simulated producer with this name may have no transactions.
         if matches!(fact, Fact::Killed | Fact::Stopped) && !self.senders.contains(&node) {
             self.producer_transactions.retain(|(producer, _), _| *producer != node);
+        }
+        if node.0 >= FIRST_CLIENT && matches!(fact, Fact::Killed | Fact::Stopped | Fact::Disconnected) {
+            for of in self.all_partitions() {
+                of.groups.iter_mut().for_each(|(_, progress)| progress.on_client_gone(node));
+                of.reads_without_group.get_mut(&node).into_iter().for_each(|reads| reads.is_gone = true);
+            }
         }
         match fact {
             Fact::RecordSent { record, partition, key, .. } => {
@@ -365,6 +393,13 @@ impl Audit {
                 *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }
+            Fact::RecordsRemoved { partition, to, .. } => {
+                let PartitionAudit { groups, log_start, .. } = self.partition(partition);
+                for (_, progress) in groups.iter_mut().filter(|(_, progress)| progress.start.is_some()) {
+                    progress.initial_log_start.get_or_insert(*log_start);
+                }
+                *log_start = *to;
+            }
             Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
             Fact::LogCompacted { partition, removed } => self.partition(partition).compacted.add_all(&removed.iter().copied().collect()),
             // An application that gets its input again also writes its output again.
@@ -416,17 +451,7 @@ impl Audit {
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
             // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
             Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => {}
-            // A consumer that outlives its topic keeps its positions, and applies them to a new topic with the same name.
-            Fact::TopicCreated { topic, partitions, .. } => {
-                let (.., before) = self.deleted.iter().rfind(|(name, ..)| name == topic)?;
-                for (index, of) in before.partitions.iter().filter(|(index, _)| *index < partitions) {
-                    let running = of.groups.iter().filter(|(_, progress)| !progress.is_empty && !progress.members.is_empty());
-                    let groups = running.map(|(group, progress)| (group.clone(), progress.for_new_topic())).collect();
-                    let others = of.reads_without_group.keys().map(|node| (*node, UngroupedReads::for_new_topic())).collect();
-                    let new = self.topics.entry(topic.clone()).or_default().partitions.entry(*index).or_default();
-                    (new.groups, new.reads_without_group) = (groups, others);
-                }
-            }
+            Fact::TopicCreated { topic, partitions, .. } => self.on_topic_created(topic, *partitions),
             Fact::TopicDeleted { topic } => {
                 self.lost_topics.remove(topic);
                 self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit)));
@@ -438,9 +463,6 @@ impl Audit {
             Fact::Disconnected => {
                 self.last_exits.insert(node, when.fact);
                 self.last_trouble = if self.senders.contains(&node) { when.fact } else { self.last_trouble };
-                for (_, of) in self.topics.iter_mut().flat_map(|(_, topic)| topic.partitions.iter_mut()) {
-                    of.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
-                }
             }
             Fact::ConnectionLost { .. } if self.senders.contains(&node) => self.last_trouble = when.fact,
             Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,
@@ -448,6 +470,24 @@ impl Audit {
             _ => {}
         }
         None
+    }
+
+    /// A consumer that outlives its topic is expected to read a new topic with the same name from its beginning. It keeps its positions
+    /// though, and applies them to the new partitions.
+    fn on_topic_created(&mut self, topic: &Topic, count: i32) {
+        let Some((.., before)) = self.deleted.iter().rfind(|(name, ..)| name == topic) else { return };
+        let subscribers = before.partitions.values().flat_map(|of| &of.groups).filter(|(_, of)| of.is_running() && !of.is_manual);
+        let subscribers: SortedMap<_, _> = subscribers.map(|(group, _)| (group.clone(), GroupProgress::assigned_at(0))).collect();
+        for index in 0..count {
+            let (mut groups, mut others) = (subscribers.clone(), SortedMap::new());
+            if let Some(of) = before.partitions.get(&index) {
+                groups.extend(of.groups.iter().filter(|(_, of)| of.is_running()).map(|(group, of)| (group.clone(), of.for_new_topic())));
+                let running = of.reads_without_group.iter().filter(|(_, reads)| !reads.is_gone);
+                others.extend(running.map(|(node, _)| (*node, UngroupedReads::for_new_topic())));
+            }
+            let new = self.topics.entry(topic.clone()).or_default().partitions.entry(index).or_default();
+            (new.groups, new.reads_without_group) = (groups, others);
+        }
     }
 
     /// Credits a read to the deleted topic from which the records were fetched.
@@ -522,6 +562,7 @@ impl Audit {
     fn on_written(&mut self, when: FactAt, fact: &Fact) {
         match fact {
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {
+                let incarnation = self.deleted.iter().filter(|(name, ..)| *name == partition.topic).count();
                 let (of, offsets) =
                     (self.partition(partition), OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
                 of.appended.add(offsets);
@@ -536,6 +577,7 @@ impl Audit {
                         sender,
                         is_external: client.is_some(),
                         topic: partition.topic.clone(),
+                        incarnation,
                         offsets,
                         digests: digests.clone(),
                         appended: when,

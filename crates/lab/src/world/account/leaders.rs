@@ -35,6 +35,7 @@ pub(super) struct Leaders {
     partitions: SortedMap<TopicPartition, PartitionLeader>,
     reachability: Reachability,
     known_clients: BTreeSet<NodeId>,
+    deleted_count: u64,
     /// The longest outage that has ended.
     longest: Findings,
 }
@@ -167,7 +168,10 @@ impl Leaders {
             Fact::PartitionsAdded { topic, from, to } => return self.add_partitions(now, topic, *from..*to),
             Fact::TopicDeleted { topic } => {
                 let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);
-                deleted.for_each(|(partition, leader)| leader.add_outage(partition, now.at, &mut self.longest));
+                for (partition, leader) in deleted {
+                    leader.add_outage(partition, now.at, &mut self.longest);
+                    self.deleted_count += 1;
+                }
                 return self.partitions.retain(|partition, _| partition.topic != *topic);
             }
             // Clients cannot find the leaders of these topics any more. A new topic with the same name starts at epoch 0.
@@ -251,6 +255,6 @@ impl Leaders {
         }
         self.partitions.iter().for_each(|(partition, leader)| leader.add_outage(partition, now, findings));
         self.outages(now).for_each(|outage| findings.add(Finding::StillOffline, 1, Some(outage)));
-        self.partitions.len() as u64
+        self.partitions.len() as u64 + self.deleted_count
     }
 }

@@ -310,13 +310,17 @@ impl ClientAccounting {
     /// Handles an operator's reset that has taken effect.
     fn reset_group(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
         self.audit.on_reset(at, group, partition, offset);
+        let order = self.order.get_mut(&ReportedClient::Group(group.clone()));
+        order.into_iter().for_each(|latest| latest.retain(|(_, topic, _), _| *topic != partition.topic));
         let Some(reader) = self.group_reader(group, partition).filter(|reader| offset < reader.read_to) else { return };
         reader.before_reset.get_or_insert((reader.read_to, reader.since));
         (reader.committed, reader.read_to, reader.since) = (offset, offset, at);
         reader.records = reader.records.within(0..offset);
         // The records that it has never read have waited until now.
         if let Some((since, next)) = reader.waits_since.zip(reader.next) {
-            self.tallies.add_unread(&ReportedClient::Group(group.clone()), true, next, ClientWait::new(Some(partition), since, at));
+            let (client, of) = (ReportedClient::Group(group.clone()), self.partitions.entry(partition.clone()).or_default());
+            self.tallies.add_stall(&client, true, ClientWait::new(Some(partition), since, at));
+            of.abandoned.push(WorstCase::of_wait(partition, next, &client, since..at, None));
         }
     }
 
@@ -347,6 +351,22 @@ impl ClientAccounting {
         }
     }
 
+    /// Lets the records of a new topic wait for the running readers of a deleted topic with the same name.
+    pub(super) fn inherit_readers(&mut self, at: Micros, topic: &Topic, count: i32) {
+        for partition in (0..count).map(|index| TopicPartition::new(topic, index)) {
+            for (client, owner) in self.audit.inherited_readers(&partition) {
+                let is_waiting = match &client {
+                    ReportedClient::Group(group) => !self.subscriptions.has_ended(group, &partition),
+                    _ => is_independent(&self.groups, &client) && !self.is_unassigned_external(&client),
+                };
+                if is_waiting {
+                    let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
+                    readers.entry(client).or_insert_with(|| ReaderProgress { next: Some(0), owner, ..ReaderProgress::new(at) });
+                }
+            }
+        }
+    }
+
     pub(super) fn on_appended(&mut self, partition: &TopicPartition, base_offset: i64, records: &[RecordId]) {
         let Some(of) = self.partitions.get_mut(partition).filter(|of| !of.readers.is_empty()) else { return };
         for (offset, record) in (base_offset..).zip(records) {
@@ -366,7 +386,7 @@ impl ClientAccounting {
         if leader_epoch < of.leader_epoch {
             return;
         }
-        (of.end, of.leader_epoch) = (end, leader_epoch);
+        (of.end, of.leader_epoch) = (self.audit.end_of_records(partition, end), leader_epoch);
         for (_, reader) in of.readers.iter_mut() {
             (reader.read_to, reader.next) = (reader.read_to.min(end), reader.next.min(Some(end)));
         }
@@ -458,7 +478,9 @@ impl ClientAccounting {
             if is_shared {
                 let count = read.len() - new.len();
                 self.tallies.clients.entry(client.clone()).or_default().read_twice += count;
-                self.tallies.findings.add(Finding::ReadTwice, count, None);
+                let first = read.without(&new).lowest().map(|first| first.offset);
+                let case = first.map(|offset| WorstCase::of_record(partition, offset, Some(FactAt { at, fact }), at));
+                self.tallies.findings.add(Finding::ReadTwice, count, case);
             }
             let returned = read.intersection(&reader.records).within(read_to..i64::MAX);
             let mut repeated = reader.add_read(ranges.iter().copied());
@@ -641,7 +663,8 @@ impl ClientAccounting {
             }
             let Some(ReaderProgress { waits_since: Some(since), next, was_caught_up, .. }) = of.readers.remove(&client) else { continue };
             if !(may_have_finished && was_caught_up) {
-                self.tallies.add_unread(&client, is_independent, next.unwrap_or(0), ClientWait::new(Some(partition), since, at));
+                self.tallies.add_stall(&client, is_independent, ClientWait::new(Some(partition), since, at));
+                of.abandoned.extend(is_independent.then(|| WorstCase::of_wait(partition, next.unwrap_or(0), &client, since..at, None)));
             } else if (!self.faults.is_empty() || self.audit.has_transactions(partition)) && at - since > SECOND {
                 // Its fetches may have hung or failed, or an open transaction may have held it up.
                 let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, next.unwrap_or(0), None, at) };
@@ -681,7 +704,7 @@ impl Tallies {
 
     /// Adds an interval in which a reader read nothing although the log had more. That may have been aborted records only. A group member's
     /// wait counts only for the member, because the group has its own.
-    fn add_stall(&mut self, client: &ReportedClient, is_independent: bool, wait: ClientWait) {
+    pub(super) fn add_stall(&mut self, client: &ReportedClient, is_independent: bool, wait: ClientWait) {
         wait.keep_if_longest(&mut self.clients.entry(client.clone()).or_default().unread);
         if let Some(partition) = wait.partition.clone().filter(|_| is_independent) {
             wait.keep_if_longest(&mut self.partition(&partition).unread);

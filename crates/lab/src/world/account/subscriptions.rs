@@ -1,7 +1,7 @@
 //! Follows which topics the groups of simulated consumers want to read, and since when. A coordinator knows that only of its current members.
 
 use super::report::{ClientWait, ReportedClient};
-use super::{ClientAccounting, PartitionAccount, ReaderProgress};
+use super::{ClientAccounting, PartitionAccount, ReaderProgress, WorstCase};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
 use std::rc::Rc;
@@ -52,7 +52,8 @@ impl ClientAccounting {
             let Some(reader) = of.readers.get_mut(&client) else { continue };
             reader.unsubscribed_at_offset = Some(of.end);
             if let Some(since) = reader.waits_since.take() {
-                self.tallies.add_unread(&client, true, reader.next.unwrap_or(0), ClientWait::new(Some(partition), since, at));
+                self.tallies.add_stall(&client, true, ClientWait::new(Some(partition), since, at));
+                of.abandoned.push(WorstCase::of_wait(partition, reader.next.unwrap_or(0), &client, since..at, None));
             }
         }
     }

@@ -161,6 +161,12 @@ impl ClientAccounting {
         let ended_at = self.application_end(world);
         let existing = self.partitions.iter().map(|(partition, of)| (partition, of, now));
         for (partition, of, now) in existing.chain(self.deleted.iter().map(|of| (&of.partition, &of.account, of.at))) {
+            for wait in &of.abandoned {
+                let Some(offset) = of.history.first_outside(wait.offset, &world.ledger.uncommitted(partition)) else { continue };
+                let stored = of.history.stored_by(offset).filter(|_| offset != wait.offset);
+                let from = stored.map_or(wait.from, |stored| stored.at.clamp(wait.from, wait.to));
+                tallies.findings.add_wait(Finding::ReadDelay, WorstCase { offset, from, ..wait.clone() });
+            }
             for (client, reader) in &of.readers {
                 let has_stopped = |node| !self.is_member(node) && world.outside_client(node).is_some_and(|of| of.has_finished(partition));
                 // A simulated consumer is expected to come back.

@@ -39,6 +39,8 @@ pub(super) struct UngroupedReads {
     pub(super) passed: RecordSet,
     /// Whether the consumer has read a deleted topic with the same name. It is then expected to read the new one from its beginning.
     has_read_former_topic: bool,
+    /// Whether the consumer has ended or disconnected since it last read or moved.
+    pub(super) is_gone: bool,
 }
 
 impl UngroupedReads {
@@ -52,11 +54,13 @@ impl UngroupedReads {
         }
         ranges.iter().for_each(|range| self.records.add(*range));
         self.fetches.push((ranges.clone(), when));
+        self.is_gone = false;
         self.position = ranges.last().map(|last| last.to).or(self.position);
     }
 
     pub(super) fn on_position(&mut self, offset: i64, when: FactAt, appended: &RecordSet) {
         self.first_position.get_or_insert((offset, when));
+        self.is_gone = false;
         let from = self.position.replace(offset).unwrap_or(if self.has_read_former_topic { 0 } else { offset });
         self.passed.add_all(&appended.within(from..offset));
     }
@@ -90,6 +94,8 @@ pub(super) struct GroupProgress {
     pub(super) has_shared_member: bool,
     /// The group's first position. Earlier records are not expected to be read.
     pub(super) start: Option<i64>,
+    /// The log start offset when the group got its first position, if that offset has advanced since.
+    pub(super) initial_log_start: Option<i64>,
     /// The records before the first position that a truncation has removed. `start` has moved back to the truncation.
     pub(super) before_start: RecordSet,
     /// The offset at which the group continues.
@@ -108,7 +114,7 @@ pub(super) struct GroupProgress {
     pub(super) transactional_commits: Vec<TransactionalCommit>,
     /// The commits outside of transactions that have moved the offset forward. Their producer id is -1.
     pub(super) plain_commits: Vec<TransactionalCommit>,
-    /// Whether the owner has disconnected since its latest read.
+    /// Whether the owner has ended or disconnected since its latest read.
     is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
@@ -139,9 +145,14 @@ impl GroupProgress {
         self.resets.iter().any(|(at, to)| *at > since && *to <= offset)
     }
 
+    /// Whether the group has a consumer for the partition. A coordinator learns nothing of the end of one with `assign`.
+    pub(super) fn is_running(&self) -> bool {
+        !self.members.is_empty() && if self.is_manual { !self.is_owner_gone } else { !self.is_empty }
+    }
+
     /// The progress of the same members in a new topic with the same name.
     pub(super) fn for_new_topic(&self) -> GroupProgress {
-        GroupProgress { members: self.members.clone(), ..GroupProgress::assigned_at(0) }
+        GroupProgress { members: self.members.clone(), is_manual: self.is_manual, ..GroupProgress::assigned_at(0) }
     }
 
     /// Makes a consumer that assigns its partitions itself the owner. `reads` is what it has read before its group was known.
@@ -163,7 +174,7 @@ impl GroupProgress {
         (!self.was_assigned || self.is_empty || self.is_manual) && !reads.records.within(unexplained).is_empty()
     }
 
-    pub(super) fn on_disconnected(&mut self, node: NodeId) {
+    pub(super) fn on_client_gone(&mut self, node: NodeId) {
         self.is_owner_gone |= self.members.last() == Some(&node);
     }
 

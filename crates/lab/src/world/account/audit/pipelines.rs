@@ -99,19 +99,16 @@ impl<'a> Copies<'a> {
 
     /// Whether a committed output takes the place of an aborted one. An earlier record in another topic may be its input.
     fn replaces(&self, digest: u64, aborted: &TransactionalBatch) -> bool {
-        self.0
-            .get(&digest)
-            .into_iter()
-            .flatten()
-            .rev()
-            .any(|copy| copy.topic == aborted.topic || copy.appended.fact > aborted.appended.fact)
+        self.0.get(&digest).into_iter().flatten().rev().any(|copy| {
+            (&copy.topic, copy.incarnation) == (&aborted.topic, aborted.incarnation) || copy.appended.fact > aborted.appended.fact
+        })
     }
 
     /// Each output that repeats one in the same topic, as its digest, the previous batch and its own.
     fn repeats(&self) -> impl Iterator<Item = (u64, &'a TransactionalBatch, &'a TransactionalBatch)> {
         self.0.iter().filter(|(_, copies)| copies.len() > 1).flat_map(|(digest, copies)| {
             let mut latest = BTreeMap::new();
-            copies.iter().filter_map(move |copy| Some((*digest, latest.insert(&copy.topic, *copy)?, *copy)))
+            copies.iter().filter_map(move |copy| Some((*digest, latest.insert((&copy.topic, copy.incarnation), *copy)?, *copy)))
         })
     }
 }

@@ -444,6 +444,7 @@ impl<'a> Fates<'a> {
                 _ => continue,
             };
             let mut missed = self.not_compacted(world, passed.intersection(&self.stored).without(&self.open).without(read));
+            missed.add_all(&self.compaction.unread_updates(read).within(0..position.unwrap_or(0)));
             let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).chain(*position).min();
             missed.add_all(&self.losses.acknowledged.within(first.unwrap_or(0)..i64::MAX).without(read));
             let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
@@ -476,7 +477,9 @@ impl<'a> Fates<'a> {
             let first = records.lowest()?.offset;
             Some(WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, first, shown(first), now) })
         };
-        let from_start = |records: &RecordSet| records.within(progress.start.unwrap_or(0)..i64::MAX).without(&progress.before_start);
+        // A first position can lie among records that had been deleted by then.
+        let start = progress.start.unwrap_or(0).max(progress.initial_log_start.unwrap_or(self.audit.log_start));
+        let from_start = |records: &RecordSet| records.within(start..i64::MAX).without(&progress.before_start);
         let expected = from_start(&self.stored).without(&self.open);
         if progress.has_shared_member {
             return summary.tallies.findings.add(Finding::SharedClientId, expected.len(), case(&expected, &|_| None));

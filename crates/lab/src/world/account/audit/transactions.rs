@@ -13,6 +13,8 @@ pub(super) struct TransactionalBatch {
     pub(super) sender: Option<NodeId>,
     pub(super) is_external: bool,
     pub(super) topic: Topic,
+    /// How many topics with this name had been deleted before.
+    pub(super) incarnation: usize,
     pub(super) offsets: OffsetRange,
     pub(super) digests: Digests,
     pub(super) appended: FactAt,

@@ -118,8 +118,8 @@ pub struct OutsideRead {
     pub failure: Option<OutsideFailure>,
     /// The time at which the latest fetch succeeded. `None` while the fetch is pending, and if it failed.
     pub answered_at: Option<Micros>,
-    /// The highest offset that the client has asked for or received since it looked up its committed offset. A fetch beyond it is a new
-    /// position.
+    /// A fetch beyond this offset is a new position. It is the highest one that the client has asked for or received since it got its
+    /// assignment or looked up its committed offset.
     furthest: i64,
     /// Whether the latest fetch succeeded and reached the end of the partition.
     is_caught_up: bool,
@@ -430,9 +430,9 @@ impl OutsideNode {
                 GroupRequest::ConsumerGroupHeartbeat(heartbeat),
                 GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, assignment: Some(partitions), .. },
             ) => return self.on_assignment(&heartbeat.member_id, *epoch, partitions.clone()),
-            // A consumer with `assign` may now begin anew from these offsets. That is no seek, even if it had read beyond them.
+            // The consumer may now begin anew from these offsets. That is no seek, even if it had read beyond them.
             (GroupRequest::OffsetFetch { group, .. }, GroupResponse::OffsetFetch { error: ErrorCode::None, offsets })
-                if self.group.as_ref() == Some(group) && self.members.is_empty() =>
+                if self.group.as_ref() == Some(group) =>
             {
                 for (partition, committed) in offsets {
                     if let (Some(read), Ok(committed)) = (self.reads.get_mut(partition), committed) {
@@ -458,7 +458,8 @@ impl OutsideNode {
         self.reads.retain(|partition, read| !(read.has_left || (is_first && partitions.contains(partition))));
         self.members.insert(member_id.clone(), partitions.clone());
         self.drop_unassigned_reads();
-        partitions.iter().for_each(|partition| _ = self.read_mut(partition));
+        // Also in a partition that the member keeps, the next fetch shows where it resumes.
+        partitions.iter().for_each(|partition| self.read_mut(partition).into_iter().for_each(|read| read.furthest = -1));
         Some(Fact::PartitionsAssigned { group, generation, partitions })
     }
 

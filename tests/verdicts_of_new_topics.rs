@@ -1,0 +1,65 @@
+//! Tests the verdicts on runs that delete a topic or its records, and create the topic again, as test suites do.
+
+use crate::verdicts::assert_verdict;
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, Kept};
+
+const CLUSTER: &str = "cluster brokers=3 · topic t replicas=1,2,3 · producer p";
+
+#[test]
+fn the_records_of_a_new_topic_wait_for_the_readers_of_the_deleted_one() {
+    // Why: their wait began only with the first read.
+    for reader in ["topics=t group=g", "assign=t-0 group=g", "assign=t-0"] {
+        let scenario = |pause| {
+            format!(
+                "{CLUSTER} · consumer c {reader} auto.offset.reset=earliest · wait 5s · produce p t value=v count=3 · wait 6s · poll c off \
+                 · delete t · topic t replicas=1,2,3 · produce p t value=w count=2 · wait {pause} · poll c on · wait 30s"
+            )
+        };
+        assert_verdict(&scenario("100s"), "read-within 50s", (Broken, Some(Finding::ReadDelay)));
+        assert_verdict(&scenario("1s"), "read-within 50s", (Kept, None));
+    }
+}
+
+#[test]
+fn a_running_group_has_to_read_the_additional_partitions_of_a_new_topic() {
+    // Why: only the partitions that the deleted topic had had were expected from their beginning.
+    let scenario = format!(
+        "{CLUSTER} · consumer c topics=t group=g metadata.max.age.ms=5000 · wait 8s · produce p t value=v count=3 · wait 6s · delete t \
+         · topic t partitions=2 replication=3 · producer q · produce q t partition=1 value=w count=2 · wait 30s \
+         · produce q t partition=1 value=x · wait 30s"
+    );
+    assert_eq!(assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped))), 2);
+}
+
+#[test]
+fn a_consumer_with_assign_that_has_ended_begins_anew_in_a_new_topic() {
+    // Why: no coordinator reports its end, so it counted as running.
+    for (before, after) in [("close c", "wait 1s"), ("wait 1s", "close c")] {
+        let scenario = format!(
+            "{CLUSTER} · consumer c assign=t-0 group=g allow.auto.create.topics=false · wait 5s · produce p t value=v count=3 \
+             · wait 6s · {before} · delete t · {after} \
+             · wait 5s · topic t replicas=1,2,3 · produce p t value=w count=2 · wait 5s · start c · wait 10s · produce p t value=x · wait 5s"
+        );
+        assert_verdict(&scenario, "read-all", (Kept, None));
+    }
+}
+
+#[test]
+fn records_that_were_deleted_before_a_group_began_are_not_skipped() {
+    // Why: the group's first position was 0, although the log began at 3.
+    let scenario = |first, second| {
+        format!(
+            "{CLUSTER} · produce p t value=v count=5 · {first} · wait 10s · {second} \
+             · consumer c topics=t group=g auto.offset.reset=earliest · wait 10s"
+        )
+    };
+    assert_verdict(&scenario("delete-records t-0 3", "reset g t-0@0"), "read-all", (Kept, None));
+    assert_verdict(&scenario("reset g t-0@0", "delete-records t-0 3"), "read-all", (Broken, Some(Finding::Skipped)));
+}
+
+#[test]
+fn the_partitions_of_a_deleted_topic_have_been_online() {
+    // Why: a test that cleaned up at its end failed, because nothing seemed to be tested.
+    assert_verdict(&format!("{CLUSTER} · produce p t · stop 1 · wait 20s · delete t · wait 2s"), "online-within 30s", (Kept, None));
+}
