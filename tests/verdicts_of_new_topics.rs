@@ -2,7 +2,7 @@
 
 use crate::verdicts::assert_verdict;
 use kafka_playground::world::account::Finding;
-use kafka_playground::world::promise::Outcome::{Broken, Kept};
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
 const CLUSTER: &str = "cluster brokers=3 · topic t replicas=1,2,3 · producer p";
 
@@ -62,4 +62,39 @@ fn records_that_were_deleted_before_a_group_began_are_not_skipped() {
 fn the_partitions_of_a_deleted_topic_have_been_online() {
     // Why: a test that cleaned up at its end failed, because nothing seemed to be tested.
     assert_verdict(&format!("{CLUSTER} · produce p t · stop 1 · wait 20s · delete t · wait 2s"), "online-within 30s", (Kept, None));
+}
+
+#[test]
+fn a_killed_consumer_with_assign_is_expected_to_read_a_new_topic() {
+    // Why: unlike one that was closed, it is meant to come back.
+    for group in ["", "group=g"] {
+        let scenario = format!(
+            "{CLUSTER} · consumer c assign=t-0 {group} auto.offset.reset=earliest · wait 5s · produce p t value=v count=3 · wait 6s · kill c \
+             · delete t · topic t replicas=1,2,3 · produce p t value=w count=2 · wait 60s · start c · wait 10s"
+        );
+        assert_verdict(&scenario, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    }
+}
+
+#[test]
+fn no_record_of_a_new_topic_waits_for_a_group_that_reads_only_others() {
+    // Why: the group still has a member, but the only one that wanted this topic has left.
+    let scenario = format!(
+        "{CLUSTER} · topic u · consumer c topics=t group=g · consumer d topics=u group=g · wait 8s · produce p t value=v · wait 6s \
+         · close c · wait 10s · delete t · topic t replicas=1,2,3 · produce p t value=w · wait 60s"
+    );
+    assert_verdict(&scenario, "read-within 10s", (Kept, None));
+}
+
+#[test]
+fn a_wait_in_a_deleted_topic_is_judged_by_the_transactions_of_that_topic() {
+    // Why: an abort at the same offsets of the new topic excused it, and an abort in the deleted one did not.
+    let start =
+        format!("{CLUSTER} · producer x transactional.id=x · consumer c assign=t-0 isolation.level=read_committed · wait 5s · produce p t");
+    let late = "wait 1s · poll c off · wait 2s · produce p t · wait 1s · produce p t · wait 60s · close c · delete t · wait 2s \
+        · topic t replicas=1,2,3 · begin x · produce x t count=5 · abort x · wait 2s";
+    assert_verdict(&format!("{start} · {late}"), "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    let open = format!("{start} · wait 1s · begin x · produce x t · wait 20s · close c");
+    assert_verdict(&format!("{open} · abort x · wait 2s · delete t · wait 1s"), "read-within 10s", (Kept, None));
+    assert_verdict(&format!("{open} · delete t · wait 1s"), "read-within 10s", (NotTested, Some(Finding::PendingReads)));
 }

@@ -301,6 +301,7 @@ fn no_reader_waits_for_a_marker_or_an_aborted_record() {
         "{begun} · consumer c assign=t-0 isolation.level=read_committed · {written} · commit p · begin p · produce p t value=w \
          · wait 20s · close c"
     );
+    assert_verdict(&format!("{closed} · wait 2s"), "read-within 10s", (NotTested, Some(Finding::PendingReads)));
     assert_verdict(&format!("{closed} · abort p · wait 2s"), "read-within 10s", (Kept, None));
     assert_verdict(&format!("{closed} · commit p · wait 2s"), "read-within 10s", (Broken, Some(Finding::ReadDelay)));
 }
@@ -312,4 +313,24 @@ fn a_replay_after_a_reset_is_not_out_of_order() {
         · consumer d topics=t group=h · wait 5s · close d · produce p t partition=0 key=a value=v count=2 · partitions t 2 · wait 10s \
         · produce p t partition=1 key=a value=w count=2 · wait 10s · close c · reset g t-0@0 · start c · wait 10s";
     assert_verdict(scenario, "key-order", (NotTested, Some(Finding::KeyInSeveralPartitions)));
+}
+
+#[test]
+fn an_abort_that_a_group_has_jumped_over_tests_nothing() {
+    // Why: everything between the group's first position and its latest read counted as fetched.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=x \
+        · consumer c topics=t group=g isolation.level=read_committed auto.offset.reset=earliest · wait 10s · begin p · produce p t · commit p \
+        · wait 2s · close c · wait 2s · begin p · produce p t · abort p · wait 2s · reset g t-0@4 · start c · wait 10s \
+        · begin p · produce p t · commit p · wait 3s";
+    assert_verdict(scenario, "no-aborted-read", (NotTested, None));
+    assert_verdict(&scenario.replace("· reset g t-0@4 ", ""), "no-aborted-read", (Kept, None));
+}
+
+#[test]
+fn a_reset_of_one_partition_does_not_hide_the_disorder_of_another() {
+    // Why: the record in partition 0 is read for the first time, and after a later one with its key.
+    let scenario = "cluster brokers=3 · topic t partitions=2 replication=3 · producer p · consumer c topics=t group=g auto.offset.reset=earliest \
+        · wait 6s · close c · produce p t partition=0 key=a value=1 · produce p t partition=1 key=a value=2 \
+        · consumer e assign=t-1 group=g auto.offset.reset=earliest · wait 6s · close e · reset g t-1@1 · start c · wait 10s";
+    assert_verdict(scenario, "key-order", (Broken, Some(Finding::OutOfOrder)));
 }

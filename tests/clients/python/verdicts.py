@@ -445,6 +445,41 @@ def the_output_of_an_earlier_test_is_not_repeated():
     run_pipeline("second", lambda reader: reader.seek(TopicPartition("orders", 0, 0)))
 
 
+@case("effect-once", "BROKEN")
+def the_output_of_a_later_test_does_not_replace_an_aborted_one():
+    run_pipeline("first", lambda reader: None)
+    recreate("orders", "other")
+    run_pipeline("second", None)
+
+
+@case("read-all", "BROKEN")
+def records_can_be_deleted_before_the_first_commit_of_a_consumer_with_assign():
+    writer = producer()
+    write(writer, "a")
+    reader = read_with_assign(1)
+    reader.pause(reader.assignment())
+    time.sleep(2)
+    write(writer, "missed", "b")
+    command("delete-records orders-0 2")
+    reader.resume(reader.assignment())
+    assert [record.value() for record in read(reader, 1)] == [b"b"]
+    reader.commit(asynchronous=False)
+
+
+@case("read-within 2s", "NOT TESTED")
+def no_record_of_a_new_topic_is_late_for_a_group_that_has_unsubscribed():
+    writer, reader = producer(), consumer()
+    write(writer, "a")
+    read(reader, 1)
+    reader.subscribe(["other"])
+    write(writer, "b", topic="other")
+    read(reader, 1)
+    recreate("orders")
+    write(producer("q"), "c")
+    read(reader, 1, seconds=4)
+    reader.close()
+
+
 def check(name):
     _, promise, outcome = CASES[name]
     with tempfile.TemporaryDirectory() as folder:

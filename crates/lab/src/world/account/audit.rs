@@ -24,7 +24,7 @@ use records::{Attempt, Identity, Origin, Records, StoredCopy};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::rc::Rc;
-use transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch, Transactions};
+use transactions::{Decision, Marker, ProducerTransaction, TransactionOutcome, TransactionalBatch, Transactions};
 
 #[derive(Clone, Debug, Default)]
 struct PartitionAudit {
@@ -38,12 +38,13 @@ struct PartitionAudit {
     /// The records of external clients that have no digest.
     unidentified: RecordSet,
     transactions: Transactions,
-    log_start: i64,
+    /// Each advance of the log start offset, as the number of its fact and the new offset.
+    log_starts: Vec<(u64, i64)>,
     high_watermark: i64,
     /// The records that `read_committed` consumers have read, or `read_committed` share groups have acquired.
     committed_reads: RecordSet,
-    /// For each first position of such a reader, the highest offset that one has reached from there.
-    committed_progress: SortedMap<i64, i64>,
+    /// The offsets that the fetches of these readers have covered. Their epoch is always 0.
+    committed_offsets: RecordSet,
     /// The offsets and the fact of each such read, in partitions that have transactions.
     committed_read_facts: Vec<(Range<i64>, FactAt)>,
     /// The records that a leader has removed by compaction.
@@ -62,6 +63,8 @@ struct PartitionAudit {
     groups: SortedMap<Rc<str>, GroupProgress>,
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
     reads_without_group: SortedMap<NodeId, UngroupedReads>,
+    /// The clients that have closed or disconnected, and have had no position in the partition since.
+    departed: BTreeSet<NodeId>,
 }
 
 impl PartitionAudit {
@@ -73,6 +76,7 @@ impl PartitionAudit {
     }
 
     fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
+        self.departed.remove(&node);
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_position(node, offset, when));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
             self.reads_without_group.entry(node).or_default().on_position(offset, when, &self.appended);
@@ -81,27 +85,31 @@ impl PartitionAudit {
 
     fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
         let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
+        if *isolation == Isolation::LastStable {
+            self.on_committed_read(ranges, self.fetch_offset(node, *first_offset)..last_offset + 1, when);
+        }
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
         ranges.iter().for_each(|range| self.read.add(*range));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
             self.reads_without_group.entry(node).or_default().add(ranges, when, &self.appended);
         }
-        if *isolation == Isolation::LastStable {
-            self.on_committed_read(ranges, self.first_position(node).unwrap_or(*first_offset)..last_offset + 1, when);
-        }
     }
 
-    /// The first position of a consumer's group, or else that of the consumer.
-    fn first_position(&self, node: NodeId) -> Option<i64> {
-        let of_group = self.groups.values().find(|progress| progress.members.contains(&node)).and_then(|progress| progress.start);
-        of_group.or_else(|| Some(self.reads_without_group.get(&node)?.first_position?.0))
+    /// Where a fetch began that has given a consumer the record at `first`. Aborted records can lie in between.
+    fn fetch_offset(&self, node: NodeId, first: i64) -> i64 {
+        let group = self.groups.values().find(|progress| progress.members.contains(&node) && progress.start.is_some());
+        let position = group.map(|progress| progress.position).or_else(|| self.reads_without_group.get(&node)?.position);
+        position.map_or(first, |position| position.min(first))
+    }
+
+    fn running_groups(&self) -> impl Iterator<Item = (&Rc<str>, &GroupProgress)> {
+        self.groups.iter().filter(|(_, progress)| progress.is_running(&self.departed))
     }
 
     /// Handles records that a broker has given to a `read_committed` reader. The reader has now passed `offsets`.
     fn on_committed_read(&mut self, ranges: &[OffsetRange], offsets: Range<i64>, when: FactAt) {
         ranges.iter().for_each(|range| self.committed_reads.add(*range));
-        let reached = self.committed_progress.entry(offsets.start).or_default();
-        *reached = offsets.end.max(*reached);
+        self.committed_offsets.add(OffsetRange { epoch: 0, from: offsets.start, to: offsets.end });
         if let Some(first) = ranges.first().filter(|_| !self.transactions.batches.is_empty()) {
             self.committed_read_facts.push((first.from..offsets.end, when));
         }
@@ -216,6 +224,17 @@ impl Audit {
         groups.chain(of.reads_without_group.keys().map(|node| (ReportedClient::Consumer(*node), None))).collect()
     }
 
+    /// The records of aborted transactions and those of open ones, in an existing partition or in the one that was deleted at this time.
+    pub(super) fn aborted_and_open(&self, partition: &TopicPartition, deleted_at: Option<Micros>) -> [RecordSet; 2] {
+        let deleted = self.deleted.iter().find(|(name, at, _)| *name == partition.topic && Some(*at) == deleted_at);
+        let of = deleted.map_or_else(|| self.existing(partition), |(.., topic)| topic.partitions.get(&partition.partition));
+        let gone = RecordSet::default();
+        [TransactionOutcome::Aborted, TransactionOutcome::Open].map(|wanted| {
+            let outcomes = of.into_iter().flat_map(|of| of.transactions.outcomes(&gone));
+            outcomes.filter(|(_, outcome)| *outcome == wanted).map(|(batch, _)| batch.offsets).collect()
+        })
+    }
+
     /// The end of a log that ends at `end`, without the transaction markers that follow its last record.
     pub(super) fn end_of_records(&self, partition: &TopicPartition, end: i64) -> i64 {
         let Some(of) = self.existing(partition) else { return end };
@@ -261,12 +280,6 @@ impl Audit {
         // The next simulated producer with this name may have no transactions.
         if matches!(fact, Fact::Killed | Fact::Stopped) && !self.senders.contains(&node) {
             self.producer_transactions.retain(|(producer, _), _| *producer != node);
-        }
-        if node.0 >= FIRST_CLIENT && matches!(fact, Fact::Killed | Fact::Stopped | Fact::Disconnected) {
-            for of in self.all_partitions() {
-                of.groups.iter_mut().for_each(|(_, progress)| progress.on_client_gone(node));
-                of.reads_without_group.get_mut(&node).into_iter().for_each(|reads| reads.is_gone = true);
-            }
         }
         match fact {
             Fact::RecordSent { record, partition, key, .. } => {
@@ -393,13 +406,7 @@ impl Audit {
                 *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }
-            Fact::RecordsRemoved { partition, to, .. } => {
-                let PartitionAudit { groups, log_start, .. } = self.partition(partition);
-                for (_, progress) in groups.iter_mut().filter(|(_, progress)| progress.start.is_some()) {
-                    progress.initial_log_start.get_or_insert(*log_start);
-                }
-                *log_start = *to;
-            }
+            Fact::RecordsRemoved { partition, to, .. } => self.partition(partition).log_starts.push((when.fact, *to)),
             Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
             Fact::LogCompacted { partition, removed } => self.partition(partition).compacted.add_all(&removed.iter().copied().collect()),
             // An application that gets its input again also writes its output again.
@@ -412,8 +419,7 @@ impl Audit {
             Fact::OffsetsSkipped { partition, from, to, isolation } => {
                 self.groups(partition).for_each(|progress| progress.on_passed(node, *from..*to, when));
                 if *isolation == Isolation::LastStable {
-                    let of = self.partition(partition);
-                    of.on_committed_read(&[], of.first_position(node).unwrap_or(*from)..*to, when);
+                    self.partition(partition).on_committed_read(&[], *from..*to, when);
                 }
             }
             Fact::PositionReset { partition, offset } => self.partition(partition).on_position(node, *offset, when),
@@ -434,10 +440,11 @@ impl Audit {
                 if ranges.iter().any(|range| self.group(group, partition).read.overlaps(*range)) {
                     self.last_trouble = when.fact;
                 }
-                self.group(group, partition).on_share_delivery(ranges, when);
+                let progress = self.group(group, partition);
+                let from = if progress.start.is_some() { progress.position.min(*end) } else { *end };
+                progress.on_share_delivery(ranges, when);
                 if *isolation == Isolation::LastStable {
-                    let start = self.group(group, partition).start.unwrap_or(*end);
-                    self.partition(partition).on_committed_read(ranges, start..*end, when);
+                    self.partition(partition).on_committed_read(ranges, from..*end, when);
                 }
             }
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
@@ -450,7 +457,9 @@ impl Audit {
             }
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
             // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
-            Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => {}
+            Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => {
+                self.topics.get_mut(topic)?.partitions.iter_mut().for_each(|(_, of)| of.log_starts.clear());
+            }
             Fact::TopicCreated { topic, partitions, .. } => self.on_topic_created(topic, *partitions),
             Fact::TopicDeleted { topic } => {
                 self.lost_topics.remove(topic);
@@ -463,9 +472,15 @@ impl Audit {
             Fact::Disconnected => {
                 self.last_exits.insert(node, when.fact);
                 self.last_trouble = if self.senders.contains(&node) { when.fact } else { self.last_trouble };
+                for of in self.all_partitions() {
+                    of.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
+                    of.departed.insert(node);
+                }
             }
             Fact::ConnectionLost { .. } if self.senders.contains(&node) => self.last_trouble = when.fact,
             Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,
+            Fact::Stopped => self.all_partitions().for_each(|of| _ = of.departed.insert(node)),
+            Fact::ConsumerStarted => self.all_partitions().for_each(|of| _ = of.departed.remove(&node)),
             fact if fact.kind() == FactKind::Fault => self.last_trouble = when.fact,
             _ => {}
         }
@@ -476,14 +491,14 @@ impl Audit {
     /// though, and applies them to the new partitions.
     fn on_topic_created(&mut self, topic: &Topic, count: i32) {
         let Some((.., before)) = self.deleted.iter().rfind(|(name, ..)| name == topic) else { return };
-        let subscribers = before.partitions.values().flat_map(|of| &of.groups).filter(|(_, of)| of.is_running() && !of.is_manual);
+        let subscribers = before.partitions.values().flat_map(|of| of.running_groups()).filter(|(_, of)| !of.is_manual);
         let subscribers: SortedMap<_, _> = subscribers.map(|(group, _)| (group.clone(), GroupProgress::assigned_at(0))).collect();
         for index in 0..count {
             let (mut groups, mut others) = (subscribers.clone(), SortedMap::new());
             if let Some(of) = before.partitions.get(&index) {
-                groups.extend(of.groups.iter().filter(|(_, of)| of.is_running()).map(|(group, of)| (group.clone(), of.for_new_topic())));
-                let running = of.reads_without_group.iter().filter(|(_, reads)| !reads.is_gone);
-                others.extend(running.map(|(node, _)| (*node, UngroupedReads::for_new_topic())));
+                groups.extend(of.running_groups().map(|(group, of)| (group.clone(), of.for_new_topic())));
+                let running = of.reads_without_group.keys().filter(|node| !of.departed.contains(node));
+                others.extend(running.map(|node| (*node, UngroupedReads::for_new_topic())));
             }
             let new = self.topics.entry(topic.clone()).or_default().partitions.entry(index).or_default();
             (new.groups, new.reads_without_group) = (groups, others);

@@ -310,8 +310,6 @@ impl ClientAccounting {
     /// Handles an operator's reset that has taken effect.
     fn reset_group(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
         self.audit.on_reset(at, group, partition, offset);
-        let order = self.order.get_mut(&ReportedClient::Group(group.clone()));
-        order.into_iter().for_each(|latest| latest.retain(|(_, topic, _), _| *topic != partition.topic));
         let Some(reader) = self.group_reader(group, partition).filter(|reader| offset < reader.read_to) else { return };
         reader.before_reset.get_or_insert((reader.read_to, reader.since));
         (reader.committed, reader.read_to, reader.since) = (offset, offset, at);
@@ -355,13 +353,22 @@ impl ClientAccounting {
     pub(super) fn inherit_readers(&mut self, at: Micros, topic: &Topic, count: i32) {
         for partition in (0..count).map(|index| TopicPartition::new(topic, index)) {
             for (client, owner) in self.audit.inherited_readers(&partition) {
+                // Only the next assignment shows whether an external member still wants the topic.
+                let is_given_up = self.has_external_member(&client);
                 let is_waiting = match &client {
-                    ReportedClient::Group(group) => !self.subscriptions.has_ended(group, &partition),
+                    ReportedClient::Group(group) => {
+                        is_given_up || self.subscriptions.is_wanted(group, topic) || self.offset_groups.values().any(|of| of == group)
+                    }
                     _ => is_independent(&self.groups, &client) && !self.is_unassigned_external(&client),
                 };
                 if is_waiting {
                     let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
-                    readers.entry(client).or_insert_with(|| ReaderProgress { next: Some(0), owner, ..ReaderProgress::new(at) });
+                    readers.entry(client).or_insert_with(|| ReaderProgress {
+                        next: Some(0),
+                        owner,
+                        is_given_up,
+                        ..ReaderProgress::new(at)
+                    });
                 }
             }
         }
@@ -445,6 +452,8 @@ impl ClientAccounting {
             let is_primary = matches!(client, ReportedClient::Group(_)) == has_group;
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
             let (read_to, before) = (reader.read_to, reader.furthest.or(reader.last));
+            // The records that an operator's reset replays are not compared with those of the first pass.
+            let unread = reader.before_reset.map_or(read_to, |(offset, _)| offset).max(first);
             let is_shared = matches!(&client, ReportedClient::Group(group) if self.shared.contains(group));
             let read: RecordSet = ranges.iter().copied().collect();
             // A share group can get a record after later ones. A consumer that seeks back to before its first position has not waited.
@@ -524,7 +533,6 @@ impl ClientAccounting {
                 };
                 self.tallies.add_reread(&client, again, repeated.len());
             }
-            let unread = read_to.max(first);
             let latest = self.order.entry(client.clone()).or_default();
             let has_room = latest.len() < MAX_KEYS_PER_READER;
             let mut late = 0;

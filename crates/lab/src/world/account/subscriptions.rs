@@ -23,12 +23,16 @@ impl Subscriptions {
         self.since.get(&(group.clone(), partition.topic.clone())) == Some(&None)
     }
 
+    pub(super) fn is_wanted(&self, group: &Rc<str>, topic: &Topic) -> bool {
+        self.consumers.values().any(|(other, wanted)| other == group && wanted.contains(topic))
+    }
+
     /// Replaces the subscription of a consumer. Returns its former group, with the topics that no consumer of that group wants any more.
     fn replace(&mut self, node: NodeId, new: Option<(Rc<str>, Vec<Topic>)>) -> Option<(Rc<str>, Vec<Topic>)> {
         let former = self.consumers.remove(&node);
         self.consumers.extend(new.map(|new| (node, new)));
         let (group, mut topics) = former?;
-        topics.retain(|topic| !self.consumers.values().any(|(other, wanted)| *other == group && wanted.contains(topic)));
+        topics.retain(|topic| !self.is_wanted(&group, topic));
         Some((group, topics))
     }
 }

@@ -17,7 +17,9 @@ use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::SubscriptionSpec;
 use crate::world::fate::{Losses, OffsetAndEpoch};
+use crate::world::record_set::RecordSet;
 use std::borrow::Cow;
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -151,7 +153,7 @@ impl ClientAccounting {
         has_ended.then_some(self.last_disconnect_at)
     }
 
-    fn has_external_member(&self, client: &ReportedClient) -> bool {
+    pub(super) fn has_external_member(&self, client: &ReportedClient) -> bool {
         let ReportedClient::Group(group) = client else { return false };
         self.groups.iter().any(|(node, groups)| self.outside.contains(node) && groups.contains(group))
             || self.former_members.iter().any(|(_, former)| former == group)
@@ -159,10 +161,22 @@ impl ClientAccounting {
 
     fn add_ongoing_read_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
         let ended_at = self.application_end(world);
-        let existing = self.partitions.iter().map(|(partition, of)| (partition, of, now));
-        for (partition, of, now) in existing.chain(self.deleted.iter().map(|of| (&of.partition, &of.account, of.at))) {
+        let existing = self.partitions.iter().map(|(partition, of)| (partition, of, None));
+        for (partition, of, deleted_at) in existing.chain(self.deleted.iter().map(|of| (&of.partition, &of.account, Some(of.at)))) {
+            let now = deleted_at.unwrap_or(now);
+            let outcomes = LazyCell::new(|| self.audit.aborted_and_open(partition, deleted_at));
+            // A record whose transaction has not committed may never have to be read. The ledger knows only the existing topics.
+            let uncommitted = LazyCell::new(|| match deleted_at {
+                Some(_) => outcomes.iter().flat_map(RecordSet::ranges).collect(),
+                None => world.ledger.uncommitted(partition),
+            });
+            let first_unaborted = |offset| of.history.first_outside(offset, &outcomes[0]);
             for wait in &of.abandoned {
-                let Some(offset) = of.history.first_outside(wait.offset, &world.ledger.uncommitted(partition)) else { continue };
+                let committed = of.history.first_outside(wait.offset, &uncommitted);
+                if let Some(offset) = first_unaborted(wait.offset).filter(|offset| Some(*offset) != committed) {
+                    tallies.findings.add(Finding::PendingReads, 1, Some(WorstCase { offset, ..wait.clone() }));
+                }
+                let Some(offset) = committed else { continue };
                 let stored = of.history.stored_by(offset).filter(|_| offset != wait.offset);
                 let from = stored.map_or(wait.from, |stored| stored.at.clamp(wait.from, wait.to));
                 tallies.findings.add_wait(Finding::ReadDelay, WorstCase { offset, from, ..wait.clone() });
@@ -196,7 +210,8 @@ impl ClientAccounting {
                 let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.owner };
                 let is_in_flight = |since| now - since <= SECOND && node.is_some_and(|node| world.is_up(node));
                 let is_left = is_done && reader.next.is_some_and(|next| next < reader.unsubscribed_at_offset.unwrap_or(of.end));
-                if is_left || (is_independent && waits_since.is_some_and(|since| !is_in_flight(since))) {
+                let is_pending = is_left || (is_independent && waits_since.is_some_and(|since| !is_in_flight(since)));
+                if is_pending && first_unaborted(offset).is_some() {
                     let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
                     tallies.findings.add(Finding::PendingReads, 1, Some(case));
                 }
@@ -208,8 +223,7 @@ impl ClientAccounting {
                     false => waits_since.map(|since| (offset, since)),
                 };
                 let Some((waiting, since)) = wait else { continue };
-                // A record whose transaction has not committed may never have to be read.
-                let Some(offset) = of.history.first_outside(waiting, &world.ledger.uncommitted(partition)) else { continue };
+                let Some(offset) = of.history.first_outside(waiting, &uncommitted) else { continue };
                 let since = of.history.stored_by(offset).filter(|_| offset != waiting).map_or(since, |stored| since.max(stored.at));
                 let now = ended_at.unwrap_or(now).min(now).max(since);
                 tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());

@@ -4,7 +4,7 @@ use crate::kafka::record::OffsetRange;
 use crate::sim::{Micros, NodeId};
 use crate::world::account::history::FactAt;
 use crate::world::record_set::RecordSet;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -39,8 +39,6 @@ pub(super) struct UngroupedReads {
     pub(super) passed: RecordSet,
     /// Whether the consumer has read a deleted topic with the same name. It is then expected to read the new one from its beginning.
     has_read_former_topic: bool,
-    /// Whether the consumer has ended or disconnected since it last read or moved.
-    pub(super) is_gone: bool,
 }
 
 impl UngroupedReads {
@@ -54,13 +52,11 @@ impl UngroupedReads {
         }
         ranges.iter().for_each(|range| self.records.add(*range));
         self.fetches.push((ranges.clone(), when));
-        self.is_gone = false;
         self.position = ranges.last().map(|last| last.to).or(self.position);
     }
 
     pub(super) fn on_position(&mut self, offset: i64, when: FactAt, appended: &RecordSet) {
         self.first_position.get_or_insert((offset, when));
-        self.is_gone = false;
         let from = self.position.replace(offset).unwrap_or(if self.has_read_former_topic { 0 } else { offset });
         self.passed.add_all(&appended.within(from..offset));
     }
@@ -94,8 +90,8 @@ pub(super) struct GroupProgress {
     pub(super) has_shared_member: bool,
     /// The group's first position. Earlier records are not expected to be read.
     pub(super) start: Option<i64>,
-    /// The log start offset when the group got its first position, if that offset has advanced since.
-    pub(super) initial_log_start: Option<i64>,
+    /// The number of the fact that gave the group its first position.
+    pub(super) started_in: u64,
     /// The records before the first position that a truncation has removed. `start` has moved back to the truncation.
     pub(super) before_start: RecordSet,
     /// The offset at which the group continues.
@@ -114,7 +110,7 @@ pub(super) struct GroupProgress {
     pub(super) transactional_commits: Vec<TransactionalCommit>,
     /// The commits outside of transactions that have moved the offset forward. Their producer id is -1.
     pub(super) plain_commits: Vec<TransactionalCommit>,
-    /// Whether the owner has ended or disconnected since its latest read.
+    /// Whether the owner has disconnected since its latest read.
     is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
@@ -146,8 +142,8 @@ impl GroupProgress {
     }
 
     /// Whether the group has a consumer for the partition. A coordinator learns nothing of the end of one with `assign`.
-    pub(super) fn is_running(&self) -> bool {
-        !self.members.is_empty() && if self.is_manual { !self.is_owner_gone } else { !self.is_empty }
+    pub(super) fn is_running(&self, departed: &BTreeSet<NodeId>) -> bool {
+        self.members.last().is_some_and(|owner| if self.is_manual { !departed.contains(owner) } else { !self.is_empty })
     }
 
     /// The progress of the same members in a new topic with the same name.
@@ -174,7 +170,7 @@ impl GroupProgress {
         (!self.was_assigned || self.is_empty || self.is_manual) && !reads.records.within(unexplained).is_empty()
     }
 
-    pub(super) fn on_client_gone(&mut self, node: NodeId) {
+    pub(super) fn on_disconnected(&mut self, node: NodeId) {
         self.is_owner_gone |= self.members.last() == Some(&node);
     }
 
@@ -195,7 +191,9 @@ impl GroupProgress {
     }
 
     fn move_to(&mut self, offset: i64, when: FactAt) {
-        if self.start.is_some() && offset > self.position {
+        if self.start.is_none() {
+            self.started_in = when.fact;
+        } else if offset > self.position {
             self.jumps.push((self.position..offset, when));
         }
         // A first position that is out of range is replaced before anything is read.
@@ -254,7 +252,7 @@ impl GroupProgress {
 
     pub(super) fn on_commit(&mut self, offset: i64, producer_id: Option<i64>, when: FactAt) {
         if !self.was_assigned {
-            *self = GroupProgress::starting_at(offset);
+            *self = GroupProgress { started_in: when.fact, ..GroupProgress::starting_at(offset) };
         } else if offset > self.position || self.start.is_none() {
             self.move_to(offset, when);
         }

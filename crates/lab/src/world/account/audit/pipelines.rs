@@ -99,8 +99,9 @@ impl<'a> Copies<'a> {
 
     /// Whether a committed output takes the place of an aborted one. An earlier record in another topic may be its input.
     fn replaces(&self, digest: u64, aborted: &TransactionalBatch) -> bool {
-        self.0.get(&digest).into_iter().flatten().rev().any(|copy| {
-            (&copy.topic, copy.incarnation) == (&aborted.topic, aborted.incarnation) || copy.appended.fact > aborted.appended.fact
+        self.0.get(&digest).into_iter().flatten().rev().any(|copy| match copy.topic == aborted.topic {
+            true => copy.incarnation == aborted.incarnation,
+            false => copy.appended.fact > aborted.appended.fact,
         })
     }
 

@@ -361,9 +361,9 @@ impl<'a> Fates<'a> {
         summary.coverage.uncommitted_reads += audit.read.len() - audit.read.without(&self.aborted).without(&self.open).len();
         summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
-        let (aborted, mut passed) = (self.aborted.without(&self.losses.gone), RecordSet::default());
-        audit.committed_progress.iter().for_each(|(from, to)| passed.add_all(&aborted.within(*from..*to)));
-        summary.coverage.aborted_before_readers += passed.len();
+        let aborted = self.aborted.without(&self.losses.gone);
+        summary.coverage.aborted_before_readers +=
+            audit.committed_offsets.ranges().map(|of| aborted.within(of.from..of.to).len()).sum::<u64>();
 
         for first in audit.overwritten.iter().filter(|at| self.deleted_at.is_none() && replicas_differ(summary.world, partition, **at)) {
             summary.tallies.findings.add(
@@ -478,7 +478,8 @@ impl<'a> Fates<'a> {
             Some(WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, first, shown(first), now) })
         };
         // A first position can lie among records that had been deleted by then.
-        let start = progress.start.unwrap_or(0).max(progress.initial_log_start.unwrap_or(self.audit.log_start));
+        let log_start = self.audit.log_starts.iter().rfind(|(fact, _)| *fact < progress.started_in).map(|(_, offset)| *offset);
+        let start = progress.start.max(log_start).unwrap_or(0);
         let from_start = |records: &RecordSet| records.within(start..i64::MAX).without(&progress.before_start);
         let expected = from_start(&self.stored).without(&self.open);
         if progress.has_shared_member {
