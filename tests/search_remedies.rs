@@ -94,3 +94,19 @@ fn a_remedy_is_searched_as_the_changed_scenario_would_be() {
     let all = remedies(&search(SearchSpec { nodes, lasts, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }));
     assert_eq!(remedy(&all, "replication.factor=3").search, Some(SearchOutcome::NotTested(NotTestedReason::TooManyChanges)));
 }
+
+#[test]
+fn a_remedy_for_a_rack_failure_adds_its_nodes_elsewhere() {
+    // Why: the new broker went to the rack that had failed, and more controllers were never tried together with more replicas.
+    let helping = |cluster: &str| {
+        let scenario = format!("cluster {cluster}\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 8s\n");
+        let (promise, lasts) = (Promise::WriteWithin(30 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
+        let all = remedies(&search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) }));
+        Vec::from_iter(all.into_iter().filter(|tried| tried.helps() == Some(true)).map(|tried| tried.setting))
+    };
+    assert_eq!(helping("brokers=3 racks=a,a,b"), ["replication.factor=4 brokers=4 racks=a,a,b,b"]);
+    assert_eq!(
+        helping("brokers=4 racks=a,b combined=1,2,3"),
+        ["replication.factor=4 controllers=3 controller-racks=a,b,new-1 instead of combined=1,2,3"]
+    );
+}

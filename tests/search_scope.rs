@@ -191,3 +191,37 @@ fn a_broker_that_a_waiting_line_names_can_fail() {
     let report = search(spec(scenario, &[FaultKind::LoseDisk], 0));
     assert_eq!(report.faults, ["lose-disk 1", "lose-disk 2", "lose-disk 4"]);
 }
+
+#[test]
+fn records_that_a_permanent_fault_strands_are_no_all_clear() {
+    // Why: such runs were only counted as having no verdict, although a shorter fault with the same effect gave "not tested".
+    let outcome = |scenario: &str, promise, kind| {
+        search(SearchSpec { promise, lasts: vec![FaultDuration::Forever], ..spec(scenario, &[kind], 1) }).outcome()
+    };
+    let is_undecided = |outcome| matches!(outcome, NotTested(NotTestedReason::Undecided { .. }));
+    let reader = "consumer c topics=t group=g auto.offset.reset=earliest isolation.level=read_committed\nwait 8s\n";
+    let one_coordinator = format!(
+        "cluster brokers=4 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1\n\
+         topic t replicas=1,3,4 min.insync.replicas=2\nproducer p transactional.id=t\n{reader}"
+    );
+    assert!(is_undecided(outcome(&one_coordinator, Promise::NothingLost, FaultKind::LoseDisk)));
+    let with_min_isr =
+        |count| format!("cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas={count}\nproducer p acks=1\n{reader}");
+    assert!(is_undecided(outcome(&with_min_isr(3), Promise::ReadAll, FaultKind::Kill)));
+    assert_eq!(outcome(&format!("{CLUSTER}producer p\n{reader}"), Promise::ReadAll, FaultKind::Kill), Kept);
+}
+
+#[test]
+fn the_brokers_return_to_zookeeper_in_more_than_one_order() {
+    // Why: the one order that was tried caused a wait of 0.7 s, and a quarter of the others cause 12 s.
+    let scenario = "cluster brokers=3 profile=3.9-zk zookeeper.session.timeout.ms=6000\n\
+                    topic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
+    assert_eq!(search(of_node(scenario, Promise::WriteWithin(11 * SECOND), FaultKind::Isolate, "zk", 50)).outcome(), Broken);
+}
+
+#[test]
+fn a_combined_node_can_be_named_by_either_id() {
+    // Why: the commands of a scenario accept both.
+    let scenario = "cluster brokers=3 combined=1,2,3\ntopic t replicas=1,2,3\nproducer p\nwait 1s\n";
+    assert_eq!(search(of_node(scenario, Promise::NothingLost, FaultKind::Kill, "3002", 1)).faults, ["kill 2"]);
+}

@@ -542,12 +542,17 @@ pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
         (Some(SearchOutcome::Broken), 0) => {
             ("A new search breaks the promise without a fault.", "재탐색에서는 장애 없이도 조건이 깨집니다.")
         }
+        (Some(SearchOutcome::Kept), _) if tried.replay == SearchOutcome::Broken => (
+            "A new search does not find that run again, so it is no all-clear.",
+            "재탐색은 그 실행을 다시 찾지 못하므로, 안전하다는 뜻이 아닙니다.",
+        ),
         (Some(SearchOutcome::Kept), 0) => ("A new search finds nothing in %0.", "재탐색에서 발견된 것이 없습니다(%0)."),
         (Some(SearchOutcome::Kept), _) => ("A new search finds nothing with up to %1 (%0).", "재탐색에서 %1까지 발견된 것이 없습니다(%0)."),
         (Some(SearchOutcome::Broken), _) => ("A new search breaks the promise with %1.", "재탐색에서는 %1에 조건이 깨집니다."),
         (Some(SearchOutcome::NotTested(_)), _) => ("A new search tests nothing: %2.", "재탐색으로는 시험되지 않습니다: %2."),
     };
-    let longest_wait = if tried.search == Some(SearchOutcome::Kept) { tried.longest_wait } else { 0 };
+    let longest_wait =
+        if tried.search == Some(SearchOutcome::Kept) && tried.replay != SearchOutcome::Broken { tried.longest_wait } else { 0 };
     let warning = timing_warning(lang, tried.depends_on_timing, longest_wait).map(|warning| format!(" {warning}.")).unwrap_or_default();
     format!("{replay} {}{warning}", say(lang, en, ko, &[Arg::Text(&cases), Arg::Text(&faults), Arg::Text(&reason)]).text())
 }

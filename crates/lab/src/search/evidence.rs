@@ -1,13 +1,13 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
-use super::run::SearchRun;
+use super::run::{Injection, SearchRun};
 use super::traffic::LateWrite;
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
-use crate::kafka::record::is_internal;
+use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::runner::ScenarioResult;
 use crate::sim::Micros;
 use crate::world::World;
-use crate::world::account::ClientStats;
+use crate::world::account::{ClientStats, Finding};
 use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise};
 use crate::world::promise::{Outcome, PromiseVerdict};
@@ -60,7 +60,7 @@ pub enum NotTestedReason {
     NoFaultStruck,
     /// This `on` or `after` line of the scenario had no effect in any run.
     IdleLine(String),
-    /// Long after these faults had ended, the promise was still in doubt, for example because a group never read a record. The list
+    /// Long after these faults, the promise was still in doubt, for example because a group never read a record. The list
     /// is empty if that is so without any fault.
     Undecided {
         faults: Vec<String>,
@@ -175,7 +175,7 @@ pub struct Evidence {
     /// For a promise about a time, the longest wait in any run that kept it.
     #[serde(default)]
     pub longest_wait: Micros,
-    /// The faults of the first run that left the promise in doubt although all of them had ended.
+    /// The faults of the first run that left the promise in doubt.
     undecided: Option<Vec<String>>,
     /// Whether a run had a race between controllers with and without the metadata.
     #[serde(default)]
@@ -222,10 +222,7 @@ impl Evidence {
         self.refused = self.refused.take().or_else(|| refused_line(&run.world));
         (self.initial_resets, self.initial_losses) = (run.risky_resets, count_lost_after_read(run));
         let world = &run.world;
-        let has_followers =
-            |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);
-        let mut early = world.producers().filter(|(_, producer)| producer.client.config().acks == 1);
-        self.has_early_acks = early.any(|(node, _)| world.ledger.recent_sends(*node).any(|sent| has_followers(&sent.partition)));
+        self.has_early_acks = partitions_with_early_acks(world).next().is_some();
         let ignores_keys = |config: &ProducerConfig| config.ignore_keys || config.partitioner == Partitioner::RoundRobin;
         let has_choice = |node| world.ledger.recent_sends(node).any(|sent| world.partitions(&sent.partition.topic).len() > 1);
         let spreading = world.producers().find(|(node, of)| ignores_keys(of.client.config()) && has_choice(**node));
@@ -250,7 +247,7 @@ impl Evidence {
     }
 
     pub(super) fn on_verdict(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
-        if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && run.active.is_empty() {
+        if verdict.outcome == Outcome::NotTested && verdict.finding.is_some_and(|doubt| !is_inherent(run, doubt)) {
             self.undecided.get_or_insert_with(|| fault_names(run));
         }
         self.longest_wait = self.longest_wait.max(verdict.longest_wait());
@@ -344,6 +341,21 @@ impl Evidence {
             (self.kept_runs == 0).then_some(NotTestedReason::NotExercised)
         }
     }
+}
+
+/// Whether a fault that lasts for good leaves this doubt whatever Kafka does. A record on the disk of a broker that is down is not lost,
+/// and a client that stays cut off reads and writes nothing.
+fn is_inherent(run: &SearchRun, doubt: Finding) -> bool {
+    let hits_client = |injection: &Injection| injection.fault.nodes.iter().any(|node| run.world.clients.contains_key(node));
+    let is_unreplicated = matches!(doubt, Finding::Unreplicated | Finding::UnreplicatedRead);
+    run.active_faults().any(|injection| is_unreplicated || (hits_client(injection) && doubt != Finding::HangingTransaction))
+}
+
+/// The partitions with followers that a producer with acks=1 has written to lately. A partition can occur several times.
+pub(super) fn partitions_with_early_acks(world: &World) -> impl Iterator<Item = &TopicPartition> {
+    let early = world.producers().filter(|(_, producer)| producer.client.config().acks == 1);
+    let written = early.flat_map(|(node, _)| world.ledger.recent_sends(*node)).map(|sent| &sent.partition);
+    written.filter(|partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1))
 }
 
 /// A command that should have changed the cluster, also with `after` or `on`, and that Kafka has refused.

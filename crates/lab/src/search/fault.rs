@@ -325,17 +325,21 @@ fn reaction_time(world: &World, kind: FaultKind) -> Micros {
 
 /// Resolves names to nodes. Each name is a single node, or one of `brokers`, `controllers` and `clients`.
 pub(super) fn resolve_nodes(world: &World, selectors: &[NodeSelector]) -> Result<Vec<NodeId>, String> {
-    let all = NodeClass::ALL.map(|role| role.nodes(world)).concat();
+    // A node that is broker and controller is in two classes, and has two ids.
+    let all: BTreeSet<NodeId> = NodeClass::ALL.into_iter().flat_map(|role| role.nodes(world)).collect();
     let called = |node: &NodeId| world.node_name(*node).to_string();
     let mut found = Vec::new();
     for selector in selectors {
         match selector {
             NodeSelector::Role(role) => found.extend(role.nodes(world)),
             NodeSelector::Name(name) => {
-                let node = all.iter().find(|node| called(node) == *name || *world.name(**node) == **name).ok_or_else(|| {
-                    let there: Vec<String> = all.iter().map(called).collect();
-                    format!("found {name:?}, expected brokers, controllers, clients, or one of {}", there.join(", "))
-                })?;
+                let is_named = |node: NodeId| called(&node) == *name || *world.name(node) == **name;
+                let node = all.iter().find(|node| is_named(**node) || world.combined_controller(**node).is_some_and(is_named)).ok_or_else(
+                    || {
+                        let there: Vec<String> = all.iter().map(called).collect();
+                        format!("found {name:?}, expected brokers, controllers, clients, or one of {}", there.join(", "))
+                    },
+                )?;
                 found.push(*node);
             }
         }

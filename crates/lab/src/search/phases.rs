@@ -6,6 +6,7 @@ use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
 use super::traffic::after;
+use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::command::{Command, When};
 use crate::world::promise::PromiseVerdict;
@@ -53,7 +54,8 @@ impl PhaseTrials {
         let known = self.repeated.entry(faults.collect()).or_default();
         // At another time, a second outage can follow the first: a rebalance then waits for the ISR of its coordinator's partition.
         // A second attempt to connect takes twice as long as the first.
-        if scope.promise.time_limit().is_none_or(|limit| 3 * wait + period <= limit) || wait <= *known + 2 * step {
+        let is_far_below = |limit| 3 * wait + period <= limit && !ends_zookeeper_sessions(scope, schedule);
+        if scope.promise.time_limit().is_none_or(is_far_below) || wait <= *known + 2 * step {
             return Vec::new();
         }
         *known = wait;
@@ -77,6 +79,13 @@ impl PhaseTrials {
         });
         variants.collect()
     }
+}
+
+/// Whether a fault of ZooKeeper outlasts the brokers' sessions. They then register again in a random order, and only some orders cause an
+/// outage, so one short wait says nothing about the next.
+fn ends_zookeeper_sessions(scope: &Scope, schedule: &Schedule) -> bool {
+    let is_long = |lasts: Micros| lasts >= scope.base.world.session_timeout();
+    schedule.injections.iter().any(|of| of.fault.nodes.contains(&ZOOKEEPER) && of.lasts.finite().is_some_and(is_long))
 }
 
 /// Returns the schedule of a single fault with other random numbers from the fault on, if a client may have given up connecting during the

@@ -77,6 +77,11 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
         Some(Remedy { setting: format!("{topic}: {}", remedy.setting), ..remedy })
     });
     let more_replicas = with_more_replicas(&script, world, &harmed, settings.iter().any(|setting| setting == ACKS_ALL));
+    // A rack can take both the majority of the controllers and too many replicas with it.
+    let both = more_replicas.first().filter(|_| quorum.is_some() && found.fails_a_rack()).and_then(|replicas| {
+        let quorum = with_safer_quorum(&Script::parse(&replicas.scenario).ok()?, world, true)?;
+        Some(Remedy { setting: format!("{} {}", replicas.setting, quorum.setting), can_compare: false, ..quorum })
+    });
     let more_replicas = more_replicas.into_iter().chain(internal).chain(with_replicas_everywhere(&script, world));
     let mut known = BTreeSet::from([hash(rewrite(&script, |command| command))]);
     let all = settings
@@ -84,6 +89,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
         .map(|setting| with_settings(&script, setting))
         .chain(more_replicas.filter(|_| hits_server))
         .chain(quorum)
+        .chain(both)
         .chain((*promise == Promise::ReadAll).then(|| with_share_groups_from_earliest(&script)));
     all.filter(|remedy| known.insert(hash(&remedy.scenario))).collect()
 }
@@ -314,6 +320,13 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
     let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
     let first_new = brokers.last()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
+    // A new broker goes to the rack with the fewest.
+    let mut racks: Vec<Rc<str>> = script.steps.iter().flat_map(|step| broker_racks(&step.command)).collect();
+    for _ in &added {
+        let fewest = racks.iter().min_by_key(|rack| racks.iter().filter(|other| other == rack).count());
+        racks.extend(fewest.cloned());
+    }
+    let racks = Some(racks).filter(|racks| !added.is_empty() && racks.len() == count);
     brokers.extend(&added);
     // A new replica goes to a running broker, and to a rack that has none yet, if there is one.
     let is_down = |id: i32| !added.contains(&id) && !world.is_running(id);
@@ -335,6 +348,7 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
         match &mut command {
             Command::Cluster(cluster) => {
                 cluster.brokers += added.len() as i32;
+                racks.iter().for_each(|racks| cluster.racks.clone_from(racks));
                 if !cluster.ids.is_empty() {
                     cluster.ids.extend(&added);
                 }
@@ -356,7 +370,14 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
         }
         command
     });
-    Some(Remedy { setting: with_enough_brokers(world, "replication.factor", count), can_compare: false, scenario })
+    let racks = racks.map(|racks| format!(" racks={}", racks.join(","))).unwrap_or_default();
+    Some(Remedy { setting: with_enough_brokers(world, "replication.factor", count) + &racks, can_compare: false, scenario })
+}
+
+/// The racks of the brokers that a `cluster` command starts, in their order.
+fn broker_racks(command: &Command) -> Vec<Rc<str>> {
+    let Command::Cluster(cluster) = command else { return Vec::new() };
+    (0..cluster.broker_ids().len()).filter_map(|at| cluster.rack(at)).collect()
 }
 
 /// The `acks` of the running producers, such as `acks=1` or `acks=1, acks=all`.

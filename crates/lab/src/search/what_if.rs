@@ -2,6 +2,7 @@
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
 use super::durations;
+use super::evidence::partitions_with_early_acks;
 use super::run::causes_election_race;
 use super::traffic::{after, has_stream, stream_commands, streaming_producers, user_topics};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
@@ -15,7 +16,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// A cluster with at least this many brokers counts as large. In a large cluster, a pair of brokers is examined only if they share a
-/// partition.
+/// partition, or are both controllers too.
 pub(crate) const LARGE_CLUSTER_BROKERS: usize = 13;
 /// The longest timeout of a client or broker that a fork waits for after the brokers have come back.
 const MAX_SETTLING_TIME: Micros = 300 * SECOND;
@@ -119,6 +120,8 @@ pub struct FailureImpact {
     pub below_min_isr: BTreeSet<TopicPartition>,
     /// Whether most controllers lose their disks and come back. Whether the metadata survives is then a matter of chance.
     pub has_election_race: bool,
+    /// A partition whose leader fails, and that a producer writes to with acks=1. A failure at another instant can lose its records.
+    pub early_acks: Option<TopicPartition>,
 }
 
 /// A row of the "What if" table: a set of nodes that fail together.
@@ -195,6 +198,7 @@ pub struct Fork {
     untested: Vec<TopicPartition>,
     below_min_isr: BTreeSet<TopicPartition>,
     has_election_race: bool,
+    early_acks: Option<TopicPartition>,
 }
 
 impl Fork {
@@ -221,6 +225,7 @@ impl Fork {
         let has_election_race = failure.mode == FailureMode::DiskLoss
             && failure.duration.is_some()
             && causes_election_race(base, nodes.iter().copied().map(NodeId));
+        let early_acks = partitions_with_early_acks(base).find(|partition| base.leader(partition).is_some_and(|id| nodes.contains(&id)));
         let mut fork = Fork {
             world,
             account,
@@ -233,6 +238,7 @@ impl Fork {
             untested,
             below_min_isr: BTreeSet::new(),
             has_election_race,
+            early_acks: early_acks.cloned(),
         };
         fork.collect_facts();
         fork
@@ -267,8 +273,8 @@ impl Fork {
                     let is_unfinished = !healed && (self.settles_at.is_some() || self.has_removed_members());
                     let report = self.account.report(&self.world);
                     let (untested, has_election_race) = (self.untested.clone(), self.has_election_race);
-                    let below_min_isr = self.below_min_isr.clone();
-                    return Some(FailureImpact { report, healed, is_unfinished, untested, below_min_isr, has_election_race });
+                    let (below_min_isr, early_acks) = (self.below_min_isr.clone(), self.early_acks.clone());
+                    return Some(FailureImpact { report, healed, is_unfinished, untested, below_min_isr, has_election_race, early_acks });
                 }
                 continue;
             }
@@ -315,8 +321,9 @@ impl WhatIfTable {
                 let mut all = image.topics.values().flat_map(|topic| &topic.partitions);
                 all.any(|partition| partition.replicas.contains(&a) && partition.replicas.contains(&b))
             };
+            let is_voter = |id: i32| base.combined_controller(NodeId(id)).is_some();
             for (i, a) in ids.iter().enumerate() {
-                for b in ids.iter().skip(i + 1).filter(|b| few || share(*a, **b)) {
+                for b in ids.iter().skip(i + 1).filter(|b| few || (is_voter(*a) && is_voter(**b)) || share(*a, **b)) {
                     add(None, vec![*a, *b]);
                 }
             }
