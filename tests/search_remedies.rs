@@ -6,8 +6,8 @@ use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
-use kafka_playground::text::search::describe_remedy_cost;
-use kafka_playground::world::command::Promise;
+use kafka_playground::text::search::{describe_remedy_cost, describe_remedy_result};
+use kafka_playground::world::command::{Command, Promise};
 
 #[test]
 fn the_cost_of_a_remedy_includes_the_records_that_fail() {
@@ -109,4 +109,27 @@ fn a_remedy_for_a_rack_failure_adds_its_nodes_elsewhere() {
         helping("brokers=4 racks=a,b combined=1,2,3"),
         ["replication.factor=4 controllers=3 controller-racks=a,b,new-1 instead of combined=1,2,3"]
     );
+}
+
+#[test]
+fn a_remedy_that_only_changes_the_random_numbers_does_not_help() {
+    // Why: a producer whose only connection is to the paused leader learns of no other. A fourth broker just changed its first connection.
+    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p0 metadata.max.age.ms=5000\n\
+                    produce p0 orders key=z value=0\nproducer p1 metadata.max.age.ms=5000\nwait 2s\n";
+    let (nodes, lasts) = (vec![NodeSelector::from("1".to_owned())], vec![FaultDuration::For(150 * SECOND)]);
+    let sends = ["send p0 orders partition=0 key=k value=1", "after 10ms send p0 orders partition=0 key=k value=2"];
+    let meanwhile = sends.map(|line| Command::parse(line).expect("a command")).into();
+    let all =
+        remedies(&search(SearchSpec { promise: Promise::KeyOrder, nodes, lasts, meanwhile, ..spec(scenario, &[FaultKind::Pause], 1) }));
+    let tried = remedy(&all, "replication.factor=4 brokers=4");
+    assert_eq!(tried.helps(), Some(false));
+    assert!(describe_remedy_result(Lang::En, tried).starts_with("Saves this run only by chance"), "{tried:?}");
+}
+
+#[test]
+fn a_third_broker_gets_a_rack_of_its_own() {
+    // Why: in the only rack, it is lost together with the other two.
+    let scenario = "cluster brokers=2 racks=a,a\ntopic t replicas=1,2\nproducer p\nwait 8s\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(scenario, &[FaultKind::LoseDisk], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=3 brokers=3 racks=a,a,new-3").replay, SearchOutcome::Kept);
 }

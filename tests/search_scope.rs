@@ -205,6 +205,9 @@ fn records_that_a_permanent_fault_strands_are_no_all_clear() {
          topic t replicas=1,3,4 min.insync.replicas=2\nproducer p transactional.id=t\n{reader}"
     );
     assert!(is_undecided(outcome(&one_coordinator, Promise::NothingLost, FaultKind::LoseDisk)));
+    // Without two of three brokers no marker can be written, but nothing is lost.
+    let usual = spec(&format!("{CLUSTER}producer p transactional.id=t\nwait 8s\n"), &[FaultKind::Kill], 2);
+    assert_eq!(search(SearchSpec { lasts: vec![FaultDuration::Forever], ..usual }).outcome(), Kept);
     let with_min_isr =
         |count| format!("cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas={count}\nproducer p acks=1\n{reader}");
     assert!(is_undecided(outcome(&with_min_isr(3), Promise::ReadAll, FaultKind::Kill)));

@@ -6,6 +6,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
+use kafka_playground::search::traffic::writes;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::{describe_late_writes, describe_no_violation, describe_remedy_result};
@@ -380,4 +381,12 @@ fn a_batch_that_reaches_flush_messages_is_no_all_clear() {
         let scenario = format!("cluster brokers=1\ntopic t replicas=1 flush.messages=2\nproducer p linger.ms={linger}\n{link}wait 8s\n");
         assert_eq!(outcome(&scenario, Promise::NothingLost, FaultKind::PowerLoss, "1"), SearchOutcome::Broken, "{scenario}");
     }
+}
+
+#[test]
+fn an_idempotent_producer_that_has_not_written_yet_differs_from_one_that_has() {
+    // Why: a leader accepts any first sequence number from it, so its second batch can overtake the first.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer old\nproduce old t\nproducer new\nwait 2s\n";
+    let writers = |promise| writes(&search(SearchSpec { promise, ..spec(scenario, &[], 0) }).traffic).len();
+    assert_eq!((writers(Promise::KeyOrder), writers(Promise::NothingLost)), (2, 1));
 }

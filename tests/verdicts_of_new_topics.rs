@@ -98,3 +98,17 @@ fn a_wait_in_a_deleted_topic_is_judged_by_the_transactions_of_that_topic() {
     assert_verdict(&format!("{open} · abort x · wait 2s · delete t · wait 1s"), "read-within 10s", (Kept, None));
     assert_verdict(&format!("{open} · delete t · wait 1s"), "read-within 10s", (NotTested, Some(Finding::PendingReads)));
 }
+
+#[test]
+fn no_record_of_a_new_topic_waits_for_a_consumer_with_assign_that_reads_another() {
+    // Why: it has the name, or the group, of one that has read the deleted topic.
+    for (first, second) in
+        [("assign=t-0", "c assign=u-0"), ("assign=t-0 group=g", "c assign=u-0 group=g"), ("topics=t group=g", "d assign=u-0 group=g")]
+    {
+        let scenario = format!(
+            "{CLUSTER} · topic u · consumer e topics=u group=g · consumer c {first} · wait 8s · produce p t · wait 6s · close c · wait 10s \
+             · consumer {second} · wait 2s · delete t · topic t replicas=1,2,3 · produce p t · wait 60s"
+        );
+        assert_verdict(&scenario, "read-within 10s", (Kept, None));
+    }
+}

@@ -334,3 +334,13 @@ fn a_reset_of_one_partition_does_not_hide_the_disorder_of_another() {
         · consumer e assign=t-1 group=g auto.offset.reset=earliest · wait 6s · close e · reset g t-1@1 · start c · wait 10s";
     assert_verdict(scenario, "key-order", (Broken, Some(Finding::OutOfOrder)));
 }
+
+#[test]
+fn a_group_that_is_reset_to_an_abort_comes_to_it() {
+    // Why: the report said that no consumer had.
+    let scenario = format!(
+        "{CLUSTER} · producer x transactional.id=x · wait 3s · begin x · produce x t · abort x · wait 1s · produce p t \
+         · consumer c topics=t group=g isolation.level=read_committed · wait 12s · close c · wait 2s · reset g t-0@0 · start c · wait 12s"
+    );
+    assert_verdict(&scenario, "no-aborted-read", (Kept, None));
+}

@@ -475,6 +475,6 @@ fn a_crash_between_two_sends_with_acks_1_is_no_all_clear() {
         let lab = run_scenario(&format!("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks={acks}\nrate p t 5/s\nwait 2100ms"));
         describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[broker])).map(|doubt| doubt.text())
     };
-    assert!(doubt("1", 1).is_some_and(|text| text.contains("t-0 is written with acks=1")));
+    assert!(doubt("1", 1).is_some_and(|text| text.contains("But t is written with acks=1")));
     assert_eq!((doubt("1", 2), doubt("all", 1)), (None, None));
 }

@@ -521,6 +521,13 @@ pub fn describe_interim_violation(lang: Lang, promised: &Promise) -> &'static st
 
 /// Describes what a remedy does to the found run, and then the result of repeating the search with it.
 pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
+    if let Some(seed) = tried.breaking_seed {
+        let (en, ko) = (
+            "Saves this run only by chance: with seed=%0 in the cluster line, the same faults break the promise.",
+            "이 실행은 우연히 막을 뿐입니다. cluster 줄에 seed=%0 설정을 넣으면 같은 장애로 조건이 깨집니다.",
+        );
+        return say(lang, en, ko, &[Arg::Text(&seed)]).text();
+    }
     let replay = match tried.replay {
         _ if tried.only_refuses_writes => {
             lang.pick("Does not help: it makes the writes of this run fail.", "도움이 되지 않습니다. 이 실행의 쓰기를 실패시킬 뿐입니다.")

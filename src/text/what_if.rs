@@ -77,12 +77,12 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.",
             &[],
         ))
-    } else if let Some(partition) = outcome.early_acks.as_ref().filter(|_| outcome.report.lost_count() == 0) {
+    } else if let Some(topic) = outcome.early_acks.as_ref().filter(|_| outcome.report.lost_count() == 0) {
         Some(say(
             lang,
             "No record was lost at this instant. But %0 is written with `acks=1`, so a failure just after an ack can lose one.",
             "이 시점에는 유실된 레코드가 없습니다. 하지만 %0에는 `acks=1`로 쓰므로, ack 직후에 장애가 나면 유실될 수 있습니다.",
-            &[Arg::Code(partition)],
+            &[Arg::Code(topic)],
         ))
     } else if let Some(idle) = unwritable.find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten)) {
         let (en, ko) = ("Not tested: writes to %0, which has no traffic here.", "확인하지 못함: 여기서는 트래픽이 없는 %0에 쓰기.");

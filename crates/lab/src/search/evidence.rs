@@ -1,11 +1,12 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
+use super::fault::FaultKind;
 use super::run::{Injection, SearchRun};
 use super::traffic::LateWrite;
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::runner::ScenarioResult;
-use crate::sim::Micros;
+use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::account::{ClientStats, Finding};
 use crate::world::apply::Refusal;
@@ -222,7 +223,7 @@ impl Evidence {
         self.refused = self.refused.take().or_else(|| refused_line(&run.world));
         (self.initial_resets, self.initial_losses) = (run.risky_resets, count_lost_after_read(run));
         let world = &run.world;
-        self.has_early_acks = partitions_with_early_acks(world).next().is_some();
+        self.has_early_acks = early_acks(world).next().is_some();
         let ignores_keys = |config: &ProducerConfig| config.ignore_keys || config.partitioner == Partitioner::RoundRobin;
         let has_choice = |node| world.ledger.recent_sends(node).any(|sent| world.partitions(&sent.partition.topic).len() > 1);
         let spreading = world.producers().find(|(node, of)| ignores_keys(of.client.config()) && has_choice(**node));
@@ -247,7 +248,7 @@ impl Evidence {
     }
 
     pub(super) fn on_verdict(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
-        if verdict.outcome == Outcome::NotTested && verdict.finding.is_some_and(|doubt| !is_inherent(run, doubt)) {
+        if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && !is_doubt_inherent(run, verdict) {
             self.undecided.get_or_insert_with(|| fault_names(run));
         }
         self.longest_wait = self.longest_wait.max(verdict.longest_wait());
@@ -343,19 +344,33 @@ impl Evidence {
     }
 }
 
-/// Whether a fault that lasts for good leaves this doubt whatever Kafka does. A record on the disk of a broker that is down is not lost,
-/// and a client that stays cut off reads and writes nothing.
-fn is_inherent(run: &SearchRun, doubt: Finding) -> bool {
-    let hits_client = |injection: &Injection| injection.fault.nodes.iter().any(|node| run.world.clients.contains_key(node));
-    let is_unreplicated = matches!(doubt, Finding::Unreplicated | Finding::UnreplicatedRead);
-    run.active_faults().any(|injection| is_unreplicated || (hits_client(injection) && doubt != Finding::HangingTransaction))
+/// Whether a fault that lasts for good leaves the verdict's doubt whatever Kafka does. A client that stays cut off reads and writes
+/// nothing. A record on the disk of a broker that is down is not lost, and neither is a decision to commit whose marker can't be written.
+fn is_doubt_inherent(run: &SearchRun, verdict: &PromiseVerdict) -> bool {
+    let world = &run.world;
+    let hits_client = |injection: &Injection| injection.fault.nodes.iter().any(|node| world.clients.contains_key(node));
+    let refuses_writes = |partition: &TopicPartition| {
+        let state = world.metadata().and_then(|image| image.partition(partition));
+        state.is_some_and(|of| {
+            of.isr.iter().filter(|id| world.is_running(**id)).count() < world.required_isr_size(&partition.topic, of.replicas.len())
+        })
+    };
+    let is_inherent = match verdict.finding {
+        Some(Finding::Unreplicated | Finding::UnreplicatedRead) => true,
+        Some(Finding::HangingTransaction) => {
+            let destroys_data = run.injections.iter().any(|injection| FaultKind::DESTRUCTIVE.contains(&injection.fault.kind));
+            !destroys_data || verdict.worst.as_ref().is_some_and(|case| refuses_writes(&case.partition))
+        }
+        _ => run.active_faults().any(hits_client),
+    };
+    is_inherent && !run.active.is_empty()
 }
 
-/// The partitions with followers that a producer with acks=1 has written to lately. A partition can occur several times.
-pub(super) fn partitions_with_early_acks(world: &World) -> impl Iterator<Item = &TopicPartition> {
+/// The partitions with followers that a producer with acks=1 has written to lately, each with that producer. They can repeat.
+pub(super) fn early_acks(world: &World) -> impl Iterator<Item = (NodeId, &TopicPartition)> {
     let early = world.producers().filter(|(_, producer)| producer.client.config().acks == 1);
-    let written = early.flat_map(|(node, _)| world.ledger.recent_sends(*node)).map(|sent| &sent.partition);
-    written.filter(|partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1))
+    let written = early.flat_map(|(node, _)| world.ledger.recent_sends(*node).map(|sent| (*node, &sent.partition)));
+    written.filter(|(_, partition)| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1))
 }
 
 /// A command that should have changed the cluster, also with `after` or `on`, and that Kafka has refused.

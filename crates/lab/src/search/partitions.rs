@@ -12,7 +12,7 @@ use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::cluster::RateStream;
-use crate::world::command::{Command, SubscriptionSpec};
+use crate::world::command::{Command, Promise, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -83,6 +83,8 @@ pub(super) struct PartitionClass {
     share_states: Vec<(Option<usize>, BTreeSet<Exposure>)>,
     /// The position, in the list of replicas, of a producer's transaction coordinator. Only `class_for` sets it.
     transaction_coordinator: Option<usize>,
+    /// Whether a leader accepts any sequence number from the producer, because it has none of its records. Only `class_for` sets it.
+    is_new_to_producer: bool,
 }
 
 impl PartitionClass {
@@ -256,15 +258,22 @@ impl<'a> Classifier<'a> {
                 .map(|of| (leading_replica(self.world, &of, &state.replicas), self.exposures(replicas_of(self.world, &of))))
                 .collect(),
             transaction_coordinator: None,
+            is_new_to_producer: false,
         })
     }
 
     /// The class of a partition for the writes of one producer.
-    pub(super) fn class_for(&self, producer: NodeId, partition: &TopicPartition) -> Option<PartitionClass> {
-        let id = self.world.producer(producer)?.client.config().transactional_id.as_ref();
+    pub(super) fn class_for(&self, producer: NodeId, partition: &TopicPartition, promise: &Promise) -> Option<PartitionClass> {
+        let config = self.world.producer(producer)?.client.config();
+        let id = config.transactional_id.as_ref();
+        // Its second batch can then overtake the first (KAFKA-15591).
+        let is_new_to_producer = *promise == Promise::KeyOrder
+            && config.idempotence
+            && id.is_none()
+            && self.world.ledger.latest_record_of(partition, producer).is_none();
         let replicas = replicas_of(self.world, partition);
         let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, "__transaction_state", id, replicas));
-        Some(PartitionClass { transaction_coordinator, ..self.class_of(partition)? })
+        Some(PartitionClass { transaction_coordinator, is_new_to_producer, ..self.class_of(partition)? })
     }
 
     /// Whether a topic configuration can change the result of a search. The class has the minimum ISR already.

@@ -320,11 +320,12 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
     let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
     let first_new = brokers.last()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
-    // A new broker goes to the rack with the fewest.
+    // A new broker goes to the rack with the fewest, or to a new rack if that one would then have most of them.
     let mut racks: Vec<Rc<str>> = script.steps.iter().flat_map(|step| broker_racks(&step.command)).collect();
     for _ in &added {
-        let fewest = racks.iter().min_by_key(|rack| racks.iter().filter(|other| other == rack).count());
-        racks.extend(fewest.cloned());
+        let sizes = racks.iter().map(|rack| (racks.iter().filter(|other| *other == rack).count(), rack.clone()));
+        let Some((size, rack)) = sizes.min() else { break };
+        racks.push(if 2 * (size + 1) > racks.len() + 1 { format!("new-{}", racks.len() + 1).into() } else { rack });
     }
     let racks = Some(racks).filter(|racks| !added.is_empty() && racks.len() == count);
     brokers.extend(&added);
@@ -398,6 +399,11 @@ pub fn with_opposite_acks(scenario: &str, world: &World) -> Option<Remedy> {
     };
     let mut changed = script.steps.iter().filter_map(|step| step.command.with_setting(None, setting)?.ok());
     changed.all(|command| command.config_error().is_none()).then(|| with_settings(&script, setting.into()))
+}
+
+/// Returns the scenario with another `seed=`, or `None` if it is invalid.
+pub(super) fn with_seed(scenario: &str, seed: u64) -> Option<String> {
+    Some(with_settings(&Script::parse(scenario).ok()?, format!("seed={seed}")).scenario)
 }
 
 /// Applies settings, which are separated by spaces, to every command that accepts them.

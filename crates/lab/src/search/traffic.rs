@@ -256,7 +256,7 @@ fn target_classes(
         for partition in
             latest.into_iter().chain(user_topics(world).filter(|topic| is_wanted(topic)).flat_map(|topic| world.partitions(topic)))
         {
-            if let Some(class) = classifier.class_for(producer, &partition) {
+            if let Some(class) = classifier.class_for(producer, &partition, promise) {
                 classes.entry(class).or_insert(partition);
             }
         }

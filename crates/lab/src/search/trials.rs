@@ -4,21 +4,27 @@
 use super::availability::{self, AckWaits, Measurement};
 use super::evidence::{RefusedLine, SearchOutcome};
 use super::fault::{NodeClass, NodeSelector};
-use super::remedy::{Remedy, remedies};
+use super::remedy::{Remedy, remedies, with_seed};
 use super::report::{SearchReport, SearchSpec, Shard};
 use super::run::SearchRun;
 use super::schedule::{ReportedRun, Schedule};
 use super::scope::Scope;
 use super::traffic::send_of;
+use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{FaultSearch, SearchError};
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
 use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 
 /// If a random run broke the promise, each remedy gets as many random runs as the search was given, but at most this many.
 const MAX_RANDOM_RUNS: usize = 10_000;
+/// How many other seeds the found run is repeated with, if a remedy seems to help. A client's first connection, for example, is random.
+const OTHER_SEEDS: u64 = 30;
+/// Each seed needs a run of the whole scenario, which takes seconds in a large cluster.
+const OTHER_SEEDS_OF_LARGE_CLUSTER: u64 = 3;
 
 /// What is known about one remedy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,14 +49,60 @@ pub struct RemedyResult {
     pub depends_on_timing: bool,
     /// For a promise about a time, the longest wait in the runs of the repeated search that kept it.
     pub longest_wait: Micros,
+    /// A `seed=` with which the found run breaks the promise in spite of the remedy. Only a remedy that seems to help is tried so.
+    pub breaking_seed: Option<u64>,
     pub waits: Vec<AckWaits>,
 }
 
 impl RemedyResult {
-    /// Whether the remedy saves the found run, and the repeated search found nothing. `None` until that is known.
+    /// Whether the remedy saves the found run, also with other seeds, and the repeated search found nothing. `None` until that is known.
     pub fn helps(&self) -> Option<bool> {
         let saves_run = self.replay != SearchOutcome::Broken && !self.only_refuses_writes;
-        self.search.as_ref().map(|search| *search == SearchOutcome::Kept && saves_run && !self.depends_on_timing)
+        self.search
+            .as_ref()
+            .map(|search| *search == SearchOutcome::Kept && saves_run && !self.depends_on_timing && self.breaking_seed.is_none())
+    }
+}
+
+/// The test of one remedy.
+#[derive(Clone, Debug)]
+struct Trial {
+    remedy: Remedy,
+    result: RemedyResult,
+    search: FaultSearch,
+    /// The seeds that the found run has yet to be repeated with.
+    seeds: RangeInclusive<u64>,
+}
+
+impl Trial {
+    /// Runs at most `steps` steps of the repeated search. Once that has ended, repeats the `found` run with the next seed.
+    fn advance(&mut self, found: &Schedule, steps: usize) {
+        let goes_on = self.search.advance(steps);
+        let (result, report, level) = (&mut self.result, self.search.report(), self.search.level());
+        let is_broken = level.tally.broken + report.random.broken > 0;
+        result.cases = report.levels.iter().map(|level| level.tally.tried_count()).sum::<u64>() + report.random.run;
+        result.faults = match &report.found {
+            Some(found) => found.steps.len(),
+            None => level.faults.saturating_sub(usize::from(!is_broken && !level.is_done)),
+        };
+        result.depends_on_timing = !is_broken && report.depends_on_timing();
+        result.longest_wait = report.evidence.longest_wait;
+        result.search = (is_broken || !goes_on).then(|| report.outcome());
+        if result.helps() == Some(true)
+            && let Some(seed) = self.seeds.next()
+        {
+            match self.breaks_with(found, seed) {
+                true => self.result.breaking_seed = Some(seed),
+                false => self.result.search = None,
+            }
+        }
+    }
+
+    fn breaks_with(&self, found: &Schedule, seed: u64) -> bool {
+        let spec = &self.search.report().question;
+        let search =
+            with_seed(&spec.scenario, seed).and_then(|scenario| FaultSearch::new(SearchSpec { scenario, ..spec.clone() }, Shard::ALL).ok());
+        search.is_some_and(|search| found.for_scope(&search.scope, |command| self.remedy.apply_to(command)).breaks(&search.scope))
     }
 }
 
@@ -72,7 +124,7 @@ pub struct RemedyTrials {
     failing_classes: Vec<(NodeClass, Vec<NodeId>)>,
     /// The remedies that have not been tried on the found run yet, with their indices.
     waiting: VecDeque<(usize, Remedy)>,
-    trials: Vec<(RemedyResult, FaultSearch)>,
+    trials: Vec<Trial>,
 }
 
 impl RemedyTrials {
@@ -117,7 +169,7 @@ impl RemedyTrials {
 
     /// The results so far.
     pub fn results(&self) -> Vec<RemedyResult> {
-        self.trials.iter().map(|(result, _)| result.clone()).collect()
+        self.trials.iter().map(|trial| trial.result.clone()).collect()
     }
 
     /// Tries the next remedy on the found run, or else runs at most `steps` steps of a repeated search. Returns `false` once all are done.
@@ -128,24 +180,14 @@ impl RemedyTrials {
             return true;
         }
         // All remedies get their result with one fault before any of them is searched with two.
-        let open = self.trials.iter_mut().filter(|(result, _)| result.search.is_none());
-        let Some((result, search)) = open.min_by_key(|(_, search)| search.level().faults) else { return false };
-        let goes_on = search.advance(steps);
-        let (report, level) = (search.report(), search.level());
-        let is_broken = level.tally.broken + report.random.broken > 0;
-        result.cases = report.levels.iter().map(|level| level.tally.tried_count()).sum::<u64>() + report.random.run;
-        result.faults = match &report.found {
-            Some(found) => found.steps.len(),
-            None => level.faults.saturating_sub(usize::from(!is_broken && !level.is_done)),
-        };
-        result.depends_on_timing = !is_broken && report.depends_on_timing();
-        result.longest_wait = report.evidence.longest_wait;
-        result.search = (is_broken || !goes_on).then(|| report.outcome());
+        let open = self.trials.iter_mut().filter(|trial| trial.result.search.is_none());
+        let Some(trial) = open.min_by_key(|trial| trial.search.level().faults) else { return false };
+        trial.advance(&self.found, steps);
         true
     }
 
     /// Returns `None` if the remedy makes the scenario invalid, or makes Kafka refuse one of its lines.
-    fn begin_trial(&self, index: usize, remedy: Remedy) -> Option<(RemedyResult, FaultSearch)> {
+    fn begin_trial(&self, index: usize, remedy: Remedy) -> Option<Trial> {
         let changed = |commands: &[Command]| Vec::from_iter(commands.iter().map(|command| remedy.apply_to(command)));
         // Default traffic and durations are chosen anew, as they are when the user applies the remedy and searches again.
         let mut spec = SearchSpec { scenario: remedy.scenario.clone(), meanwhile: changed(&self.spec.meanwhile), ..self.spec.clone() };
@@ -189,12 +231,14 @@ impl RemedyTrials {
             cases: 0,
             depends_on_timing: false,
             longest_wait: 0,
+            breaking_seed: None,
             waits: availability::compare(
                 &self.waits_without,
                 &availability::measure(base, &changed(&self.traffic), &found, self.harmed.as_ref()),
             ),
         };
-        Some((result, search))
+        let seeds = 1..=if base.world.brokers.len() < LARGE_CLUSTER_BROKERS { OTHER_SEEDS } else { OTHER_SEEDS_OF_LARGE_CLUSTER };
+        Some(Trial { remedy, result, search, seeds })
     }
 }
 

@@ -2,7 +2,7 @@
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
 use super::durations;
-use super::evidence::partitions_with_early_acks;
+use super::evidence::early_acks;
 use super::run::causes_election_race;
 use super::traffic::{after, has_stream, stream_commands, streaming_producers, user_topics};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
@@ -120,8 +120,8 @@ pub struct FailureImpact {
     pub below_min_isr: BTreeSet<TopicPartition>,
     /// Whether most controllers lose their disks and come back. Whether the metadata survives is then a matter of chance.
     pub has_election_race: bool,
-    /// A partition whose leader fails, and that a producer writes to with acks=1. A failure at another instant can lose its records.
-    pub early_acks: Option<TopicPartition>,
+    /// A topic that loses a leader, and that a producer writes to with acks=1. A failure at another instant can lose its records.
+    pub early_acks: Option<Rc<str>>,
 }
 
 /// A row of the "What if" table: a set of nodes that fail together.
@@ -198,7 +198,7 @@ pub struct Fork {
     untested: Vec<TopicPartition>,
     below_min_isr: BTreeSet<TopicPartition>,
     has_election_race: bool,
-    early_acks: Option<TopicPartition>,
+    early_acks: Option<Rc<str>>,
 }
 
 impl Fork {
@@ -225,7 +225,9 @@ impl Fork {
         let has_election_race = failure.mode == FailureMode::DiskLoss
             && failure.duration.is_some()
             && causes_election_race(base, nodes.iter().copied().map(NodeId));
-        let early_acks = partitions_with_early_acks(base).find(|partition| base.leader(partition).is_some_and(|id| nodes.contains(&id)));
+        // The partitioner can move on to any partition of the topic.
+        let written: BTreeSet<&Rc<str>> = early_acks(base).filter(|(node, _)| base.is_up(*node)).map(|(_, of)| &of.topic).collect();
+        let loses_leader = |topic: &&Rc<str>| base.partitions(topic).iter().any(|of| base.leader(of).is_some_and(|id| nodes.contains(&id)));
         let mut fork = Fork {
             world,
             account,
@@ -238,7 +240,7 @@ impl Fork {
             untested,
             below_min_isr: BTreeSet::new(),
             has_election_race,
-            early_acks: early_acks.cloned(),
+            early_acks: written.into_iter().find(loses_leader).cloned(),
         };
         fork.collect_facts();
         fork

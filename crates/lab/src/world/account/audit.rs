@@ -63,7 +63,7 @@ struct PartitionAudit {
     groups: SortedMap<Rc<str>, GroupProgress>,
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
     reads_without_group: SortedMap<NodeId, UngroupedReads>,
-    /// The clients that have closed or disconnected, and have had no position in the partition since.
+    /// The clients that have closed, restarted or disconnected, and have not returned to the partition since.
     departed: BTreeSet<NodeId>,
 }
 
@@ -85,6 +85,7 @@ impl PartitionAudit {
 
     fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
         let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
+        self.departed.remove(&node);
         if *isolation == Isolation::LastStable {
             self.on_committed_read(ranges, self.fetch_offset(node, *first_offset)..last_offset + 1, when);
         }
@@ -256,13 +257,16 @@ impl Audit {
     pub(super) fn on_reads_for_group(&mut self, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
         for partition in partitions {
             let of = self.partition(partition);
+            of.departed.remove(&node);
             of.groups.entry(group.clone()).or_default().adopt(node, &of.reads_without_group.remove(&node).unwrap_or_default());
         }
     }
 
     /// Handles an operator's reset that has taken effect.
     pub(super) fn on_reset(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
-        self.group(group, partition).resets.push((at, offset));
+        let progress = self.group(group, partition);
+        progress.resets.push((at, offset));
+        progress.position = progress.position.min(offset);
     }
 
     /// Handles the last member leaving a group voluntarily. What its client id reads later is not read for the group. `stays` selects
@@ -479,8 +483,8 @@ impl Audit {
             }
             Fact::ConnectionLost { .. } if self.senders.contains(&node) => self.last_trouble = when.fact,
             Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,
-            Fact::Stopped => self.all_partitions().for_each(|of| _ = of.departed.insert(node)),
-            Fact::ConsumerStarted => self.all_partitions().for_each(|of| _ = of.departed.remove(&node)),
+            // A new consumer with this name may read other partitions.
+            Fact::Stopped | Fact::ConsumerStarted => self.all_partitions().for_each(|of| _ = of.departed.insert(node)),
             fact if fact.kind() == FactKind::Fault => self.last_trouble = when.fact,
             _ => {}
         }

@@ -357,7 +357,8 @@ impl ClientAccounting {
                 let is_given_up = self.has_external_member(&client);
                 let is_waiting = match &client {
                     ReportedClient::Group(group) => {
-                        is_given_up || self.subscriptions.is_wanted(group, topic) || self.offset_groups.values().any(|of| of == group)
+                        let is_assigned_by_hand = owner.is_some_and(|owner| self.offset_groups.get(&owner) == Some(group));
+                        is_given_up || is_assigned_by_hand || self.subscriptions.is_wanted(group, topic)
                     }
                     _ => is_independent(&self.groups, &client) && !self.is_unassigned_external(&client),
                 };
