@@ -1,7 +1,8 @@
 //! Turns the audit into the findings and the statistics of a report.
 
+mod readers;
+
 use super::compaction::Compaction;
-use super::groups::{GroupProgress, UngroupedReads};
 use super::pipelines::{Input, InputRecords, Pipelines, record_count};
 use super::records::{Records, Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
@@ -11,7 +12,6 @@ use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::finding::{Finding, WorstCase};
-use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
 use crate::world::account::summary::Summary;
 use crate::world::fate::Losses;
@@ -432,155 +432,6 @@ impl<'a> Fates<'a> {
             logs.iter().for_each(|log| at_risk.add_all(&lost_in(log)));
             summary.tallies.findings.add(Finding::Unreplicated, at_risk.len(), case(&at_risk));
         }
-    }
-
-    /// Finds the records that consumers without a group have missed. An external one may have meant to leave them out.
-    fn summarize_readers_without_group(&self, summary: &mut Summary) {
-        let world = summary.world;
-        for (node, UngroupedReads { records: read, position, passed, .. }) in &self.audit.reads_without_group {
-            let finding = match world.consumer(*node) {
-                Some(consumer) if consumer.group.is_none() => Finding::SkippedWithoutGroup,
-                None if summary.is_external(*node) && !read.is_empty() => Finding::PassedWithoutGroup,
-                _ => continue,
-            };
-            let mut missed = self.not_compacted(world, passed.intersection(&self.stored).without(&self.open).without(read));
-            missed.add_all(&self.compaction.unread_updates(read).within(0..position.unwrap_or(0)));
-            let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).chain(*position).min();
-            missed.add_all(&self.losses.acknowledged.within(first.unwrap_or(0)..i64::MAX).without(read));
-            let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
-            let case = case.map(|case| WorstCase { client: Some(ReportedClient::Consumer(*node)), ..case });
-            summary.tallies.findings.add(finding, missed.len(), case);
-        }
-    }
-
-    /// Finds the records that a share group has acquired, but that no member has received, for example because the responses were lost.
-    /// Returns them, or `None` if there are none.
-    fn summarize_undelivered(&self, group: &ReportedClient, acquired: &RecordSet, summary: &mut Summary) -> Option<RecordSet> {
-        let of = summary.partition_account(&self.partition, self.deleted_at)?;
-        let reader = of.readers.get(group)?;
-        let undelivered = acquired.without(&self.aborted).without(&self.open).without(&reader.records);
-        let first = undelivered.lowest()?;
-        let to = summary.application_end().into_iter().chain(self.deleted_at).fold(summary.now, Micros::min);
-        let from = of.history.stored_by(first.offset).map_or(to, |stored| stored.at.max(reader.since)).min(to);
-        let case = WorstCase::of_wait(&self.partition, first.offset, group, from..to, None);
-        if summary.now - from > IN_FLIGHT_DURATION {
-            summary.tallies.findings.add_wait(Finding::ReadDelay, case.clone());
-            summary.tallies.findings.add(Finding::Undelivered, undelivered.len(), Some(case));
-        }
-        Some(undelivered)
-    }
-
-    fn summarize_group(&self, group: &Rc<str>, progress: &GroupProgress, summary: &mut Summary) {
-        let (world, now, partition) = (summary.world, summary.now, &self.partition);
-        let client = ReportedClient::Group(group.clone());
-        let case = |records: &RecordSet, shown: &dyn Fn(i64) -> Option<FactAt>| {
-            let first = records.lowest()?.offset;
-            Some(WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, first, shown(first), now) })
-        };
-        // A first position can lie among records that had been deleted by then.
-        let log_start = self.audit.log_starts.iter().rfind(|(fact, _)| *fact < progress.started_in).map(|(_, offset)| *offset);
-        let start = progress.start.max(log_start).unwrap_or(0);
-        let from_start = |records: &RecordSet| records.within(start..i64::MAX).without(&progress.before_start);
-        let expected = from_start(&self.stored).without(&self.open);
-        if progress.has_shared_member {
-            return summary.tallies.findings.add(Finding::SharedClientId, expected.len(), case(&expected, &|_| None));
-        }
-        let undelivered = progress.is_share_group.then(|| self.summarize_undelivered(&client, &progress.read, summary));
-        let undelivered = undelivered.flatten().unwrap_or_default();
-        let unattributed = self.unattributed_reads(progress, summary);
-        summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
-        let left_over = self.left_by_unknown_reader(&client, progress, summary);
-        let account = summary.partition_account(partition, self.deleted_at);
-        let wait = left_over.lowest().zip(account).and_then(|(first, of)| {
-            let time = of.history.stored_by(first.offset)?.at..of.readers.get(&client)?.first.map_or(now, |read| read.at);
-            Some(WorstCase::of_wait(partition, first.offset, &client, time, None))
-        });
-        wait.into_iter().for_each(|wait| summary.tallies.findings.add_wait(Finding::PossibleRestart, wait));
-        let passed = left_over.without(&expected);
-        summary.tallies.findings.add(Finding::PossibleSkipAtRestart, passed.len(), case(&passed, &|_| None));
-        let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();
-        read.add_all(&progress.read);
-        let mut unread = self.not_compacted(world, expected.without(&read));
-        unread.add_all(&self.compaction.unread_updates(&read).intersection(&expected));
-        let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
-        let position = progress.position.max(furthest_read);
-        let mut skipped = unread.within(0..position);
-        skipped.add_all(&from_start(&self.losses.acknowledged).without(&read.without(&undelivered)));
-        let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
-        let delegated = self.possibly_read_for(progress, &skipped, summary);
-        summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
-        let skipped = skipped.without(&delegated);
-        summary.tallies.findings.add(Finding::Skipped, skipped.len(), case(&skipped, &jump));
-        if !progress.transactional_commits.is_empty() {
-            summary.tallies.findings.add(Finding::SkippedInput, skipped.len(), case(&skipped, &jump));
-        }
-        summary.tallies.count(partition, Some(client.clone()), |tally| tally.skipped += skipped.len());
-
-        let mut behind = unread.within(position..self.audit.high_watermark);
-        // With acks=1, an acknowledged record can stay above the high watermark, where no group can read it.
-        behind.add_all(&unread.within(position..i64::MAX).intersection(&self.acknowledged));
-        // The group has passed these records, and will have skipped them if their transaction commits.
-        behind.add_all(&from_start(&self.open).intersection(&self.stored).without(&read).within(0..position));
-        let behind = behind.within(0..summary.wanted_until(group, partition, self.deleted_at).unwrap_or(i64::MAX));
-        let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
-        let is_reading = progress.is_share_group || progress.members.last().is_some_and(|owner| world.is_up(*owner));
-        let is_in_flight = is_reading && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
-        if !behind.is_empty() && !is_in_flight {
-            summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
-        }
-        // A client drops the records in its buffer when it goes back, and can't fetch them again once they are lost.
-        if !progress.rewinds.is_empty() && progress.members.iter().any(|member| summary.is_external(*member)) {
-            let lost = from_start(&self.losses.acknowledged).intersection(&progress.read);
-            summary.tallies.findings.add(Finding::FetchedAndLost, lost.len(), case(&lost, &|_| None));
-        }
-        if let Some(offset) = progress.fetched_before_restart {
-            let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
-            summary.tallies.findings.add(Finding::FetchedBeforeRestart, 1, Some(case));
-        }
-        summary.coverage.read_by_groups += progress.read.without(&undelivered).without(&self.aborted).without(&self.open).len();
-        let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
-        summary.coverage.transactional_inputs += expected.within(0..committed).len();
-        let aborted = self.aborted.intersection(&progress.read).within(0..committed);
-        summary.tallies.findings.add(Finding::AbortedInput, aborted.len(), case(&aborted, &|_| None));
-    }
-
-    /// The records that a group with `assign` has read, and also an external consumer whose group is unknown and may be the same.
-    fn unattributed_reads(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
-        let mut records = RecordSet::default();
-        for reads in self.reads_of_unknown_groups(summary).filter(|_| progress.is_manual) {
-            records.add_all(&reads.records.intersection(&progress.read));
-        }
-        records
-    }
-
-    /// The records that were waiting when a group with `assign` began, at the position of an external consumer whose group is unknown. That
-    /// may have been an earlier instance with another client id.
-    fn left_by_unknown_reader(&self, group: &ReportedClient, progress: &GroupProgress, summary: &Summary) -> RecordSet {
-        let account = summary.partition_account(&self.partition, self.deleted_at).filter(|_| progress.is_manual);
-        let Some((of, reader)) = account.and_then(|of| Some((of, of.readers.get(group)?))) else { return RecordSet::default() };
-        let earlier =
-            self.reads_of_unknown_groups(summary).filter(|reads| reads.first_position.is_some_and(|(_, of)| of.at < reader.since));
-        let from = earlier.filter_map(|reads| reads.position).min().unwrap_or(i64::MAX);
-        let to = of.history.first_stored_after(reader.since).map_or(i64::MAX, |(offset, _)| offset);
-        self.stored.without(&self.open).within(from..to.max(from))
-    }
-
-    /// The skipped records that an external consumer may have read for the group, such as an instance that ended before its first commit.
-    /// If the group's coordinator assigns the partition, only a read before the group passed the record counts.
-    fn possibly_read_for(&self, progress: &GroupProgress, skipped: &RecordSet, summary: &Summary) -> RecordSet {
-        let mut records = RecordSet::default();
-        for reads in self.reads_of_unknown_groups(summary).filter(|reads| !reads.records.intersection(skipped).is_empty()) {
-            if progress.is_manual {
-                records.add_all(&reads.records);
-            } else {
-                progress.jumps.iter().for_each(|(offsets, when)| records.add_all(&reads.before(when.fact).within(offsets.clone())));
-            }
-        }
-        records.intersection(skipped)
-    }
-
-    fn reads_of_unknown_groups(&self, summary: &Summary) -> impl Iterator<Item = &UngroupedReads> {
-        self.audit.reads_without_group.iter().filter(|(node, _)| summary.is_external(**node)).map(|(_, reads)| reads)
     }
 
     fn leader_log<'w>(&self, world: &'w World) -> Option<&'w Log> {
