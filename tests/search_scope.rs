@@ -228,3 +228,11 @@ fn a_combined_node_can_be_named_by_either_id() {
     let scenario = "cluster brokers=3 combined=1,2,3\ntopic t replicas=1,2,3\nproducer p\nwait 1s\n";
     assert_eq!(search(of_node(scenario, Promise::NothingLost, FaultKind::Kill, "3002", 1)).faults, ["kill 2"]);
 }
+
+#[test]
+fn a_fault_outlasts_the_span_of_a_reset_by_duration() {
+    // Why: no default duration was longer than 150 s, so the consumer always came back in time.
+    let scenario = format!("{CLUSTER}producer p\nconsumer c topics=t group=g auto.offset.reset=by_duration:PT5M\nwait 8s\n");
+    let scope = SearchSpec { lasts: Vec::new(), ..of_node(&scenario, Promise::ReadAll, FaultKind::Kill, "c", 0) };
+    assert_eq!(search(scope).outcome(), Broken);
+}

@@ -390,3 +390,17 @@ fn an_idempotent_producer_that_has_not_written_yet_differs_from_one_that_has() {
     let writers = |promise| writes(&search(SearchSpec { promise, ..spec(scenario, &[], 0) }).traffic).len();
     assert_eq!((writers(Promise::KeyOrder), writers(Promise::NothingLost)), (2, 1));
 }
+
+#[test]
+fn acks_1_can_break_read_within_by_losing_a_record() {
+    // Why: the all-clear only gave the longest wait, and a loss got only shorter timeouts as remedies.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p acks=1\n\
+                    consumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
+    let with = |kind| {
+        let (promise, lasts) = (Promise::ReadWithin(60 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
+        search(SearchSpec { promise, lasts, ..spec(scenario, &[kind], 1) })
+    };
+    let headline = describe_no_violation(Lang::En, &with(FaultKind::Kill));
+    assert!(headline.contains("With acks=1") && headline.contains("The longest wait"), "{headline}");
+    assert_eq!(remedy(&remedies(&with(FaultKind::Stop)), "acks=all").helps(), Some(true));
+}

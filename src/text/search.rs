@@ -281,7 +281,7 @@ fn timing_warning(lang: Lang, has_early_acks: bool, longest_wait: Micros) -> Opt
     let (en, ko) =
         ("The longest wait was %0; with other timing, it can be longer", "가장 긴 대기 시간은 %0이며, 타이밍이 다르면 더 길어질 수 있음");
     let wait = (longest_wait > 0).then(|| say(lang, en, ko, &[Arg::Text(&format_duration_us(lang, longest_wait))]).text());
-    has_early_acks.then(|| early_acks_warning(lang).to_owned()).or(wait)
+    has_early_acks.then(|| early_acks_warning(lang).to_owned()).into_iter().chain(wait).reduce(|first, second| format!("{first}. {second}"))
 }
 
 /// Warns that finding no loss with acks=1 says little.

@@ -2,6 +2,7 @@
 //! the next.
 
 use super::fault::FaultDuration;
+use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::metadata::ConfigResource;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
@@ -19,6 +20,7 @@ const MAX_LATE_WRITE_MARGIN: Micros = 10 * SECOND;
 pub(super) fn timeouts(world: &World) -> Vec<Micros> {
     let mut all = idle_timeouts(world);
     all.extend(delivery_timeouts(world));
+    all.extend(reset_spans(world).filter(|span| (1..=MAX_TIMEOUT).contains(span)));
     all.sort_unstable();
     all.dedup();
     all
@@ -49,6 +51,14 @@ fn delivery_timeouts(world: &World) -> impl Iterator<Item = Micros> {
     world.producers().map(|(_, producer)| producer.client.config().delivery_timeout).filter(|timeout| *timeout <= MAX_TIMEOUT)
 }
 
+/// How far back consumers with `auto.offset.reset=by_duration` begin. Without a commit, one that is away for longer skips records.
+fn reset_spans(world: &World) -> impl Iterator<Item = Micros> {
+    world.consumers().filter_map(|(_, consumer)| match consumer.client.config().auto_offset_reset {
+        OffsetReset::ByDuration(span) => Some(span),
+        _ => None,
+    })
+}
+
 fn just_over(timeout: Micros) -> Micros {
     timeout + timeout / 10
 }
@@ -57,7 +67,7 @@ fn just_over(timeout: Micros) -> Micros {
 pub(super) fn has_long_timeout(world: &World, chosen: &[FaultDuration]) -> bool {
     let longest = chosen.iter().filter_map(|lasts| lasts.finite()).fold(MAX_TIMEOUT, Micros::max);
     let deliveries = world.producers().map(|(_, producer)| producer.client.config().delivery_timeout);
-    all_idle_timeouts(world).into_iter().chain(deliveries).any(|timeout| timeout > longest)
+    all_idle_timeouts(world).into_iter().chain(deliveries).chain(reset_spans(world)).any(|timeout| timeout > longest)
 }
 
 /// The timeouts that also run while no record waits for its ack.

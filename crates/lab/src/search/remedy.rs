@@ -55,13 +55,15 @@ impl Remedy {
 }
 
 /// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `harmed` is the
-/// topic that the `found` run harms. Each variant applies its setting to every command that accepts it.
-pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: Option<&Rc<str>>) -> Vec<Remedy> {
+/// topic that the `found` run harms. `has_skip` says whether a reader misses a record in that run. Each variant applies its setting to
+/// every command that accepts it.
+pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: Option<&Rc<str>>, has_skip: bool) -> Vec<Remedy> {
     let (world, promise) = (&scope.base.world, &scope.promise);
     let harmed = harmed.filter(|harmed| user_topics(world).any(|topic| topic == *harmed));
     let harmed: Vec<&Rc<str>> = user_topics(world).filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
-    let settings = if promise.time_limit().is_some() { faster_settings(world, promise) } else { safer_settings(&script, scope, &harmed) };
+    let is_too_slow = promise.time_limit().is_some() && !has_skip;
+    let settings = if is_too_slow { faster_settings(world, promise) } else { safer_settings(&script, scope, &harmed) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));

@@ -14,6 +14,7 @@ use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{FaultSearch, SearchError};
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
+use crate::world::account::Finding;
 use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -151,12 +152,11 @@ impl RemedyTrials {
         let (Some(ReportedRun { schedule: found, .. }), spec) = (&report.found, &trials.spec) else { return Ok(trials) };
         let scope = FaultSearch::new(spec.clone(), Shard::ALL)?.scope;
         let run = found.run(&scope.base);
-        trials.harmed = run
-            .as_ref()
-            .map(SearchRun::verdict)
-            .and_then(|of| of.worst.map(|case| case.partition).or(of.again.map(|again| again.partition)));
+        let verdict = run.as_ref().map(SearchRun::verdict);
+        let has_skip = verdict.as_ref().is_some_and(|of| matches!(of.finding, Some(Finding::Skipped | Finding::SkippedWithoutGroup)));
+        trials.harmed = verdict.and_then(|of| of.worst.map(|case| case.partition).or(of.again.map(|again| again.partition)));
         let harmed = trials.harmed.as_ref();
-        let all = remedies(&spec.scenario, &scope, found, harmed.map(|harmed| &harmed.topic)).into_iter().enumerate();
+        let all = remedies(&spec.scenario, &scope, found, harmed.map(|harmed| &harmed.topic), has_skip).into_iter().enumerate();
         trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
         trials.waits_without = availability::measure(&scope.base, &report.traffic, found, harmed);
         trials.given_up_without = run.as_ref().map_or(0, given_up);
