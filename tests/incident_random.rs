@@ -66,7 +66,9 @@ impl DumpedRun {
     fn dump_changes(&mut self, image: Rc<MetadataImage>) {
         let (before, time) = (records(&self.dumped), self.world.now / MILLISECOND);
         let mut header = Some(format!("baseOffset: {} CreateTime: {time}\n", self.offset));
-        for record in records(&image).into_iter().filter(|record| !before.contains(record)) {
+        let is_removed = self.dumped.topics.contains_key("t") && !image.topics.contains_key("t");
+        let removal = is_removed.then(|| json!({ "type": "REMOVE_TOPIC_RECORD", "version": 0, "data": { "topicId": uuid(1) } }));
+        for record in records(&image).into_iter().filter(|record| !before.contains(record)).chain(removal) {
             self.dump.extend(header.take());
             self.dump += &format!("| offset: {} CreateTime: {time} payload: {record}\n", self.offset);
             self.offset += 1;
@@ -75,9 +77,12 @@ impl DumpedRun {
     }
 }
 
+fn uuid(number: u64) -> String {
+    BASE64_URL_SAFE_NO_PAD.encode(u128::from(number).to_be_bytes())
+}
+
 /// The records that describe the brokers and the topic `t`, as in a snapshot.
 fn records(image: &MetadataImage) -> Vec<Value> {
-    let uuid = |number: u64| BASE64_URL_SAFE_NO_PAD.encode(u128::from(number).to_be_bytes());
     let uuids = |directories: &[DirectoryId]| Vec::from_iter(directories.iter().map(|directory| uuid(directory.0)));
     let record = |kind: &str, data: Value| json!({ "type": kind, "version": 0, "data": data });
     let mut records = Vec::new();
@@ -177,4 +182,17 @@ fn the_report_names_every_loss_and_no_clean_election() {
     assert!(wrong.is_empty(), "{} wrong reports:\n{}", wrong.len(), wrong.join("\n"));
     assert!(losses >= 10, "only {losses} runs lost a record");
     println!("{losses} runs lost a record");
+}
+
+#[test]
+fn a_topic_that_is_deleted_loses_no_records_afterwards() {
+    // Why: on a real cluster, the report blamed the new disk of its last leader for a loss.
+    let risks = |lines: [&str; 4]| {
+        let mut run = DumpedRun::new("cluster brokers=2\ntopic t replicas=1\n".into());
+        ["wait 1s"].into_iter().chain(lines).for_each(|line| run.apply(line, 5 * SECOND));
+        let incident = reader::read(vec![InputFile { path: "dump.txt".into(), data: run.dump.into_bytes() }]).expect("a log");
+        Vec::from_iter(IncidentReport::new(&incident).elections.iter().map(|election| election.risk))
+    };
+    assert_eq!(risks(["stop 1", "delete t", "lose-disk 1", "start 1"]), []);
+    assert_ne!(risks(["stop 1", "lose-disk 1", "start 1", "delete t"]), []);
 }

@@ -487,7 +487,10 @@ Feature: eligible.leader.replicas.version          SupportedMinVersion: 0       
 Feature: metadata.version                          SupportedMinVersion: 3.3-IV3          SupportedMaxVersion: 4.4-IV2          FinalizedVersionLevel: 3.9-IV0          Epoch: 13
 Feature: transaction.version                       SupportedMinVersion: 0                SupportedMaxVersion: 2                FinalizedVersionLevel: 0                Epoch: 13
 ";
-    for (features, options) in [("", ""), (features, " elr=off"), (&features.replacen("Level: 0", "Level: 1", 1), "")] {
+    let without_elr = features.split_once('\n').expect("several lines").1;
+    for (features, options) in
+        [("", ""), (features, " elr=off"), (without_elr, " elr=off"), (&features.replacen("Level: 0", "Level: 1", 1), "")]
+    {
         let paste = read_without_errors(&format!("{partition}{features}"));
         assert_eq!(assert_builds(&paste).lines().next(), Some(&*format!("cluster brokers=1{options}")));
         assert_eq!(paste.remarks.contains(&ImportNote::AssumedElr), features.is_empty());

@@ -122,11 +122,12 @@ fn a_commit_that_never_returns_has_waited_too() {
     let scenario = |setting: &str, wait: &str| {
         format!(
             "cluster brokers=1 · topic t replicas=1 · producer q · produce q t value=a · producer p transactional.id=x {setting} · begin p \
-             · produce p t value=b · isolate p · after 1ms commit p · wait {wait} · kill p · producer r transactional.id=x · wait 5s"
+             · produce p t value=b · isolate p · after 1ms commit p · wait {wait} · kill p · wait 5s"
         )
     };
-    assert_verdict(&scenario("", "50s"), "write-within 10s", (Broken, Some(Finding::CommitDelay)));
-    assert_verdict(&scenario("", "6s"), "write-within 10s", (NotTested, Some(Finding::PendingWrites)));
+    let replaced = format!("{} · producer r transactional.id=x · wait 1s", scenario("", "45s"));
+    assert_verdict(&replaced, "write-within 10s", (Broken, Some(Finding::CommitDelay)));
+    assert_verdict(&scenario("", "6s"), "write-within 10s", (NotTested, Some(Finding::OpenTransaction)));
     assert_verdict(&scenario("max.block.ms=5000", "6s"), "write-within 10s", (Broken, Some(Finding::TransactionFailed)));
 }
 
@@ -183,4 +184,25 @@ fn an_isolated_leader_is_offline_also_without_clients() {
     ] {
         assert_verdict(&format!("cluster {steps} · wait 60s"), "online-within 5s", (Broken, Some(Finding::Offline)));
     }
+}
+
+#[test]
+fn a_write_with_acks_0_can_wait_too_long() {
+    // Why: only the acks of the other producer were timed.
+    let scenario = |outage| {
+        format!(
+            "cluster brokers=3 · topic t replicas=2,3 · topic u replicas=1 · producer p · producer q acks=0 · produce p t · produce q u \
+             · wait 3s · kill 1 · wait 100ms · send q u · wait {outage} · start 1 · wait 20s"
+        )
+    };
+    assert_verdict(&scenario("50s"), "write-within 30s", (Broken, Some(Finding::WriteDelay)));
+    assert_verdict(&scenario("1s"), "write-within 30s", (Kept, None));
+}
+
+#[test]
+fn a_transaction_that_the_next_producer_aborts_has_failed() {
+    // Why: it counted only if the coordinator's timer was faster than the restart.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=x · begin p · produce p t · commit p \
+        · begin p · produce p t · kill p · wait 5s · start p · wait 10s";
+    assert_verdict(scenario, "write-within 20s", (Broken, Some(Finding::TransactionFailed)));
 }

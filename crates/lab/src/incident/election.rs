@@ -90,7 +90,9 @@ pub(super) fn find_risky_elections(
     let changes = past.iter().zip(past.iter().skip(1)).filter(|(_, (moment, _))| *moment >= incident.initial_moments);
     let elections = changes.filter(|((_, before), (_, after))| before.leader_epoch != after.leader_epoch);
     let risky = elections.filter_map(|(_, (moment, after))| Some((moment, after.leader, risk(incident, past, moment, min_isr)?)));
-    let without_leader = last_disk_loss(incident, past).map(|(moment, leader)| (moment, leader, ElectionRisk::NewDiskWithoutLeader));
+    let exists = |moment: usize| incident.topics[id.0 as usize].removed.is_none_or(|removed| moment < removed);
+    let disk_loss = last_disk_loss(incident, past).filter(|(moment, _)| exists(*moment));
+    let without_leader = disk_loss.map(|(moment, leader)| (moment, leader, ElectionRisk::NewDiskWithoutLeader));
     let election = |(moment, leader, risk): (usize, i32, ElectionRisk)| RiskyElection {
         partitions: vec![id],
         moment,

@@ -345,7 +345,7 @@ impl ClientAccounting {
                 self.groups.remove(&node);
                 self.offset_groups.remove(&node);
             }
-            Fact::TransactionDecided { by: TransactionEndReason::TimedOut, .. } => {
+            Fact::TransactionDecided { by: TransactionEndReason::TimedOut | TransactionEndReason::Fenced, .. } => {
                 self.tallies.findings.add(Finding::TransactionFailed, 1, None)
             }
             Fact::Subscribed { group, topics } => self.on_subscribed(at, node, group, topics),

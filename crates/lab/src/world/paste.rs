@@ -763,6 +763,8 @@ impl PastedCluster {
         let (name, level) = (name?.text, level?);
         match name {
             "eligible.leader.replicas.version" => self.elr_feature = Some(level.number()? > 0),
+            // ELR needs the metadata of Kafka 4.0, and older versions do not list the feature.
+            "metadata.version" if level.text.starts_with("3.") => _ = self.elr_feature.get_or_insert(false),
             "transaction.version" if level.number()? < 2 => _ = self.unsimulated.insert(name.into()),
             _ => {}
         }

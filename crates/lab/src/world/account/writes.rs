@@ -58,8 +58,14 @@ impl ClientAccounting {
                 self.unacked.remove(record);
                 match offset {
                     Some(_) => self.on_ack(node, partition, *sent_at, when, 1),
-                    // With acks=0 the producer does not wait for an ack.
-                    None => self.tallies.count(partition, producer(), |tally| tally.sent_without_ack += 1),
+                    // With acks=0 the producer waits for no ack, but a record can wait for a leader.
+                    None => {
+                        self.tallies.count(partition, producer(), |tally| tally.sent_without_ack += 1);
+                        let (client, wait) = (ReportedClient::Producer(node), self.since.max(*sent_at)..at);
+                        self.tallies
+                            .findings
+                            .add_wait(Finding::WriteDelay, WorstCase::of_wait(partition, -1, &client, wait, Some(when.fact)));
+                    }
                 }
             }
             Fact::BatchSent { partition, records, acks: 0, .. } => {
