@@ -133,3 +133,12 @@ fn a_third_broker_gets_a_rack_of_its_own() {
     let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(scenario, &[FaultKind::LoseDisk], 1) }));
     assert_eq!(remedy(&all, "replication.factor=3 brokers=3 racks=a,a,new-3").replay, SearchOutcome::Kept);
 }
+
+#[test]
+fn a_remedy_with_a_new_rack_names_the_internal_topics_that_it_moves_there() {
+    // Why: with only the named changes, the group's coordinator still fails with the old rack.
+    let scenario = "cluster brokers=3 racks=a,a,a\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
+    let (promise, lasts) = (Promise::ReadWithin(30 * SECOND), vec![FaultDuration::For(150 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=4 brokers=4 racks=a,a,a,new-4 + reassign __consumer_offsets").replay, SearchOutcome::Kept);
+}

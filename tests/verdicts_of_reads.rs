@@ -344,3 +344,12 @@ fn a_group_that_is_reset_to_an_abort_comes_to_it() {
     );
     assert_verdict(&scenario, "no-aborted-read", (Kept, None));
 }
+
+#[test]
+fn a_share_group_does_not_skip_a_record_of_which_it_has_received_another_copy() {
+    // Why: the retried copy was acquired, never delivered and then lost, and counted as a record that was never read.
+    let scenario = "cluster brokers=3 · topic t replicas=1 · producer p enable.idempotence=false retry.backoff.ms=200 \
+        · share c topics=t group=g · wait 20s · on Produce t lose response · send p t key=k value=v · wait 100ms · cut 1 -> c · await p \
+        · lose-disk 1 · wait 12s · heal · start 1 · wait 120s";
+    assert_verdict(scenario, "read-all", (NotTested, Some(Finding::Undelivered)));
+}

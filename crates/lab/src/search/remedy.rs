@@ -373,7 +373,11 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
         }
         command
     });
-    let racks = racks.map(|racks| format!(" racks={}", racks.join(","))).unwrap_or_default();
+    // The changed scenario spreads its internal topics over the new racks too. A running cluster needs a reassignment for that.
+    let exists = |topic: &&str| replication_factor(world, topic).is_some() && !is_declared(script, topic);
+    let moved =
+        String::from_iter(INTERNAL_TOPICS.map(|(topic, _)| topic).into_iter().filter(exists).map(|topic| format!(" + reassign {topic}")));
+    let racks = racks.map(|racks| format!(" racks={}{moved}", racks.join(","))).unwrap_or_default();
     Some(Remedy { setting: with_enough_brokers(world, "replication.factor", count) + &racks, can_compare: false, scenario })
 }
 

@@ -82,7 +82,9 @@ impl Fates<'_> {
         let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
         let position = progress.position.max(furthest_read);
         let mut skipped = unread.within(0..position);
-        skipped.add_all(&from_start(&self.losses.acknowledged).without(&read.without(&undelivered)));
+        // A member may have received another copy of an undelivered record.
+        let missed = self.read_elsewhere.get(group).map_or_else(|| undelivered.clone(), |copies| undelivered.without(copies));
+        skipped.add_all(&from_start(&self.losses.acknowledged).without(&read.without(&missed)));
         let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
         let delegated = self.possibly_read_for(progress, &skipped, summary);
         summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
