@@ -215,8 +215,8 @@ fn records_that_a_permanent_fault_strands_are_no_all_clear() {
 }
 
 #[test]
-fn the_brokers_return_to_zookeeper_in_more_than_one_order() {
-    // Why: the one order that was tried caused a wait of 0.7 s, and a quarter of the others cause 12 s.
+fn a_long_fault_of_zookeeper_is_repeated_with_other_random_numbers() {
+    // Why: the only run that was tried had a wait of 0.7 s, but 3 of 12 other runs had one of 12 s.
     let scenario = "cluster brokers=3 profile=3.9-zk zookeeper.session.timeout.ms=6000\n\
                     topic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
     assert_eq!(search(of_node(scenario, Promise::WriteWithin(11 * SECOND), FaultKind::Isolate, "zk", 50)).outcome(), Broken);

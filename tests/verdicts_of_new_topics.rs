@@ -23,7 +23,7 @@ fn the_records_of_a_new_topic_wait_for_the_readers_of_the_deleted_one() {
 
 #[test]
 fn a_running_group_has_to_read_the_additional_partitions_of_a_new_topic() {
-    // Why: only the partitions that the deleted topic had had were expected from their beginning.
+    // Why: the group was expected to read only the partition indexes of the deleted topic from their beginning.
     let scenario = format!(
         "{CLUSTER} · consumer c topics=t group=g metadata.max.age.ms=5000 · wait 8s · produce p t value=v count=3 · wait 6s · delete t \
          · topic t partitions=2 replication=3 · producer q · produce q t partition=1 value=w count=2 · wait 30s \

@@ -266,7 +266,7 @@ impl<'a> Classifier<'a> {
     pub(super) fn class_for(&self, producer: NodeId, partition: &TopicPartition, promise: &Promise) -> Option<PartitionClass> {
         let config = self.world.producer(producer)?.client.config();
         let id = config.transactional_id.as_ref();
-        // Its second batch can then overtake the first (KAFKA-15591).
+        // If the leader has no state for the producer, its second batch can overtake the first (KAFKA-15591).
         let is_new_to_producer = *promise == Promise::KeyOrder
             && config.idempotence
             && id.is_none()

@@ -81,8 +81,8 @@ impl PhaseTrials {
     }
 }
 
-/// Whether a fault of ZooKeeper outlasts the brokers' sessions. They then register again in a random order, and only some orders cause an
-/// outage, so one short wait says nothing about the next.
+/// Whether a fault of ZooKeeper outlasts the brokers' sessions. The outage that follows varies widely with the random numbers, so one
+/// short wait says nothing about the next.
 fn ends_zookeeper_sessions(scope: &Scope, schedule: &Schedule) -> bool {
     let is_long = |lasts: Micros| lasts >= scope.base.world.session_timeout();
     schedule.injections.iter().any(|of| of.fault.nodes.contains(&ZOOKEEPER) && of.lasts.finite().is_some_and(is_long))

@@ -322,7 +322,7 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
     let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
     let first_new = brokers.last()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
-    // A new broker goes to the rack with the fewest, or to a new rack if that one would then have most of them.
+    // A new broker joins the smallest rack. If that rack would then hold most brokers, the broker gets a new rack instead.
     let mut racks: Vec<Rc<str>> = script.steps.iter().flat_map(|step| broker_racks(&step.command)).collect();
     for _ in &added {
         let sizes = racks.iter().map(|rack| (racks.iter().filter(|other| *other == rack).count(), rack.clone()));

@@ -24,7 +24,7 @@ use std::ops::RangeInclusive;
 const MAX_RANDOM_RUNS: usize = 10_000;
 /// How many other seeds the found run is repeated with, if a remedy seems to help. A client's first connection, for example, is random.
 const OTHER_SEEDS: u64 = 30;
-/// Each seed needs a run of the whole scenario, which takes seconds in a large cluster.
+/// Each seed needs a run of the whole scenario, which is slow in a large cluster.
 const OTHER_SEEDS_OF_LARGE_CLUSTER: u64 = 3;
 
 /// What is known about one remedy.

@@ -96,7 +96,7 @@ impl PartitionAudit {
         }
     }
 
-    /// Where a fetch began that has given a consumer the record at `first`. Aborted records can lie in between.
+    /// The offset of the fetch whose first readable record is at `first`. Aborted records can lie between the two.
     fn fetch_offset(&self, node: NodeId, first: i64) -> i64 {
         let group = self.groups.values().find(|progress| progress.members.contains(&node) && progress.start.is_some());
         let position = group.map(|progress| progress.position).or_else(|| self.reads_without_group.get(&node)?.position);

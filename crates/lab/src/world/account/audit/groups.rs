@@ -141,7 +141,7 @@ impl GroupProgress {
         self.resets.iter().any(|(at, to)| *at > since && *to <= offset)
     }
 
-    /// Whether the group has a consumer for the partition. A coordinator learns nothing of the end of one with `assign`.
+    /// Whether the group has a consumer for the partition. A coordinator is not told when a consumer with `assign` closes.
     pub(super) fn is_running(&self, departed: &BTreeSet<NodeId>) -> bool {
         self.members.last().is_some_and(|owner| if self.is_manual { !departed.contains(owner) } else { !self.is_empty })
     }
