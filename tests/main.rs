@@ -18,6 +18,7 @@ mod questions;
 mod scene;
 mod search;
 mod search_coverage;
+mod search_power_loss;
 mod search_remedies;
 mod search_scope;
 mod search_traffic;

@@ -570,7 +570,9 @@ fn a_reset_to_the_earliest_offset_is_no_all_clear_for_read_once() {
     let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::For(15 * SECOND)]);
     let spec = SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) };
     assert_eq!(search(spec.clone()).outcome(), SearchOutcome::Broken);
-    let outcome = search(SearchSpec { meanwhile: vec![Command::parse("produce p1 orders").expect("a command")], ..spec }).outcome();
+    let scenario = format!("{ONE_REPLICA}consumer c1 topics=orders group=g auto.offset.reset=earliest\nwait 8s\n");
+    let (kinds, meanwhile) = (vec![FaultKind::LoseDisk], vec![Command::parse("produce p1 orders").expect("a command")]);
+    let outcome = search(SearchSpec { scenario, kinds, meanwhile, ..spec }).outcome();
     assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::ResetToEarliest { .. })), "{outcome:?}");
 }
 

@@ -510,7 +510,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     left_out.extend(report.left_out.stopped_producers.iter().map(|name| stopped_producer_label(Lang::En, name)));
     let latest = report.squares.iter().map(|square| square.at).max().filter(|_| report.found.is_none());
     left_out.extend(latest.map(|at| format!("a first fault after {}", format_clock(at))));
-    left_out.extend(is_tried(&FaultKind::PowerLoss).then(|| "a power loss that keeps some unflushed records, which can be worse".into()));
+    left_out.extend(is_tried(&FaultKind::PowerLoss).then(|| "other parts of the unflushed records that a power loss can keep".into()));
     left_out.push("harm after the cluster has recovered, such as from the automatic return to preferred leaders".into());
     left_out.push("another `seed=`, which moves the active controller, the coordinators and random timers".into());
     left_out.extend(

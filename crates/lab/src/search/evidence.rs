@@ -1,6 +1,5 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
-use super::fault::FaultKind;
 use super::run::{Injection, SearchRun};
 use super::traffic::LateWrite;
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
@@ -248,8 +247,8 @@ impl Evidence {
     }
 
     pub(super) fn on_verdict(&mut self, run: &SearchRun, verdict: &PromiseVerdict) {
-        if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && !is_doubt_inherent(run, verdict) {
-            self.undecided.get_or_insert_with(|| fault_names(run));
+        if verdict.outcome == Outcome::NotTested && verdict.finding.is_some() && self.undecided.is_none() {
+            self.undecided = (!are_doubts_inherent(run, &verdict.promise)).then(|| fault_names(run));
         }
         self.longest_wait = self.longest_wait.max(verdict.longest_wait());
         if run.injections.is_empty() {
@@ -344,26 +343,16 @@ impl Evidence {
     }
 }
 
-/// Whether a fault that lasts for good leaves the verdict's doubt whatever Kafka does. A client that stays cut off reads and writes
-/// nothing. A record on the disk of a broker that is down is not lost, and neither is a decision to commit whose marker can't be written.
-fn is_doubt_inherent(run: &SearchRun, verdict: &PromiseVerdict) -> bool {
-    let world = &run.world;
-    let hits_client = |injection: &Injection| injection.fault.nodes.iter().any(|node| world.clients.contains_key(node));
-    let refuses_writes = |partition: &TopicPartition| {
-        let state = world.metadata().and_then(|image| image.partition(partition));
-        state.is_some_and(|of| {
-            of.isr.iter().filter(|id| world.is_running(**id)).count() < world.required_isr_size(&partition.topic, of.replicas.len())
-        })
-    };
-    let is_inherent = match verdict.finding {
-        Some(Finding::Unreplicated | Finding::UnreplicatedRead) => true,
-        Some(Finding::HangingTransaction) => {
-            let destroys_data = run.injections.iter().any(|injection| FaultKind::DESTRUCTIVE.contains(&injection.fault.kind));
-            !destroys_data || verdict.worst.as_ref().is_some_and(|case| refuses_writes(&case.partition))
-        }
+/// Whether the faults that last for good leave all of the run's doubts whatever Kafka does. A client that stays cut off reads and writes
+/// nothing. A record on the disk of a broker that is down is not lost, and neither is a commit whose marker is written once it is back.
+fn are_doubts_inherent(run: &SearchRun, promise: &Promise) -> bool {
+    let hits_client = |injection: &Injection| injection.fault.nodes.iter().any(|node| run.world.clients.contains_key(node));
+    let is_inherent = |doubt| match doubt {
+        Finding::Unreplicated | Finding::UnreplicatedRead => true,
+        Finding::HangingTransaction => run.with_faults_ended().report().findings.count(doubt) == 0,
         _ => run.active_faults().any(hits_client),
     };
-    is_inherent && !run.active.is_empty()
+    !run.active.is_empty() && promise.doubts(&run.report()).all(is_inherent)
 }
 
 /// The partitions with followers that a producer with acks=1 has written to lately, each with that producer. They can repeat.

@@ -161,7 +161,10 @@ pub(crate) struct CandidateFault {
 impl fmt::Display for CandidateFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.rack {
-            Some(rack) => write!(f, "{} rack {rack}", self.kind.name()),
+            Some(rack) => {
+                let is_partial = self.begin.iter().any(|command| matches!(command, Command::PowerLoss { keep: Some(_), .. }));
+                write!(f, "{} rack {rack}{}", self.kind.name(), if is_partial { " keep=…" } else { "" })
+            }
             None => self.begin.iter().try_for_each(|command| command.fmt(f)),
         }
     }

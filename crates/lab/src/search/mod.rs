@@ -19,7 +19,7 @@ pub mod job;
 pub mod odds;
 mod outline;
 mod partitions;
-mod phases;
+mod power_loss;
 mod random;
 pub mod remedy;
 pub mod report;
@@ -30,6 +30,7 @@ mod scope;
 pub mod traffic;
 pub mod trials;
 mod trouble;
+mod variants;
 pub mod what_if;
 
 use crate::lab::runner;
@@ -44,7 +45,6 @@ use evidence::{Evidence, NotTestedReason, SearchOutcome};
 use fault::FaultDuration;
 use hash::hash;
 use instants::{FaultAt, InstantRecorder, sort_key};
-use phases::PhaseTrials;
 use report::{CaseTally, FirstFaultCase, SearchLevel, SearchReport, SearchSpec, Shard};
 use run::{Halt, Injection, SearchRun};
 use schedule::{ReportedRun, Schedule};
@@ -53,6 +53,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 use traffic::LateWrite;
+use variants::VariantTrials;
 
 /// The reason why a search cannot start.
 #[derive(Clone, Debug, PartialEq)]
@@ -154,7 +155,7 @@ pub struct FaultSearch {
     /// The results of the forks tried so far, by key, so that equivalent forks can be skipped.
     results: BTreeMap<u64, CaseTally>,
     best: Option<Schedule>,
-    phase_trials: PhaseTrials,
+    variant_trials: VariantTrials,
     /// The report of an earlier search that this search resumes.
     resumed_report: Option<SearchReport>,
     phase: Phase,
@@ -212,7 +213,7 @@ impl FaultSearch {
             current_case: 0,
             results: BTreeMap::new(),
             best: None,
-            phase_trials: PhaseTrials::default(),
+            variant_trials: VariantTrials::default(),
             resumed_report: None,
             phase: Phase::WithoutFaults,
         })
@@ -275,14 +276,14 @@ impl FaultSearch {
         let case = *self.first_faults.get(square)?;
         let mut again = FaultSearch { running: None, branches: Vec::new(), results: BTreeMap::new(), best: None, ..self.clone() };
         if self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0) {
-            again.phase_trials = PhaseTrials::default();
+            again.variant_trials = VariantTrials::default();
             again.search_cases(vec![(square, case)]);
             while again.best.is_none() && again.phase == Phase::Levels && again.advance(usize::MAX) {}
         }
         let alone = || {
             let (fault, lasts) = (self.scope.faults[case.fault].clone(), FaultDuration::For(self.scope.noticeable_duration()));
             let lasts = self.scope.durations.iter().copied().find(|listed| *listed >= lasts).unwrap_or(self.scope.shortest_duration());
-            self.schedule_of(vec![Injection { when: case.when, fault, lasts, late_write: case.late_write }])
+            self.schedule_of(vec![Injection { late_write: case.late_write, ..Injection::new(case.when, fault, lasts) }])
         };
         again.best.unwrap_or_else(alone).to_reported_run(&self.report.question, &self.scope.base)
     }
@@ -398,9 +399,9 @@ impl FaultSearch {
         self.report.evidence.on_verdict(run, &verdict);
         let broken = match verdict.outcome {
             Outcome::Broken => Some(schedule(self)),
-            Outcome::Kept if self.best.is_none() && phases::may_depend_on_timers(run, &verdict) => {
+            _ if self.best.is_none() && variants::may_depend_on_chance(run, &verdict) => {
                 let schedule = schedule(self);
-                let variants = self.phase_trials.variants(&self.scope, run, &verdict, &schedule);
+                let variants = self.variant_trials.variants(&self.scope, run, &verdict, &schedule);
                 variants.into_iter().find(|variant| self.judge_variant(variant))
             }
             _ => None,
@@ -410,7 +411,7 @@ impl FaultSearch {
         is_broken
     }
 
-    /// Runs a variant of a run that kept the promise. Returns whether the variant breaks it.
+    /// Runs a variant of a run that did not break the promise. Returns whether the variant breaks it.
     fn judge_variant(&mut self, variant: &Schedule) -> bool {
         let Some(run) = variant.run(&self.scope.base) else { return false };
         let verdict = run.verdict();

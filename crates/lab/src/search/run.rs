@@ -3,6 +3,7 @@
 
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::partitions::log_size;
+use super::power_loss::{PartialLoss, ShortenedLogs};
 use super::retries::Retries;
 use super::traffic::LateWrite;
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
@@ -42,11 +43,14 @@ pub(super) struct Injection {
     /// fenced.
     #[serde(default)]
     pub(super) late_write: Option<LateWrite>,
+    /// What the fault destroys if it is a power loss. `None` stands for everything that was not flushed.
+    #[serde(default)]
+    pub(super) partial_loss: Option<PartialLoss>,
 }
 
 impl Injection {
     pub(super) fn new(when: When, fault: Rc<CandidateFault>, lasts: FaultDuration) -> Injection {
-        Injection { when, fault, lasts, late_write: None }
+        Injection { when, fault, lasts, late_write: None, partial_loss: None }
     }
 
     pub(super) fn has_stream(&self) -> bool {
@@ -89,6 +93,7 @@ pub(super) struct SearchRun {
     risky_reset: Option<OffsetReset>,
     pub(super) risky_resets: u32,
     pub(super) retries: Retries,
+    pub(super) shortened_logs: ShortenedLogs,
     /// All faults so far, in the order of their injection.
     pub(super) injections: Vec<Injection>,
     /// The indices of the injections that have not ended.
@@ -147,6 +152,7 @@ impl SearchRun {
             },
             risky_resets: 0,
             retries: Retries::default(),
+            shortened_logs: ShortenedLogs::default(),
             injections: Vec::new(),
             active: Vec::new(),
             prolonged: BTreeSet::new(),
@@ -217,6 +223,7 @@ impl SearchRun {
         for entry in &facts {
             self.risky_resets += u32::from(self.is_risky_reset(entry));
             self.retries.on_fact(&self.world, entry);
+            self.shortened_logs.on_fact(entry);
             match &entry.fact {
                 Fact::OffsetsCommitted { group, offsets, .. } if self.follows_readers => {
                     for (partition, offset) in offsets {
@@ -273,13 +280,16 @@ impl SearchRun {
         if *self.promise == Promise::ReadOnce && fault.kind == FaultKind::Kill {
             self.lose_unsent_share_acks(&fault.nodes);
         }
+        if fault.kind == FaultKind::PowerLoss {
+            self.shortened_logs.before_power_loss(&self.world, &fault.nodes);
+        }
         // A rack also fails if some of its nodes are down already.
         if fault.begin.iter().filter(|one| self.apply(one).is_ok()).count() == 0 {
             return false;
         }
         self.active.extend((!fault.is_recovery()).then_some(self.injections.len()));
         let lasts = if fault.is_recovery() { FaultDuration::Forever } else { lasts };
-        self.injections.push(Injection { when, fault: fault.clone(), lasts, late_write });
+        self.injections.push(Injection { late_write, ..Injection::new(when, fault.clone(), lasts) });
         let writes = late_write.map(|late_write| late_write.commands(&self.world, &self.promise, &self.traffic));
         writes.iter().flatten().for_each(|command| _ = self.apply(command));
         true
@@ -400,6 +410,14 @@ impl SearchRun {
             self.end_fault(index);
         }
         halt == Some(Halt::Over)
+    }
+
+    /// What becomes of a run that is over if its faults end after all.
+    pub(super) fn with_faults_ended(&self) -> SearchRun {
+        let mut run = self.clone();
+        self.active.iter().for_each(|index| run.end_fault(*index));
+        while !run.advance_as_scheduled(usize::MAX) {}
+        run
     }
 
     /// What becomes of the world without faults and traffic, once its groups have had the time to form.

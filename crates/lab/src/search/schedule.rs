@@ -82,9 +82,10 @@ impl Schedule {
             run.run_until(When { at: base.world.now + self.delay, steps: None });
         }
         run.apply_traffic(&self.meanwhile).ok()?;
-        for Injection { when, fault, lasts, late_write } in &self.injections {
+        for Injection { when, fault, lasts, late_write, partial_loss } in &self.injections {
             run.run_until(When { at: when.at - self.begin + base.world.now + self.delay, steps: when.steps.filter(|_| self.delay == 0) });
-            run.inject(fault, *lasts, *late_write);
+            let partial = partial_loss.as_ref().map(|loss| Rc::new(loss.apply_to(fault, &run.world)));
+            run.inject(partial.as_ref().unwrap_or(fault), *lasts, *late_write);
         }
         Some(run)
     }

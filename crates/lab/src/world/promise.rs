@@ -66,20 +66,8 @@ impl Promise {
     /// Evaluates the promise against a run's report and its final world.
     pub(crate) fn evaluate(&self, report: &ClientImpactReport, world: &World) -> PromiseVerdict {
         let (findings, checked) = (&report.findings, self.checked_count(report));
-        let (harms, doubts) = self.findings();
-        let is_found = |finding: &Finding| match (self.wait_limit(), finding) {
-            (Some((wait, limit)), _) if wait == *finding => findings.longest(wait) > limit,
-            (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack | Finding::PartlyOffline | Finding::PossibleRestart) => {
-                findings.longest(*finding) > limit
-            }
-            (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
-            // Without a pipeline, `nothing-lost` alone reports a missing marker.
-            (_, Finding::HangingTransaction) if *self == Promise::EffectOnce && checked == 0 => false,
-            _ => findings.count(*finding) > 0,
-        };
-        let first = |among: &[Finding]| among.iter().copied().find(is_found);
-        let unknown_past = first(&[Finding::BeginningDiscarded]).filter(|_| !matches!(self, Promise::Answer { .. }));
-        let (outcome, finding) = match (first(harms), unknown_past.or(first(doubts))) {
+        let (harms, _) = self.findings();
+        let (outcome, finding) = match (harms.iter().copied().find(|harm| self.is_found(*harm, report)), self.doubts(report).next()) {
             (Some(harm), _) => (Outcome::Broken, Some(harm)),
             (None, None) if checked > 0 => (Outcome::Kept, None),
             (None, doubt) => (Outcome::NotTested, doubt),
@@ -104,6 +92,27 @@ impl Promise {
             verdict.outcome = if answer_matches(expected, &verdict.answer) { Outcome::Kept } else { Outcome::Broken };
         }
         verdict
+    }
+
+    /// The findings of the run that leave the promise open, in the order of importance.
+    pub(crate) fn doubts(&self, report: &ClientImpactReport) -> impl Iterator<Item = Finding> {
+        let unknown_past = (!matches!(self, Promise::Answer { .. })).then_some(Finding::BeginningDiscarded);
+        unknown_past.into_iter().chain(self.findings().1.iter().copied()).filter(|doubt| self.is_found(*doubt, report))
+    }
+
+    /// Whether the run has this finding, to a degree that matters for the promise.
+    fn is_found(&self, finding: Finding, report: &ClientImpactReport) -> bool {
+        let findings = &report.findings;
+        match (self.wait_limit(), finding) {
+            (Some((wait, limit)), _) if wait == finding => findings.longest(wait) > limit,
+            (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack | Finding::PartlyOffline | Finding::PossibleRestart) => {
+                findings.longest(finding) > limit
+            }
+            (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
+            // Without a pipeline, `nothing-lost` alone reports a missing marker.
+            (_, Finding::HangingTransaction) if *self == Promise::EffectOnce && self.checked_count(report) == 0 => false,
+            _ => findings.count(finding) > 0,
+        }
     }
 
     /// The findings that break the promise, and those that leave it open. Each list is in the order of importance.

@@ -1,7 +1,9 @@
-//! Repeats a run at later times if its verdict depends on timers. How long an outage lasts depends on where it falls between two periodic
-//! checks, such as heartbeats, and who wins an election depends on random timeouts.
+//! Repeats a run with small changes if its verdict depends on chance. How long an outage lasts depends on where it falls between two
+//! periodic checks, who wins an election on random timeouts, and what a power loss destroys on when the page cache was written.
 
 use super::fault::{FaultDuration, FaultKind};
+use super::hash::hash;
+use super::power_loss::PartialLoss;
 use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
@@ -9,7 +11,7 @@ use super::traffic::after;
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::command::{Command, When};
-use crate::world::promise::PromiseVerdict;
+use crate::world::promise::{Outcome, PromiseVerdict};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of times within one period at which a run is tried.
@@ -23,26 +25,47 @@ const ELECTION_TRIALS: usize = 200;
 const ELECTION_TRIAL_INTERVAL: Micros = 10 * MILLISECOND;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct PhaseTrials {
+pub(super) struct VariantTrials {
     /// For each sequence of faults and their durations, the longest wait with which it has been repeated.
     repeated: BTreeMap<Vec<(String, FaultDuration)>, Micros>,
     /// The sequences of faults whose elections have been repeated.
     elections: BTreeSet<Vec<String>>,
+    /// The hashes of the faults and logs that have been tried with partial losses.
+    power_losses: BTreeSet<u64>,
 }
 
-/// Whether a run that kept its promise can have [variants](PhaseTrials::variants).
-pub(super) fn may_depend_on_timers(run: &SearchRun, verdict: &PromiseVerdict) -> bool {
-    run.has_election_race() || (verdict.longest_wait() > 0 && !run.injections.is_empty())
+/// Whether a run that did not break its promise can have [variants](VariantTrials::variants).
+pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) -> bool {
+    (verdict.outcome == Outcome::Kept && run.has_election_race())
+        || (verdict.longest_wait() > 0 && !run.injections.is_empty())
+        || !run.shortened_logs.of_leaders.is_empty()
 }
 
-impl PhaseTrials {
-    /// Returns the variants of a run that are worth trying although the run kept its promise. `schedule` is that of the run.
+impl VariantTrials {
+    /// Returns the variants of a run that are worth trying although it did not break its promise. `schedule` is that of the run.
     pub(super) fn variants(&mut self, scope: &Scope, run: &SearchRun, verdict: &PromiseVerdict, schedule: &Schedule) -> Vec<Schedule> {
         if run.has_election_race() {
             return self.other_elections(scope, schedule);
         }
         let wait = verdict.longest_wait();
-        [other_connect_timeouts(schedule, wait), self.later_times(scope, schedule, wait)].concat()
+        [other_connect_timeouts(schedule, wait), self.later_times(scope, schedule, wait), self.partial_losses(scope, run, schedule)]
+            .concat()
+    }
+
+    /// Returns variants in which the power losses keep a part of a log that a leader has lost in `run`.
+    fn partial_losses(&mut self, scope: &Scope, run: &SearchRun, schedule: &Schedule) -> Vec<Schedule> {
+        let logs = Vec::from_iter(run.shortened_logs.of_leaders.iter().filter(|(partition, _)| scope.partitions.contains(partition)));
+        let faults = Vec::from_iter(schedule.injections.iter().map(|of| (of.fault.to_string(), of.lasts, of.late_write)));
+        if !self.power_losses.insert(hash((faults, &logs))) {
+            return Vec::new();
+        }
+        let losses = logs.into_iter().flat_map(|(partition, unflushed)| PartialLoss::all(partition, *unflushed));
+        let variant = |loss: PartialLoss| {
+            let mut variant = schedule.clone();
+            variant.injections.iter_mut().for_each(|injection| injection.partial_loss = Some(loss.clone()));
+            variant
+        };
+        losses.map(variant).collect()
     }
 
     /// Returns the schedule at later times and with other random numbers, if its longest `wait` may then exceed the promised time.

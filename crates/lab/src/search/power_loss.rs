@@ -1,0 +1,91 @@
+//! Power losses that destroy only a part of what was not flushed. That can be worse than losing all of it: an old committed offset can
+//! survive a newer one, and an aborted record its marker.
+
+use super::fault::CandidateFault;
+use crate::kafka::fact::Fact;
+use crate::kafka::log::Log;
+use crate::kafka::record::TopicPartition;
+use crate::sim::NodeId;
+use crate::world::World;
+use crate::world::command::Command;
+use crate::world::trace::TraceEntry;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
+use std::rc::Rc;
+
+/// What a power loss destroys. It names no offsets, so that it never destroys flushed records, also in a changed scenario.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct PartialLoss {
+    partition: TopicPartition,
+    /// How many of the partition's last unflushed batches are lost.
+    batches: usize,
+    /// Whether the other logs lose all of their unflushed batches. Otherwise they lose none.
+    includes_other_logs: bool,
+}
+
+impl PartialLoss {
+    /// Returns the partial losses to try for a log with this many unflushed batches. The longer the lost tail, the larger the steps.
+    pub(super) fn all(partition: &TopicPartition, unflushed: usize) -> impl Iterator<Item = PartialLoss> {
+        let counts = successors(Some(0), |count| Some(count + 1 + count / 4)).take_while(move |count| *count < unflushed);
+        let counts: BTreeSet<usize> = counts.chain([unflushed.saturating_sub(1), unflushed]).collect();
+        let losses = counts.into_iter().flat_map(move |batches| [(batches, false), (batches, true)]);
+        // Losing nothing is a crash, and losing everything is the plain power loss.
+        let partial = losses.filter(move |loss| *loss != (0, false) && *loss != (unflushed, true));
+        partial.map(|(batches, includes_other_logs)| PartialLoss { partition: partition.clone(), batches, includes_other_logs })
+    }
+
+    /// Returns `fault` with the `keep=` that causes this loss in the present state of `world`.
+    pub(super) fn apply_to(&self, fault: &CandidateFault, world: &World) -> CandidateFault {
+        let change = |command: &Command| {
+            let Command::PowerLoss { node, .. } = command else { return None };
+            let broker = world.brokers.get(&fault.nodes.iter().find(|id| world.node_name(**id) == *node)?.0)?;
+            let keep = Vec::from_iter(broker.replicas.iter().filter_map(|(partition, replica)| {
+                let others = if self.includes_other_logs { usize::MAX } else { 0 };
+                let count = if *partition == self.partition { self.batches } else { others };
+                let first_lost = unflushed_batches(&replica.log).into_iter().rev().take(count).next_back()?;
+                Some((partition.clone(), first_lost))
+            }));
+            let node = node.clone();
+            Some(if keep.is_empty() { Command::Kill { node } } else { Command::PowerLoss { node, keep: Some(keep) } })
+        };
+        let begin = fault.begin.iter().map(|command| change(command).unwrap_or_else(|| command.clone())).collect();
+        CandidateFault { begin, ..fault.clone() }
+    }
+}
+
+/// The logs that the power losses of a run have shortened.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ShortenedLogs {
+    /// The end offset and the number of unflushed batches of each log before the power loss.
+    before: Rc<BTreeMap<(NodeId, TopicPartition), (i64, usize)>>,
+    /// The partitions whose leader has had such a log, each with that number of batches. What a follower has lost makes no difference,
+    /// because it fetches that again.
+    pub(super) of_leaders: BTreeMap<TopicPartition, usize>,
+}
+
+impl ShortenedLogs {
+    /// Notes the logs of `nodes`, which are about to lose power.
+    pub(super) fn before_power_loss(&mut self, world: &World, nodes: &[NodeId]) {
+        for (node, broker) in nodes.iter().filter_map(|node| Some((*node, world.brokers.get(&node.0)?))) {
+            let logs = broker.replicas.iter().map(|(partition, of)| (partition, &of.log));
+            for (partition, log) in logs.filter(|(_, log)| log.flushed_to < log.end_offset()) {
+                Rc::make_mut(&mut self.before).insert((node, partition.clone()), (log.end_offset(), unflushed_batches(log).len()));
+            }
+        }
+    }
+
+    pub(super) fn on_fact(&mut self, TraceEntry { node, fact, .. }: &TraceEntry) {
+        if let Fact::BecameLeader { partition, start_offset, .. } = fact
+            && let Some((end, batches)) = self.before.get(&(*node, partition.clone()))
+            && start_offset < end
+        {
+            self.of_leaders.insert(partition.clone(), *batches);
+        }
+    }
+}
+
+/// The base offsets of the batches that are only in the page cache.
+fn unflushed_batches(log: &Log) -> Vec<i64> {
+    log.batches(log.flushed_to, log.end_offset()).map(|batch| batch.base_offset).collect()
+}

@@ -1,0 +1,38 @@
+//! Tests the search with power losses that destroy only a part of what was not flushed. Real Kafka 4.4.0 does the same harm.
+
+use crate::search_verdicts::{remedies, remedy, search, spec};
+use kafka_playground::search::evidence::SearchOutcome;
+use kafka_playground::search::fault::{FaultDuration, FaultKind};
+use kafka_playground::search::report::{SearchReport, SearchSpec};
+use kafka_playground::sim::SECOND;
+use kafka_playground::world::command::Promise;
+
+const ABORTED: &str = "cluster brokers=3 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1\n\
+    topic orders replicas=1\nproducer p transactional.id=t\nbegin p\nproduce p orders value=aborted\nabort p\n\
+    consumer c topics=orders group=g isolation.level=read_committed auto.offset.reset=earliest\nwait 12s\n\
+    after 60s consumer late topics=orders group=h isolation.level=read_committed auto.offset.reset=earliest\n";
+
+fn search_power_loss(scenario: &str, promise: Promise) -> SearchReport {
+    search(SearchSpec { promise, lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(scenario, &[FaultKind::PowerLoss], 1) })
+}
+
+fn found_fault(report: &SearchReport) -> &str {
+    &report.found.as_ref().unwrap_or_else(|| panic!("{:?}", report.outcome())).steps[0].line
+}
+
+#[test]
+fn an_old_committed_offset_can_survive_a_newer_one() {
+    // Why: after a total loss the group goes to `latest` and repeats nothing, so the search gave an all-clear.
+    let scenario = "cluster brokers=1 offsets.topic.num.partitions=1\ntopic orders replicas=1 flush.messages=1\nproducer p\n\
+        consumer c topics=orders group=g\nwait 12s\nproduce p orders\nwait 6s\nclose c\nstart c\nwait 12s\n";
+    let report = search_power_loss(scenario, Promise::ReadOnce);
+    assert!(found_fault(&report).starts_with("power-loss 1 keep=__consumer_offsets-0:"), "{}", found_fault(&report));
+}
+
+#[test]
+fn an_aborted_record_can_outlive_its_marker_unless_both_are_flushed() {
+    // Why: the next commit marker then commits the record. A replay with a remedy must not destroy what the remedy has flushed.
+    let report = search_power_loss(ABORTED, Promise::NoAbortedRead);
+    assert_eq!(found_fault(&report), "power-loss 1 keep=orders-0:1");
+    assert_ne!(remedy(&remedies(&report), "flush.messages=1").replay, SearchOutcome::Broken);
+}
