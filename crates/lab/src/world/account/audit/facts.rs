@@ -1,0 +1,313 @@
+//! Updates the audit with each fact of a run.
+
+use super::groups::{GroupProgress, UngroupedReads};
+use super::records::{Attempt, Identity, Origin, StoredCopy};
+use super::transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch};
+use super::{Audit, PartitionAudit, TopicAudit, simulated_attempt};
+use crate::kafka::errors::ErrorCode;
+use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
+use crate::kafka::protocol::{Api, Isolation};
+use crate::kafka::record::{OffsetRange, Topic, TopicPartition, is_internal};
+use crate::sim::{Micros, NodeId, SortedMap};
+use crate::world::FIRST_CLIENT;
+use crate::world::account::history::FactAt;
+use crate::world::record_set::OffsetAndEpoch;
+use crate::world::trace::TraceEntry;
+use std::rc::Rc;
+
+impl Audit {
+    /// Processes the next fact. For an external client's acknowledgement, returns the time at which it first sent these records.
+    pub(in crate::world::account) fn on_fact(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) -> Option<Micros> {
+        if fact.is_internal() {
+            return None;
+        }
+        let node = *node;
+        // The next simulated producer with this name may have no transactions.
+        if matches!(fact, Fact::Killed | Fact::Stopped) && !self.senders.contains(&node) {
+            self.producer_transactions.retain(|(producer, _), _| *producer != node);
+        }
+        match fact {
+            Fact::RecordSent { record, partition, key, .. } => {
+                self.topic(partition).records.on_simulated_send(
+                    *record,
+                    key.as_deref(),
+                    simulated_attempt(node, partition.partition, when),
+                );
+            }
+            Fact::RecordAcknowledged { record, partition, offset, leader_epoch, .. } => match offset {
+                Some(offset) => {
+                    let id = self.producer_transactions.keys().find(|(producer, _)| *producer == node).map(|(_, id)| id.clone());
+                    self.on_acknowledged(node, id, partition, OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }.into());
+                }
+                None => self.topic(partition).records.on_sent_without_ack(*record),
+            },
+            Fact::BatchSent { partition, acks, connection, producer_id, max_timestamp_ms, transaction, digests: Some(digests), .. } => {
+                let origin = if *producer_id >= 0 { Origin::ProducerId(*producer_id) } else { Origin::Connection(*connection) };
+                let attempt = Attempt {
+                    sender: node,
+                    partition: partition.partition,
+                    origin,
+                    wants_ack: *acks != 0,
+                    is_transactional: transaction.is_some(),
+                    max_timestamp_ms: *max_timestamp_ms,
+                    when,
+                };
+                self.senders.insert(node);
+                let (last_trouble, last_exit) = (self.last_trouble, self.last_exits.get(&node).copied().unwrap_or(0));
+                let records = &mut self.topic(partition).records;
+                digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble, last_exit));
+                self.producer_transactions.get_mut(&(node, transaction.clone()?))?.sent.push((partition.topic.clone(), digests.clone()));
+            }
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, digests, .. } => {
+                let offsets = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
+                self.on_acknowledged(node, transaction.clone(), partition, offsets);
+                let (TopicAudit { records, partitions, .. }, digests) = (self.topics.get_mut(&partition.topic)?, digests.as_ref()?);
+                let of = partitions.get_mut(&partition.partition)?;
+                // A leader recognizes a duplicate by its sequence number alone (`ProducerStateEntry.findDuplicateBatch`).
+                for (offset, digest) in (*base_offset..).zip(digests.iter()).filter(|_| of.has_found_duplicate) {
+                    let position = OffsetAndEpoch { epoch: *leader_epoch, offset };
+                    let is_there = |copy: &StoredCopy| (copy.partition, copy.position) == (partition.partition, position);
+                    let is_other = records.copies(*digest).is_some_and(|copies| !copies.iter().rev().any(is_there));
+                    if is_other && of.appended.has(position) && !of.unidentified.has(position) {
+                        of.mistaken_acks.retain(|(known, ..)| known.content != digest.content);
+                        of.mistaken_acks.push((*digest, position, when));
+                    }
+                }
+                // A second ack answers an attempt that the client has given up. More of those may be queued on the same connection.
+                // The same holds after a slow ack, because a client that has timed out drops the connection with all of its requests.
+                if !digests.iter().any(|digest| records.awaits_prompt_ack(*digest, when.at)) {
+                    self.last_trouble = when.fact;
+                }
+                return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
+            }
+            Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: Some(ErrorCode::OffsetOutOfRange) } => {
+                self.partition(partition).reads_without_group.get_mut(&node)?.on_out_of_range();
+            }
+            Fact::RequestFailed { request, partition, .. } => {
+                if matches!(request, Api::Produce | Api::InitProducerId | Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn) {
+                    self.last_trouble = when.fact;
+                }
+                if let (Api::Produce, Some(partition)) = (request, partition) {
+                    self.topic(partition).has_failed_writes = true;
+                }
+            }
+            Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {
+                self.on_written(when, fact);
+                if self.deleted.iter().any(|(name, ..)| *name == partition.topic) && !self.partition(partition).leaders.contains(&node) {
+                    let offsets = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
+                    let sender = client.or(records.first().map(|record| NodeId(record.producer)));
+                    sender.into_iter().for_each(|sender| self.partition(partition).misdirected.entry(sender).or_default().add(offsets));
+                }
+                let simulated = records.iter().map(|record| (Identity::Simulated(*record), NodeId(record.producer)));
+                let digests = digests.iter().flat_map(|digests| digests.iter());
+                let external = digests.filter_map(|digest| Some((Identity::Content(digest.content), (*client)?)));
+                let topic = self.topic(partition);
+                for (offset, (identity, sender)) in (*base_offset..).zip(simulated.chain(external)) {
+                    let position = OffsetAndEpoch { epoch: *leader_epoch, offset };
+                    let copy = StoredCopy { partition: partition.partition, position, sender, appended: when };
+                    topic.records.on_appended(identity, copy, *transactional_producer_id >= 0);
+                }
+            }
+            Fact::MarkerAppended { commit, .. } => {
+                self.on_written(when, fact);
+                self.last_trouble = if *commit { self.last_trouble } else { when.fact };
+            }
+            Fact::TransactionBegun { id } => {
+                self.producer_transactions.insert((node, id.clone()), ProducerTransaction::default());
+            }
+            Fact::CommitRequested { id } => {
+                let transaction = self.producer_transactions.get_mut(&(node, id.clone()))?;
+                transaction.is_commit_requested = true;
+                for (partition, offsets) in &transaction.acknowledged {
+                    let of = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(&partition.partition));
+                    of.into_iter().for_each(|of| of.transactions.unrequested.remove(*offsets));
+                }
+                for (topic, digests) in &transaction.sent {
+                    let Some(of) = self.topics.get_mut(topic) else { continue };
+                    digests.iter().for_each(|digest| of.records.on_commit_requested(*digest));
+                }
+            }
+            Fact::CommitConfirmed { id } => {
+                let transaction = self.producer_transactions.remove(&(node, id.clone()))?;
+                for (partition, offsets) in transaction.acknowledged {
+                    self.partition(&partition).transactions.confirmed.add(offsets);
+                }
+                for (topic, digests) in transaction.sent {
+                    let Some(of) = self.topics.get_mut(&topic) else { continue };
+                    digests.iter().for_each(|digest| of.records.on_commit_confirmed(*digest));
+                }
+            }
+            Fact::TransactionExtended { id, began: true, .. } => _ = self.transaction_starts.insert(id.clone(), when.fact),
+            Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. } if !self.transaction_starts.contains_key(id) => {}
+            Fact::TransactionDecided { id, producer_id, commit, .. } => {
+                self.last_commit_at = if *commit { when.at } else { self.last_commit_at };
+                let began = self.transaction_starts.remove(id).unwrap_or(when.fact);
+                self.decisions.push(Decision { producer_id: *producer_id, commit: *commit, facts: began..when.fact });
+            }
+            Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
+            Fact::BecameLeader { partition, start_offset, leader_epoch, .. } => {
+                let PartitionAudit { groups, appended, written, has_leader_lost_records, leaders, .. } = self.partition(partition);
+                leaders.insert(node);
+                *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
+                groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
+            }
+            Fact::RecordsRemoved { partition, to, .. } => self.partition(partition).log_starts.push((when.fact, *to)),
+            Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
+            Fact::LogCompacted { partition, removed } => self.partition(partition).compacted.add_all(&removed.iter().copied().collect()),
+            // An application that gets its input again also writes its output again.
+            Fact::RecordsRead { partition, ranges, .. } => {
+                if self.partition(partition).is_reread(node, ranges) {
+                    self.last_trouble = when.fact;
+                }
+                self.partition(partition).on_read(node, when, fact);
+            }
+            Fact::OffsetsSkipped { partition, from, to, isolation } => {
+                self.groups(partition).for_each(|progress| progress.on_passed(node, *from..*to, when));
+                if *isolation == Isolation::LastStable {
+                    self.partition(partition).on_committed_read(&[], *from..*to, when);
+                }
+            }
+            Fact::PositionReset { partition, offset } => self.partition(partition).on_position(node, *offset, when),
+            Fact::OffsetsCommitted { group, offsets, producer_id } => {
+                let decided = producer_id.and_then(|id| self.decisions.iter().rfind(|of| of.producer_id == id)).map(|of| of.facts.end);
+                for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
+                    let progress = self.group(group, partition);
+                    // A new coordinator reports a commit again if its marker is repeated.
+                    let since_decision =
+                        progress.transactional_commits.iter().rev().take_while(|of| decided.is_some_and(|at| at < of.when.fact));
+                    if !since_decision.map(|of| (Some(of.producer_id), of.offsets.end)).any(|known| known == (*producer_id, *offset)) {
+                        progress.on_commit(*offset, *producer_id, when);
+                    }
+                }
+            }
+            Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),
+            Fact::ShareRecordsDelivered { group, partition, ranges, end, isolation } => {
+                if ranges.iter().any(|range| self.group(group, partition).read.overlaps(*range)) {
+                    self.last_trouble = when.fact;
+                }
+                let progress = self.group(group, partition);
+                let from = if progress.start.is_some() { progress.position.min(*end) } else { *end };
+                progress.on_share_delivery(ranges, when);
+                if *isolation == Isolation::LastStable {
+                    self.partition(partition).on_committed_read(ranges, from..*end, when);
+                }
+            }
+            Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
+            // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).
+            Fact::PartitionsAdded { topic, from, to } => {
+                let partitions = &mut self.topics.get_mut(topic)?.partitions;
+                let started = partitions.values().flat_map(|of| &of.groups).filter(|(_, of)| of.was_assigned && of.start.is_some());
+                let groups: SortedMap<_, _> = started.map(|(group, _)| (group.clone(), GroupProgress::assigned_at(0))).collect();
+                (*from..*to).for_each(|index| partitions.entry(index).or_default().groups = groups.clone());
+            }
+            Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
+            // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
+            Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => {
+                self.topics.get_mut(topic)?.partitions.iter_mut().for_each(|(_, of)| of.log_starts.clear());
+            }
+            Fact::TopicCreated { topic, partitions, .. } => self.on_topic_created(topic, *partitions),
+            Fact::TopicDeleted { topic } => {
+                self.lost_topics.remove(topic);
+                self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit)));
+                self.producer_transactions
+                    .iter_mut()
+                    .for_each(|(_, of)| of.acknowledged.retain(|(partition, _)| partition.topic != *topic));
+            }
+            Fact::ProcessKilled => _ = self.last_exits.insert(node, when.fact),
+            Fact::Disconnected => {
+                self.last_exits.insert(node, when.fact);
+                self.last_trouble = if self.senders.contains(&node) { when.fact } else { self.last_trouble };
+                for of in self.all_partitions() {
+                    of.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
+                    of.departed.insert(node);
+                }
+            }
+            Fact::ConnectionLost { .. } if self.senders.contains(&node) => self.last_trouble = when.fact,
+            Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,
+            // A new consumer with this name may read other partitions.
+            Fact::Stopped | Fact::ConsumerStarted => self.all_partitions().for_each(|of| _ = of.departed.insert(node)),
+            fact if fact.kind() == FactKind::Fault => self.last_trouble = when.fact,
+            _ => {}
+        }
+        None
+    }
+
+    /// A consumer that outlives its topic is expected to read a new topic with the same name from its beginning. It keeps its positions
+    /// though, and applies them to the new partitions.
+    fn on_topic_created(&mut self, topic: &Topic, count: i32) {
+        let Some((.., before)) = self.deleted.iter().rfind(|(name, ..)| name == topic) else { return };
+        let subscribers = before.partitions.values().flat_map(|of| of.running_groups()).filter(|(_, of)| !of.is_manual);
+        let subscribers: SortedMap<_, _> = subscribers.map(|(group, _)| (group.clone(), GroupProgress::assigned_at(0))).collect();
+        for index in 0..count {
+            let (mut groups, mut others) = (subscribers.clone(), SortedMap::new());
+            if let Some(of) = before.partitions.get(&index) {
+                groups.extend(of.running_groups().map(|(group, of)| (group.clone(), of.for_new_topic())));
+                let running = of.reads_without_group.keys().filter(|node| !of.departed.contains(node));
+                others.extend(running.map(|node| (*node, UngroupedReads::for_new_topic())));
+            }
+            let new = self.topics.entry(topic.clone()).or_default().partitions.entry(index).or_default();
+            (new.groups, new.reads_without_group) = (groups, others);
+        }
+    }
+
+    /// Credits a read to the deleted topic from which the records were fetched.
+    pub(in crate::world::account) fn on_read_of_former_topic(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) {
+        let Some(partition) = fact.partition() else { return };
+        let former = self.deleted.iter_mut().rfind(|(name, ..)| *name == partition.topic);
+        if let Some(of) = former.and_then(|(.., topic)| topic.partitions.get_mut(&partition.partition)) {
+            of.on_read(*node, when, fact);
+        }
+    }
+
+    /// Handles an acknowledgement. `id` is the transactional id under which the records were sent.
+    fn on_acknowledged(&mut self, producer: NodeId, id: Option<Rc<str>>, partition: &TopicPartition, offsets: OffsetRange) {
+        let transaction = id.and_then(|id| self.producer_transactions.get_mut(&(producer, id)));
+        let of = self.topics.entry(partition.topic.clone()).or_default().partitions.entry(partition.partition).or_default();
+        of.acknowledged.add(offsets);
+        if of.misdirected.get(&producer).is_some_and(|records| records.overlaps(offsets)) {
+            of.misdirected_acks.add(offsets);
+        }
+        if let Some(transaction) = transaction {
+            transaction.acknowledged.push((partition.clone(), offsets));
+            if !transaction.is_commit_requested {
+                of.transactions.unrequested.add(offsets);
+            }
+        }
+    }
+
+    /// Handles an appended batch or marker.
+    pub(super) fn on_written(&mut self, when: FactAt, fact: &Fact) {
+        match fact {
+            Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {
+                let incarnation = self.deleted.iter().filter(|(name, ..)| *name == partition.topic).count();
+                let (of, offsets) =
+                    (self.partition(partition), OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
+                of.appended.add(offsets);
+                of.written.add(offsets);
+                if client.is_some() && digests.is_none() {
+                    of.unidentified.add(offsets);
+                }
+                if let producer_id @ 0.. = *transactional_producer_id {
+                    let sender = client.or(records.first().map(|record| NodeId(record.producer)));
+                    of.transactions.batches.push(TransactionalBatch {
+                        producer_id,
+                        sender,
+                        is_external: client.is_some(),
+                        topic: partition.topic.clone(),
+                        incarnation,
+                        offsets,
+                        digests: digests.clone(),
+                        appended: when,
+                    });
+                }
+            }
+            Fact::MarkerAppended { partition, offset, leader_epoch, commit, producer_id } => {
+                let marker = Marker { position: OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }, commit: *commit, appended: when };
+                let of = self.partition(partition);
+                of.written.add(marker.position);
+                of.transactions.markers.entry(*producer_id).or_default().push(marker);
+            }
+            _ => {}
+        }
+    }
+}

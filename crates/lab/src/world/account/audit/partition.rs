@@ -1,0 +1,104 @@
+//! What has been written to one partition, and who has read it.
+
+use super::groups::{GroupProgress, UngroupedReads};
+use super::transactions::Transactions;
+use crate::kafka::fact::Fact;
+use crate::kafka::protocol::Isolation;
+use crate::kafka::record::{OffsetRange, RecordDigest};
+use crate::sim::{NodeId, SortedMap};
+use crate::world::account::history::FactAt;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::rc::Rc;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct PartitionAudit {
+    pub(super) appended: RecordSet,
+    /// Like `appended`, with the transaction markers.
+    pub(super) written: RecordSet,
+    pub(super) acknowledged: RecordSet,
+    pub(super) read: RecordSet,
+    /// The acknowledgements that name the position of another record, each with that position.
+    pub(super) mistaken_acks: Vec<(RecordDigest, OffsetAndEpoch, FactAt)>,
+    /// The records of external clients that have no digest.
+    pub(super) unidentified: RecordSet,
+    pub(super) transactions: Transactions,
+    /// Each advance of the log start offset, as the number of its fact and the new offset.
+    pub(super) log_starts: Vec<(u64, i64)>,
+    pub(super) high_watermark: i64,
+    /// The records that `read_committed` consumers have read, or `read_committed` share groups have acquired.
+    pub(super) committed_reads: RecordSet,
+    /// The offsets that the fetches of these readers have covered. Their epoch is always 0.
+    pub(super) committed_offsets: RecordSet,
+    /// The offsets and the fact of each such read, in partitions that have transactions.
+    pub(super) committed_read_facts: Vec<(Range<i64>, FactAt)>,
+    /// The records that a leader has removed by compaction.
+    pub(super) compacted: RecordSet,
+    /// Whether a leader has taken a batch for a duplicate. Only then can an acknowledgement be mistaken.
+    pub(super) has_found_duplicate: bool,
+    /// Whether the leader lacks records of its own epoch. Otherwise, an append at a used position comes from the leader of a deleted topic.
+    pub(super) has_leader_lost_records: bool,
+    /// The brokers that have led the partition. Any other one that appends to it still leads a deleted topic of the same name.
+    pub(super) leaders: BTreeSet<NodeId>,
+    /// What each producer has written to such a broker, and the part of it that was acknowledged.
+    pub(super) misdirected: SortedMap<NodeId, RecordSet>,
+    pub(super) misdirected_acks: RecordSet,
+    /// The first position of each series that a leader has written for the second time.
+    pub(super) overwritten: Vec<OffsetAndEpoch>,
+    pub(super) groups: SortedMap<Rc<str>, GroupProgress>,
+    /// What each consumer outside of all groups has read. It may turn out to commit for one.
+    pub(super) reads_without_group: SortedMap<NodeId, UngroupedReads>,
+    /// The clients that have closed, restarted or disconnected, and have not returned to the partition since.
+    pub(super) departed: BTreeSet<NodeId>,
+}
+
+impl PartitionAudit {
+    /// Whether a consumer, or its group, has read some of these records before.
+    pub(super) fn is_reread(&self, node: NodeId, ranges: &[OffsetRange]) -> bool {
+        let of_groups = self.groups.values().filter(|progress| progress.members.contains(&node)).map(|progress| &progress.read);
+        let mut read = of_groups.chain(self.reads_without_group.get(&node).map(|reads| &reads.records));
+        read.any(|read| ranges.iter().any(|range| read.overlaps(*range)))
+    }
+
+    pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
+        self.departed.remove(&node);
+        self.groups.iter_mut().for_each(|(_, progress)| progress.on_position(node, offset, when));
+        if !self.groups.values().any(|progress| progress.members.contains(&node)) {
+            self.reads_without_group.entry(node).or_default().on_position(offset, when, &self.appended);
+        }
+    }
+
+    pub(super) fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
+        let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
+        self.departed.remove(&node);
+        if *isolation == Isolation::LastStable {
+            self.on_committed_read(ranges, self.fetch_offset(node, *first_offset)..last_offset + 1, when);
+        }
+        self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
+        ranges.iter().for_each(|range| self.read.add(*range));
+        if !self.groups.values().any(|progress| progress.members.contains(&node)) {
+            self.reads_without_group.entry(node).or_default().add(ranges, when, &self.appended);
+        }
+    }
+
+    /// The offset of the fetch whose first readable record is at `first`. Aborted records can lie between the two.
+    fn fetch_offset(&self, node: NodeId, first: i64) -> i64 {
+        let group = self.groups.values().find(|progress| progress.members.contains(&node) && progress.start.is_some());
+        let position = group.map(|progress| progress.position).or_else(|| self.reads_without_group.get(&node)?.position);
+        position.map_or(first, |position| position.min(first))
+    }
+
+    pub(super) fn running_groups(&self) -> impl Iterator<Item = (&Rc<str>, &GroupProgress)> {
+        self.groups.iter().filter(|(_, progress)| progress.is_running(&self.departed))
+    }
+
+    /// Handles records that a broker has given to a `read_committed` reader. The reader has now passed `offsets`.
+    pub(super) fn on_committed_read(&mut self, ranges: &[OffsetRange], offsets: Range<i64>, when: FactAt) {
+        ranges.iter().for_each(|range| self.committed_reads.add(*range));
+        self.committed_offsets.add(OffsetRange { epoch: 0, from: offsets.start, to: offsets.end });
+        if let Some(first) = ranges.first().filter(|_| !self.transactions.batches.is_empty()) {
+            self.committed_read_facts.push((first.from..offsets.end, when));
+        }
+    }
+}
