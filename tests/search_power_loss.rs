@@ -24,7 +24,7 @@ fn found_fault(report: &SearchReport) -> &str {
 fn an_old_committed_offset_can_survive_a_newer_one() {
     // Why: after a total loss the group goes to `latest` and repeats nothing, so the search gave an all-clear.
     let scenario = "cluster brokers=1 offsets.topic.num.partitions=1\ntopic orders replicas=1 flush.messages=1\nproducer p\n\
-        consumer c topics=orders group=g\nwait 12s\nproduce p orders\nwait 6s\nclose c\nstart c\nwait 12s\n";
+        consumer c topics=orders group=g\nwait 12s\nproduce p orders\nwait 6s\nclose c\nstart c\nwait 300s\n";
     let report = search_power_loss(scenario, Promise::ReadOnce);
     assert!(found_fault(&report).starts_with("power-loss 1 keep=__consumer_offsets-0:"), "{}", found_fault(&report));
 }

@@ -4,9 +4,10 @@ use crate::search_verdicts::{remedies, remedy, search, spec};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
+use kafka_playground::search::trials::RemedyResult;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
-use kafka_playground::text::search::{describe_remedy_cost, describe_remedy_result};
+use kafka_playground::text::search::{describe_remedy_cost, describe_remedy_result, describe_remedy_rollout};
 use kafka_playground::world::command::{Command, Promise};
 
 #[test]
@@ -140,5 +141,79 @@ fn a_remedy_with_a_new_rack_names_the_internal_topics_that_it_moves_there() {
     let scenario = "cluster brokers=3 racks=a,a,a\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
     let (promise, lasts) = (Promise::ReadWithin(30 * SECOND), vec![FaultDuration::For(150 * SECOND)]);
     let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "replication.factor=4 brokers=4 racks=a,a,a,new-4 + reassign __consumer_offsets").replay, SearchOutcome::Kept);
+    let rollout = describe_remedy_rollout(Lang::En, remedy(&all, "replication.factor=4 brokers=4 racks=a,a,a,new-4"));
+    assert_eq!(rollout.as_deref(), Some("A running cluster needs a reassignment of __consumer_offsets, t."));
+}
+
+fn remedies_for(scenario: &str, promise: Promise, kind: FaultKind, seconds: i64) -> Vec<RemedyResult> {
+    remedies(&search(SearchSpec { promise, lasts: vec![FaultDuration::For(seconds * SECOND)], ..spec(scenario, &[kind], 1) }))
+}
+
+#[test]
+fn a_remedy_says_what_its_setting_alone_does_not_do() {
+    // Why: applied as printed, to the brokers, the user's topic or the producer, none of these helped.
+    let rollout = |all: &[RemedyResult], setting| describe_remedy_rollout(Lang::En, remedy(all, setting)).unwrap_or_default();
+    let created = remedies_for("cluster brokers=3\nproducer p\nproduce p t\n", Promise::NothingLost, FaultKind::LoseDisk, 1);
+    assert_eq!(rollout(&created, "default.replication.factor=3"), "A running cluster needs a reassignment of t.");
+    let clients = "producer p\nconsumer c group=g topics=t auto.offset.reset=earliest\nsend p t\nwait 10s\n";
+    let pasted =
+        format!("cluster brokers=1 offsets.topic.num.partitions=1\ntopic __consumer_offsets replicas=1\ntopic t replicas=1\n{clients}");
+    let flushed = remedies_for(&pasted, Promise::ReadOnce, FaultKind::PowerLoss, 1);
+    assert_eq!(rollout(&flushed, "flush.messages=1"), "Change the configuration of __consumer_offsets too.");
+    let slow = format!("cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\n{clients}");
+    let faster = remedies_for(&slow, Promise::ReadWithin(20 * SECOND), FaultKind::Isolate, 50);
+    assert!(remedy(&faster, "request.timeout.ms=10000").rollout.changes_all_clients);
+}
+
+#[test]
+fn flushing_is_also_tried_for_the_log_of_a_coordinator() {
+    // Why: `flush.messages` does not reach an internal topic that Kafka has created, so nothing seemed to help.
+    let scenario =
+        "cluster brokers=1\ntopic t replicas=1\nproducer p\nconsumer c group=g topics=t auto.offset.reset=earliest\nsend p t\nwait 10s\n";
+    assert_eq!(
+        remedy(&remedies_for(scenario, Promise::ReadOnce, FaultKind::PowerLoss, 1), "log.flush.interval.messages=1").helps(),
+        Some(true)
+    );
+}
+
+#[test]
+fn more_replicas_use_a_broker_that_was_added_after_the_topic() {
+    // Why: the remedy stayed in the rack that fails, or was dropped because Kafka refused the topic.
+    for (cluster, replicas, broker) in [("brokers=3 racks=a,a,a", 2, "4 rack=b"), ("brokers=2", 1, "3")] {
+        let scenario = format!("cluster {cluster}\ntopic t replication={replicas}\nproducer p\nsend p t\nbroker {broker}\nwait 2s\n");
+        let all = remedies_for(&scenario, Promise::NothingLost, FaultKind::LoseDisk, 1);
+        assert_eq!(remedy(&all, "replication.factor=3").helps(), Some(true), "{scenario}");
+    }
+}
+
+#[test]
+fn a_broker_for_an_internal_topic_gets_a_rack_of_its_own() {
+    // Why: it silently joined the first rack, which then held two of the three replicas.
+    let scenario = "cluster brokers=2 racks=a,b\ntopic t replication=2\nproducer p transactional.id=t\nwait 2s\n";
+    let all = remedies_for(scenario, Promise::WriteWithin(30 * SECOND), FaultKind::Kill, 50);
+    assert_eq!(remedy(&all, "transaction.state.log.replication.factor=3 brokers=3 racks=a,b,new-3").helps(), Some(true));
+}
+
+#[test]
+fn the_cost_is_measured_first_for_the_topic_that_is_harmed() {
+    // Why: six other pairs of a producer and a topic were measured, so `acks=all` seemed to cost nothing.
+    let scenario = "cluster brokers=3 min.insync.replicas=2\ntopic a replication=3\ntopic b replication=3\ntopic orders replication=3\n\
+        producer p1\nproducer p2\nproducer shop acks=1\nwait 2s\n";
+    let sends = ["p1 a", "p1 b", "p2 a", "p2 b", "p1 orders", "p2 orders", "shop orders"];
+    let meanwhile = sends.map(|send| Command::parse(&format!("send {send}")).expect("a command")).into();
+    let all =
+        remedies(&search(SearchSpec { meanwhile, lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(scenario, &[FaultKind::Kill], 1) }));
+    let cost = describe_remedy_cost(Lang::En, remedy(&all, "acks=all"));
+    assert!(cost.contains("if a follower is down") && cost.ends_with("Some producers or topics were not measured."), "{cost}");
+}
+
+#[test]
+fn a_higher_minimum_isr_spares_a_topic_with_too_few_replicas() {
+    // Why: before Kafka 3.7, that topic then refuses every write, and so the remedy tested nothing.
+    let scenario = "cluster brokers=3 profile=3.4-kraft\ntopic t replicas=1,2,3\ntopic logs replicas=3\nproducer p acks=1\nproducer q\n\
+        produce p t\nproduce q logs\nwait 8s\n";
+    assert_eq!(
+        remedy(&remedies_for(scenario, Promise::NothingLost, FaultKind::Stop, 1), "acks=all min.insync.replicas=2").helps(),
+        Some(true)
+    );
 }

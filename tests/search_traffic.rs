@@ -247,7 +247,7 @@ fn a_client_that_is_slow_to_close_comes_back() {
         "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 1s\n";
     let (nodes, lasts) = (vec![NodeSelector::from("c".to_owned())], vec![FaultDuration::For(SECOND)]);
     let report = search(SearchSpec { promise: Promise::ReadWithin(30 * SECOND), nodes, lasts, ..spec(scenario, &[FaultKind::Stop], 1) });
-    assert!(!describe_no_violation(Lang::En, &report).contains("did not recover") && report.found.is_none(), "{:?}", report.outcome());
+    assert!(!describe_no_violation(Lang::En, &report).contains("remained in doubt") && report.found.is_none(), "{:?}", report.outcome());
 }
 
 #[test]

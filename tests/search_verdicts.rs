@@ -877,3 +877,16 @@ fn a_gap_is_found_if_the_recovery_takes_long() {
     let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Isolate], 1) });
     assert_eq!(report.outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn a_run_waits_for_the_markers_of_a_decided_transaction() {
+    // Why: a marker is written some seconds after the link has healed, and the search took the healthy cluster for one that never recovers.
+    let scenario = "cluster brokers=3\ntopic orders partitions=3 min.insync.replicas=2\nproducer p transactional.id=t\n";
+    for lasts in [FaultDuration::For(15 * SECOND), FaultDuration::Forever] {
+        assert_eq!(
+            search(SearchSpec { lasts: vec![lasts], ..spec(scenario, &[FaultKind::Cut], 1) }).outcome(),
+            SearchOutcome::Kept,
+            "{lasts:?}"
+        );
+    }
+}

@@ -12,6 +12,7 @@ use crate::search::availability::{AckWaits, OUTAGE_DURATION, Situation};
 use crate::search::evidence::{NotTestedReason, SearchOutcome};
 use crate::search::fault::{FaultDuration, FaultKind, NodeClass};
 use crate::search::report::{CaseTally, FirstFaultCase, SearchLevel, SearchReport};
+use crate::search::rollout::Rollout;
 use crate::search::schedule::{FaultStep, ReportedRun};
 use crate::search::trials::RemedyResult;
 use crate::sim::Micros;
@@ -345,8 +346,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::Undecided { faults } => say(
             lang,
-            "the cluster or a client did not recover from “%0”, so the promise remained in doubt",
-            "‘%0’ 뒤에 클러스터나 클라이언트가 복구되지 않아 조건을 판정할 수 없음",
+            "long after “%0”, the promise remained in doubt, for example because a record was unread or a transaction marker was missing",
+            "‘%0’ 뒤로 한참이 지나도 읽지 않은 레코드나 빠진 트랜잭션 마커 등이 있어 조건을 판정할 수 없음",
             &[Arg::Text(&format_list(faults))],
         ),
         NotTestedReason::ElectionRace => plain(
@@ -597,7 +598,25 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
         "1초에 레코드를 하나씩 보내면, 프로듀서가 포기하는 레코드가 최대 %0개 늘어납니다.",
     );
     let failed = tried.waits.iter().map(|waits| waits.more_failed).max().filter(|count| *count > 0);
-    Rich::join_sentences([waits].into_iter().chain(failed.map(|count| say(lang, en, ko, &[Arg::Text(&count)])))).text()
+    let failed = failed.map(|count| say(lang, en, ko, &[Arg::Text(&count)]));
+    let unmeasured = say(lang, "Some producers or topics were not measured.", "일부 프로듀서나 토픽은 측정하지 않았습니다.", &[]);
+    Rich::join_sentences([waits].into_iter().chain(failed).chain(tried.has_unmeasured_writes.then_some(unmeasured))).text()
+}
+
+/// For a remedy that helps, says what has to be done besides the obvious. Returns `None` if there is nothing.
+pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<String> {
+    let Rollout { changes_all_clients, configured_topics, reassigned_topics } = &tried.rollout;
+    let of_topics = |topics: &[String], en, ko| (!topics.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&first_few(topics))]));
+    let steps = [
+        changes_all_clients.then(|| say(lang, "Change both producers and consumers.", "프로듀서와 컨슈머를 모두 바꾸세요.", &[])),
+        of_topics(configured_topics, "Change the configuration of %0 too.", "%0의 설정도 바꾸세요."),
+        of_topics(
+            reassigned_topics,
+            "A running cluster needs a reassignment of %0.",
+            "실행 중인 클러스터에서는 %0의 파티션 재할당이 필요합니다.",
+        ),
+    ];
+    Some(Rich::join_sentences(steps.into_iter().flatten()).text()).filter(|text| !text.is_empty() && tried.helps() == Some(true))
 }
 
 /// Warns that the verdict doesn't cover writes to these topics.

@@ -18,8 +18,8 @@ use kafka_playground::text::odds::{confidence_interval_label, describe_records_p
 use kafka_playground::text::report::{describe_note, format_cause_step};
 use kafka_playground::text::search::{
     describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost,
-    describe_remedy_result, describe_search_evidence, describe_violation_evidence, early_acks_warning, fault_duration_label,
-    stopped_producer_label, time_left_label, untried_brokers_label,
+    describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_violation_evidence, early_acks_warning,
+    fault_duration_label, stopped_producer_label, time_left_label, untried_brokers_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
@@ -542,6 +542,7 @@ fn print_remedies(results: &[RemedyResult], out: &mut impl Write) -> io::Result<
     }
     for result in results {
         writeln!(out, "  {}: {}", result.setting, describe_remedy_result(Lang::En, result))?;
+        describe_remedy_rollout(Lang::En, result).into_iter().try_for_each(|rollout| writeln!(out, "    {rollout}"))?;
         if result.replay != SearchOutcome::Broken {
             writeln!(out, "    {}", describe_remedy_cost(Lang::En, result))?;
         }

@@ -65,10 +65,16 @@ pub(super) struct Observation {
 /// The observations of one producer that writes to one topic, in each situation that can occur.
 pub(super) type Measurement = Vec<Observation>;
 
-/// Measures the first few producers and topics of `traffic`. `found` gives the faults, and `harmed` the partition that they harm.
+/// The first send of each producer to each topic.
+pub(super) fn writers(traffic: &[Command]) -> Vec<(&Rc<str>, &SendSpec)> {
+    let mut known = BTreeSet::new();
+    traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic))).collect()
+}
+
+/// Measures a few [`writers`], first those of the harmed topic. `found` gives the faults, and `harmed` the partition that they harm.
 pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, harmed: Option<&TopicPartition>) -> Vec<Measurement> {
-    let (base, mut known) = (&base.with_new_account(), BTreeSet::new());
-    let writes = traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic)));
+    let (base, mut writes) = (&base.with_new_account(), writers(traffic));
+    writes.sort_by_key(|(_, send)| harmed.is_none_or(|harmed| harmed.topic != send.topic));
     let wait = |situation, producer: &Rc<str>, send: &SendSpec| {
         let injections = match situation {
             Situation::NoFault => Vec::new(),
@@ -92,7 +98,7 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         let send = SendSpec { partition: harmed.or(send.partition).or_else(|| chosen_partition(producer, send)), ..send.clone() };
         Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, &send)).collect()
     };
-    writes.take(MAX_MEASURED_WRITERS).map(measure).collect()
+    writes.into_iter().take(MAX_MEASURED_WRITERS).map(measure).collect()
 }
 
 /// Pairs the measurements without a remedy and with it, and keeps for each situation the wait that grew most. Without the remedy, a

@@ -24,6 +24,7 @@ mod random;
 pub mod remedy;
 pub mod report;
 mod retries;
+pub mod rollout;
 mod run;
 pub mod schedule;
 mod scope;

@@ -25,10 +25,11 @@ pub(super) struct PartialLoss {
 }
 
 impl PartialLoss {
-    /// Returns the partial losses to try for a log with this many unflushed batches. The longer the lost tail, the larger the steps.
+    /// Returns the partial losses to try for a log with this many unflushed batches. The cuts are densest at both ends, because
+    /// the middle of a long log mostly repeats itself, as periodic commits do.
     pub(super) fn all(partition: &TopicPartition, unflushed: usize) -> impl Iterator<Item = PartialLoss> {
-        let counts = successors(Some(0), |count| Some(count + 1 + count / 4)).take_while(move |count| *count < unflushed);
-        let counts: BTreeSet<usize> = counts.chain([unflushed.saturating_sub(1), unflushed]).collect();
+        let counts = successors(Some(0), |count| Some(count + 1 + count / 4)).take_while(|count| 2 * count <= unflushed);
+        let counts: BTreeSet<usize> = counts.flat_map(|count| [count, unflushed - count]).collect();
         let losses = counts.into_iter().flat_map(move |batches| [(batches, false), (batches, true)]);
         // Losing nothing is a crash, and losing everything is the plain power loss.
         let partial = losses.filter(move |loss| *loss != (0, false) && *loss != (unflushed, true));

@@ -1,8 +1,8 @@
 //! Answers "What would have saved it?" by listing the settings that operators commonly change to prevent data loss. Not all of them help.
 
+use super::fault::FaultKind;
 use super::hash::hash;
-use super::partitions::controller_role;
-use super::partitions::user_topics;
+use super::partitions::{controller_role, user_topics};
 use super::schedule::Schedule;
 use super::scope::Scope;
 use crate::kafka::config;
@@ -52,6 +52,12 @@ impl Remedy {
     pub(super) fn apply_to(&self, command: &Command) -> Command {
         change_command(command.clone(), &|command| apply_settings(command, &self.setting))
     }
+
+    /// Whether `command` has one of the settings.
+    pub(super) fn is_set_by(&self, command: &Command) -> bool {
+        let mut settings = self.setting.split(' ').filter_map(|setting| setting.split_once('='));
+        settings.any(|(name, value)| command.setting(name).is_some_and(|set| set == value))
+    }
 }
 
 /// Returns one variant of the scenario for each setting that may keep the promise and that the scenario does not use yet. `harmed` is the
@@ -63,7 +69,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
     let harmed: Vec<&Rc<str>> = user_topics(world).filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
     let is_too_slow = promise.time_limit().is_some() && !has_skip;
-    let settings = if is_too_slow { faster_settings(world, promise) } else { safer_settings(&script, scope, &harmed) };
+    let settings = if is_too_slow { faster_settings(world, promise) } else { safer_settings(&script, scope, found, &harmed) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
@@ -73,7 +79,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
         let count = USUAL_REPLICATION_FACTOR;
         // The configuration applies only when the topic is created, so it has no effect on a pasted one.
         if !is_declared(&script, topic) {
-            return Some(with_settings(&script, with_enough_brokers(world, name, count)));
+            return Some(with_settings(&script, with_enough_brokers(&script, world, name, count)));
         }
         let remedy = with_replicas(&script, world, count, |other| other == topic)?;
         Some(Remedy { setting: format!("{topic}: {}", remedy.setting), ..remedy })
@@ -113,7 +119,7 @@ fn with_explicit_defaults(mut script: Script, world: &World) -> Script {
 }
 
 /// The settings that protect records.
-fn safer_settings(script: &Script, scope: &Scope, harmed: &[&Rc<str>]) -> Vec<String> {
+fn safer_settings(script: &Script, scope: &Scope, found: &Schedule, harmed: &[&Rc<str>]) -> Vec<String> {
     let (world, promise) = (&scope.base.world, &scope.promise);
     let commands = || script.steps.iter().map(|step| &step.command);
     let is_set =
@@ -139,6 +145,8 @@ fn safer_settings(script: &Script, scope: &Scope, harmed: &[&Rc<str>]) -> Vec<St
     // A topic that a producer has created has the brokers' defaults.
     let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
     let has_few_replicas = |topic: &&Rc<str>| replication_factor(world, topic) < Some(USUAL_REPLICATION_FACTOR);
+    let has_lost_coordinator_log = found.injections.iter().any(|injection| injection.fault.kind == FaultKind::PowerLoss)
+        && scope.partitions.iter().any(|partition| is_internal(&partition.topic));
     let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder);
     let has_transactions = producers().any(|config| config.transactional_id.is_some());
     let open = |settings: Vec<(bool, String)>| Vec::from_iter(settings.into_iter().filter_map(|(is_open, one)| is_open.then_some(one)));
@@ -155,8 +163,8 @@ fn safer_settings(script: &Script, scope: &Scope, harmed: &[&Rc<str>]) -> Vec<St
         (is_about_writes && producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
         (user_topics(world).any(|topic| !flushes(topic)), "flush.messages=1".into()),
-        (!created.is_empty(), "log.flush.interval.messages=1".into()),
-        (created.iter().any(has_few_replicas), with_enough_brokers(world, "default.replication.factor", USUAL_REPLICATION_FACTOR)),
+        (!created.is_empty() || has_lost_coordinator_log, "log.flush.interval.messages=1".into()),
+        (created.iter().any(has_few_replicas), with_enough_brokers(script, world, "default.replication.factor", USUAL_REPLICATION_FACTOR)),
         (consumer_lacks("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
         (has_transactions && consumer_lacks("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
     ]));
@@ -182,7 +190,8 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
             let waits_longer = world.brokers.values().any(|broker| broker.settings.replica_fetch_wait_max > target / 2);
             settings.push(format!("replica.lag.time.max.ms={ms}{}", if waits_longer { " replica.fetch.wait.max.ms=500" } else { "" }));
         }
-        if world.producers().any(|(_, producer)| producer.client.config().client.request_timeout > target) {
+        let consumers = world.consumers().filter(|_| promise.needs_readers()).map(|(_, of)| of.client.config().client.request_timeout);
+        if world.producers().map(|(_, of)| of.client.config().client.request_timeout).chain(consumers).any(|timeout| timeout > target) {
             settings.push(format!("request.timeout.ms={ms}"));
         }
     }
@@ -282,9 +291,42 @@ fn replication_factor(world: &World, topic: &str) -> Option<usize> {
     world.metadata()?.topics.get(topic)?.partitions.iter().map(|partition| partition.replicas.len()).min()
 }
 
-/// Formats the setting of a replication factor, followed by the number of brokers if the cluster has too few.
-fn with_enough_brokers(world: &World, name: &str, count: usize) -> String {
-    if world.brokers.len() < count { format!("{name}={count} brokers={count}") } else { format!("{name}={count}") }
+/// Formats the setting of a replication factor, followed by the number of brokers and their racks if the cluster has too few.
+fn with_enough_brokers(script: &Script, world: &World, name: &str, count: usize) -> String {
+    let brokers = if world.brokers.len() < count { format!(" brokers={count}") } else { String::new() };
+    let racks = racks_of_more_brokers(script, world, count).map(|racks| format!(" racks={}", racks.join(","))).unwrap_or_default();
+    format!("{name}={count}{brokers}{racks}")
+}
+
+/// The racks of all brokers once there are `count` of them. Returns `None` if none has to be added, or if some have no rack. A new broker
+/// joins the smallest rack. If that rack would then hold most brokers, the broker gets a new rack instead.
+fn racks_of_more_brokers(script: &Script, world: &World, count: usize) -> Option<Vec<Rc<str>>> {
+    let mut racks: Vec<Rc<str>> = script.steps.iter().flat_map(|step| broker_racks(&step.command)).collect();
+    if racks.len() != world.brokers.len() || racks.len() >= count {
+        return None;
+    }
+    while racks.len() < count {
+        let (size, rack) = racks.iter().map(|rack| (racks.iter().filter(|other| *other == rack).count(), rack.clone())).min()?;
+        racks.push(if 2 * (size + 1) > racks.len() + 1 { format!("new-{}", racks.len() + 1).into() } else { rack });
+    }
+    Some(racks)
+}
+
+/// Starts the brokers of `broker` lines together with the cluster, so that the topics that are created before these lines can use them.
+fn with_all_brokers_from_the_start(script: &Script) -> Script {
+    let mut script = script.clone();
+    let Some((first, rest)) = script.steps.split_first_mut() else { return script };
+    let Command::Cluster(cluster) = &mut first.command else { return script };
+    for step in rest {
+        let Command::Broker { broker, rack } = &step.command else { continue };
+        let ids = cluster.broker_ids();
+        if !ids.contains(broker) && rack.is_some() != cluster.racks.is_empty() {
+            cluster.racks = (0..ids.len()).filter_map(|at| cluster.rack(at)).chain(rack.clone()).collect();
+            (cluster.ids, cluster.brokers) = ([ids, vec![*broker]].concat(), cluster.brokers + 1);
+            step.command = Command::Wait { duration: MILLISECOND };
+        }
+    }
+    script
 }
 
 /// Gives the `harmed` topics one more replica, and at least three. Adds brokers if there are too few. If they lack that many and a producer
@@ -319,17 +361,11 @@ fn with_replicas_everywhere(script: &Script, world: &World) -> Option<Remedy> {
 
 /// Gives each of the chosen topics at least `count` replicas, which begin in sync.
 fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl Fn(&str) -> bool) -> Option<Remedy> {
+    let script = &with_all_brokers_from_the_start(script);
     let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
     let first_new = brokers.last()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
-    // A new broker joins the smallest rack. If that rack would then hold most brokers, the broker gets a new rack instead.
-    let mut racks: Vec<Rc<str>> = script.steps.iter().flat_map(|step| broker_racks(&step.command)).collect();
-    for _ in &added {
-        let sizes = racks.iter().map(|rack| (racks.iter().filter(|other| *other == rack).count(), rack.clone()));
-        let Some((size, rack)) = sizes.min() else { break };
-        racks.push(if 2 * (size + 1) > racks.len() + 1 { format!("new-{}", racks.len() + 1).into() } else { rack });
-    }
-    let racks = Some(racks).filter(|racks| !added.is_empty() && racks.len() == count);
+    let racks = racks_of_more_brokers(script, world, count);
     brokers.extend(&added);
     // A new replica goes to a running broker, and to a rack that has none yet, if there is one.
     let is_down = |id: i32| !added.contains(&id) && !world.is_running(id);
@@ -373,12 +409,7 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
         }
         command
     });
-    // The changed scenario spreads its internal topics over the new racks too. A running cluster needs a reassignment for that.
-    let exists = |topic: &&str| replication_factor(world, topic).is_some() && !is_declared(script, topic);
-    let moved =
-        String::from_iter(INTERNAL_TOPICS.map(|(topic, _)| topic).into_iter().filter(exists).map(|topic| format!(" + reassign {topic}")));
-    let racks = racks.map(|racks| format!(" racks={}{moved}", racks.join(","))).unwrap_or_default();
-    Some(Remedy { setting: with_enough_brokers(world, "replication.factor", count) + &racks, can_compare: false, scenario })
+    Some(Remedy { setting: with_enough_brokers(script, world, "replication.factor", count), can_compare: false, scenario })
 }
 
 /// The racks of the brokers that a `cluster` command starts, in their order.
@@ -422,11 +453,24 @@ fn apply_settings(command: Command, settings: &str) -> Command {
     let apply = |command: Rc<Command>, setting: &str| {
         let min_isr = |command: &Command| command.setting(MIN_ISR).and_then(|value| value.parse::<i32>().ok());
         let changed = Change::setting(setting).apply_to(&command).ok().flatten();
-        changed.filter(|changed| min_isr(changed) >= min_isr(&command)).unwrap_or(command)
+        // A minimum ISR is never lowered, and never raised above a topic's replicas.
+        let fits =
+            |changed: &Command| min_isr(changed) == min_isr(&command) || min_isr(changed) <= declared_replicas(changed).or(Some(i32::MAX));
+        changed.filter(|changed| min_isr(changed) >= min_isr(&command) && fits(changed)).unwrap_or(command)
     };
     let changed = Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(with_new_ids(command.clone(), settings)), apply));
     // Share consumers, and those of the consumer protocol, refuse some settings that the others need.
     if matches!(command, Command::Consumer { .. } | Command::Share { .. }) && changed.config_error().is_some() { command } else { changed }
+}
+
+/// The smallest number of replicas that a `topic` command gives a partition, or `None` if it leaves that to the brokers.
+fn declared_replicas(command: &Command) -> Option<i32> {
+    let Command::Topic { placement, .. } = command else { return None };
+    match placement {
+        Placement::Automatic { replication_factor, .. } => (*replication_factor > 0).then_some(i32::from(*replication_factor)),
+        Placement::Manual(lists) => lists.iter().map(|replicas| replicas.len() as i32).min(),
+        Placement::Existing(partitions) => partitions.iter().map(|partition| partition.replicas.len() as i32).min(),
+    }
 }
 
 /// If `settings` add brokers to a cluster that lists its ids, gives them the next ids.

@@ -6,6 +6,7 @@ use super::evidence::{RefusedLine, SearchOutcome};
 use super::fault::{NodeClass, NodeSelector};
 use super::remedy::{Remedy, remedies, with_seed};
 use super::report::{SearchReport, SearchSpec, Shard};
+use super::rollout::Rollout;
 use super::run::SearchRun;
 use super::schedule::{ReportedRun, Schedule};
 use super::scope::Scope;
@@ -13,7 +14,8 @@ use super::traffic::send_of;
 use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{FaultSearch, SearchError};
 use crate::kafka::record::TopicPartition;
-use crate::sim::{Micros, NodeId};
+use crate::sim::Micros;
+use crate::world::World;
 use crate::world::account::Finding;
 use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
@@ -53,6 +55,9 @@ pub struct RemedyResult {
     /// A `seed=` with which the found run breaks the promise in spite of the remedy. Only a remedy that seems to help is tried so.
     pub breaking_seed: Option<u64>,
     pub waits: Vec<AckWaits>,
+    /// Whether `waits` leaves out some of the producers or topics of the traffic.
+    pub has_unmeasured_writes: bool,
+    pub rollout: Rollout,
 }
 
 impl RemedyResult {
@@ -121,8 +126,10 @@ pub struct RemedyTrials {
     given_up_without: u64,
     /// The line that Kafka refuses even without a remedy.
     refused_without: Option<RefusedLine>,
-    /// The classes of which some node may fail, each with all of its nodes.
-    failing_classes: Vec<(NodeClass, Vec<NodeId>)>,
+    /// The world at the end of the scenario without a remedy.
+    world_without: World,
+    /// The classes of which some node may fail.
+    failing_classes: Vec<NodeClass>,
     /// The remedies that have not been tried on the found run yet, with their indices.
     waiting: VecDeque<(usize, Remedy)>,
     trials: Vec<Trial>,
@@ -145,6 +152,7 @@ impl RemedyTrials {
             waits_without: Vec::new(),
             given_up_without: 0,
             refused_without: None,
+            world_without: World::new(),
             failing_classes: Vec::new(),
             waiting: VecDeque::new(),
             trials: Vec::new(),
@@ -161,8 +169,8 @@ impl RemedyTrials {
         trials.waits_without = availability::measure(&scope.base, &report.traffic, found, harmed);
         trials.given_up_without = run.as_ref().map_or(0, given_up);
         trials.refused_without = report.evidence.refused.clone();
-        let failing = NodeClass::ALL.into_iter().filter(|class| !scope.left_out.roles.contains(class));
-        trials.failing_classes = failing.map(|class| (class, class.nodes(&scope.base.world))).collect();
+        trials.world_without = scope.base.world.clone();
+        trials.failing_classes = NodeClass::ALL.into_iter().filter(|class| !scope.left_out.roles.contains(class)).collect();
         trials.found = found.clone();
         Ok(trials)
     }
@@ -198,8 +206,8 @@ impl RemedyTrials {
         // A node that the remedy adds can fail like the others of its class. Otherwise the remedy could just move the weak point to it.
         let world = &search.scope.base.world;
         let is_listed = |class| spec.nodes.contains(&NodeSelector::Role(class));
-        let named = self.failing_classes.iter().filter(|(class, _)| !is_listed(*class));
-        let added = named.flat_map(|(class, before)| class.nodes(world).into_iter().filter(|node| !before.contains(node)));
+        let named = self.failing_classes.iter().filter(|class| !is_listed(**class));
+        let added = named.flat_map(|class| class.nodes(world).into_iter().filter(|node| !class.nodes(&self.world_without).contains(node)));
         let added: Vec<_> = added.map(|node| NodeSelector::Name(world.node_name(node).to_string())).collect();
         if !added.is_empty() {
             spec.nodes.extend(added);
@@ -232,6 +240,8 @@ impl RemedyTrials {
             depends_on_timing: false,
             longest_wait: 0,
             breaking_seed: None,
+            has_unmeasured_writes: availability::writers(&self.traffic).len() > self.waits_without.len(),
+            rollout: Rollout::new(&self.spec.scenario, &remedy, &self.world_without, &base.world),
             waits: availability::compare(
                 &self.waits_without,
                 &availability::measure(base, &changed(&self.traffic), &found, self.harmed.as_ref()),

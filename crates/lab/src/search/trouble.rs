@@ -19,6 +19,8 @@ pub(super) struct Trouble {
     /// A consumer that its coordinator has removed keeps its positions until it notices.
     pub(super) removed_members: usize,
     blocked_producers: usize,
+    /// The transactions that are decided, and whose markers are still being written.
+    prepared_transactions: usize,
     pending_commands: usize,
 }
 
@@ -33,6 +35,7 @@ impl Trouble {
             let known = world.coordinator(group).and_then(|id| world.brokers.get(&id)?.groups.describe(group));
             known.is_some_and(|known| known.members.iter().any(|member| member.member_id == member_id))
         };
+        let transactions = world.brokers.values().flat_map(|broker| broker.transactions.transactions());
         Trouble {
             degradation: world.degradation(),
             unregistered_brokers: world.brokers.iter().filter(|(id, broker)| registered_epoch(id) != Some(broker.epoch)).count(),
@@ -40,6 +43,7 @@ impl Trouble {
             idle_consumers: consumers().filter(|(_, consumer)| is_idle(consumer)).count(),
             removed_members: consumers().filter(|(node, consumer)| world.is_up(**node) && !is_member(consumer)).count(),
             blocked_producers: world.producers().filter(|(node, of)| world.is_up(**node) && of.client.blocked_since().is_some()).count(),
+            prepared_transactions: transactions.filter(|(_, of)| of.state.is_prepared()).count(),
             pending_commands: world.pending_command_count(),
         }
     }
@@ -51,6 +55,7 @@ impl Trouble {
             || self.idle_consumers > before.idle_consumers
             || self.removed_members > before.removed_members
             || self.blocked_producers > before.blocked_producers
+            || self.prepared_transactions > before.prepared_transactions
             || self.pending_commands > before.pending_commands
     }
 }

@@ -15,9 +15,10 @@ use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{
     describe_cases_tried, describe_fault_steps, describe_fault_times, describe_interim_violation, describe_late_writes, describe_level,
     describe_milder_form, describe_no_violation, describe_no_violation_so_far, describe_random_runs, describe_remedy_cost,
-    describe_remedy_result, describe_search_evidence, describe_search_start, describe_search_traffic, describe_tried_faults,
-    fault_count_label, fault_kind_label, found_in_copy_note, max_faults_label, more_untried_topics_label, node_class_label,
-    stopped_producer_label, time_left_label, untested_topics_warning, untried_brokers_label, untried_faults_label, untried_topic_label,
+    describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_search_start, describe_search_traffic,
+    describe_tried_faults, fault_count_label, fault_kind_label, found_in_copy_note, max_faults_label, more_untried_topics_label,
+    node_class_label, stopped_producer_label, time_left_label, untested_topics_warning, untried_brokers_label, untried_faults_label,
+    untried_topic_label,
 };
 use kafka_playground::text::{Word, format_clock, format_list};
 use kafka_playground::world::command::Promise;
@@ -223,6 +224,9 @@ fn remedies(ui: &Ui, tried: &[RemedyResult]) -> Html {
                 { helps.map(|helps| icon(if helps { "check" } else { "x" })) }
                 <code>{ setting }</code>
                 <span class="dim">{ describe_remedy_result(ui.lang, tried) }</span>
+                if let Some(rollout) = describe_remedy_rollout(ui.lang, tried) {
+                    <span class="dim">{ rollout }</span>
+                }
                 if tried.replay != SearchOutcome::Broken {
                     <span class="dim">{ describe_remedy_cost(ui.lang, tried) }</span>
                 }

@@ -1,0 +1,55 @@
+//! Finds what an operator has to do for a remedy besides the obvious. A remedy rewrites a scenario, but a real cluster is already running.
+
+use super::remedy::Remedy;
+use crate::kafka::record::is_internal;
+use crate::world::World;
+use crate::world::command::Command;
+use crate::world::script::Script;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// The changes of a remedy that its settings do not show.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rollout {
+    /// Whether the remedy changes both producers and consumers.
+    pub changes_all_clients: bool,
+    /// The internal topics whose configuration it changes.
+    pub configured_topics: Vec<String>,
+    /// The existing topics that get more replicas or other brokers, internal ones first. No setting does that to an existing topic.
+    pub reassigned_topics: Vec<String>,
+}
+
+impl Rollout {
+    /// Compares `scenario` with the one of `remedy`. `before` and `after` are their worlds.
+    pub(super) fn new(scenario: &str, remedy: &Remedy, before: &World, after: &World) -> Rollout {
+        let commands = |text: &str| Vec::from_iter(Script::parse(text).unwrap_or_default().steps.into_iter().map(|step| step.command));
+        let (old, mut changed) = (commands(scenario), commands(&remedy.scenario));
+        changed.retain(|command| !old.contains(command) && remedy.is_set_by(command));
+        let internal_topic = |command: &Command| match command {
+            Command::Topic { topic, .. } if is_internal(topic) => Some(topic.to_string()),
+            _ => None,
+        };
+        // Any other remedy can move a replica only by chance, because it changes the random numbers.
+        let topics =
+            before.metadata().filter(|_| remedy.setting.contains("replication.factor")).into_iter().flat_map(|of| of.topics.keys());
+        let is_moved = |topic: &str| {
+            let ((old_count, old_brokers), (count, brokers)) = (replicas_of(before, topic), replicas_of(after, topic));
+            count > old_count || !brokers.is_subset(&old_brokers)
+        };
+        let mut reassigned_topics: Vec<String> = topics.filter(|topic| is_moved(topic)).map(ToString::to_string).collect();
+        reassigned_topics.sort_by_key(|topic| !is_internal(topic));
+        Rollout {
+            changes_all_clients: changed.iter().any(|command| matches!(command, Command::Producer { .. }))
+                && changed.iter().any(|command| matches!(command, Command::Consumer { .. } | Command::Share { .. })),
+            configured_topics: changed.iter().filter_map(internal_topic).collect(),
+            reassigned_topics,
+        }
+    }
+}
+
+/// The number of replicas of all partitions of a topic, and their brokers.
+fn replicas_of(world: &World, topic: &str) -> (usize, BTreeSet<i32>) {
+    let partitions = world.metadata().and_then(|image| image.topics.get(topic)).into_iter().flat_map(|of| of.partitions.iter());
+    let replicas: Vec<i32> = partitions.flat_map(|partition| partition.replicas.iter().copied()).collect();
+    (replicas.len(), replicas.into_iter().collect())
+}
