@@ -209,11 +209,21 @@ fn the_cost_is_measured_first_for_the_topic_that_is_harmed() {
 
 #[test]
 fn a_higher_minimum_isr_spares_a_topic_with_too_few_replicas() {
-    // Why: before Kafka 3.7, that topic then refuses every write, and so the remedy tested nothing.
-    let scenario = "cluster brokers=3 profile=3.4-kraft\ntopic t replicas=1,2,3\ntopic logs replicas=3\nproducer p acks=1\nproducer q\n\
-        produce p t\nproduce q logs\nwait 8s\n";
+    // Why: before Kafka 3.7, that topic then refuses every write, and so the remedy tested nothing. Only the cluster shows how many replicas
+    // a topic has.
+    let scenario = "cluster brokers=3 profile=3.4-kraft min.insync.replicas=1\ntopic t replicas=1\ntopic logs replicas=3\nreassign t-0 1,2,3\n\
+        producer p acks=1\nproducer q\nproduce p t\nproduce q logs\nwait 8s\n";
     assert_eq!(
         remedy(&remedies_for(scenario, Promise::NothingLost, FaultKind::Stop, 1), "acks=all min.insync.replicas=2").helps(),
         Some(true)
     );
+}
+
+#[test]
+fn a_shorter_timeout_leaves_those_alone_that_are_shorter_still() {
+    // Why: the producer's request timeout grew beyond its delivery timeout, so Kafka refused the remedy.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p request.timeout.ms=3000 delivery.timeout.ms=7000\n\
+        consumer c group=g topics=t auto.offset.reset=earliest\nwait 10s\n";
+    let all = remedies_for(scenario, Promise::ReadWithin(16 * SECOND), FaultKind::Isolate, 50);
+    assert!(!remedy(&all, "request.timeout.ms=8000").rollout.changes_all_clients);
 }

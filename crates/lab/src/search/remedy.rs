@@ -79,6 +79,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
         let count = USUAL_REPLICATION_FACTOR;
         // The configuration applies only when the topic is created, so it has no effect on a pasted one.
         if !is_declared(&script, topic) {
+            let script = with_all_brokers_from_the_start(&script);
             return Some(with_settings(&script, with_enough_brokers(&script, world, name, count)));
         }
         let remedy = with_replicas(&script, world, count, |other| other == topic)?;
@@ -94,7 +95,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
     let mut known = BTreeSet::from([hash(rewrite(&script, |command| command))]);
     let all = settings
         .into_iter()
-        .map(|setting| with_settings(&script, setting))
+        .map(|setting| with_small_topics_spared(with_settings(&script, setting), world))
         .chain(more_replicas.filter(|_| hits_server))
         .chain(quorum)
         .chain(both)
@@ -238,6 +239,21 @@ fn shorter_group_timeouts(world: &World, ms: i64) -> Vec<String> {
         .chain(shorten("share", "record.lock.duration", lock, ms).filter(|_| ms <= MAX_MIN_LOCK_DURATION_MS))
         .filter(|_| world.share_consumers().next().is_some());
     [Vec::from_iter(consumer), share.collect()].into_iter().filter(|all| !all.is_empty()).map(|all| all.join(" ")).collect()
+}
+
+/// Gives the topics that have fewer replicas than a remedy's minimum ISR their old minimum back. Before Kafka 3.7, they would refuse all
+/// writes with acks=all.
+fn with_small_topics_spared(remedy: Remedy, world: &World) -> Remedy {
+    let min_isr = remedy.setting.split(' ').find_map(|setting| setting.strip_prefix(MIN_ISR)?.strip_prefix('=')?.parse().ok());
+    let Some(script) = min_isr.and_then(|_| Script::parse(&remedy.scenario).ok()) else { return remedy };
+    let scenario = rewrite(&script, |command| match &command {
+        Command::Topic { topic, .. } if replication_factor(world, topic).is_some_and(|count| Some(count) < min_isr) => {
+            let old = format!("{MIN_ISR}={}", world.min_insync_replicas(topic));
+            command.with_setting(None, &old).and_then(Result::ok).unwrap_or(command)
+        }
+        _ => command,
+    });
+    Remedy { scenario, ..remedy }
 }
 
 /// Lets share groups start at the earliest offset. This is a setting of the group, so it needs a line of its own.
@@ -451,26 +467,19 @@ fn with_settings(script: &Script, settings: String) -> Remedy {
 
 fn apply_settings(command: Command, settings: &str) -> Command {
     let apply = |command: Rc<Command>, setting: &str| {
-        let min_isr = |command: &Command| command.setting(MIN_ISR).and_then(|value| value.parse::<i32>().ok());
-        let changed = Change::setting(setting).apply_to(&command).ok().flatten();
-        // A minimum ISR is never lowered, and never raised above a topic's replicas.
-        let fits =
-            |changed: &Command| min_isr(changed) == min_isr(&command) || min_isr(changed) <= declared_replicas(changed).or(Some(i32::MAX));
-        changed.filter(|changed| min_isr(changed) >= min_isr(&command) && fits(changed)).unwrap_or(command)
+        // A remedy raises minimum ISRs and shortens timeouts. A line that already goes further stays as it is.
+        let name = setting.split('=').next().unwrap_or_default();
+        let value = |command: &Command| command.setting(name).and_then(|value| value.parse::<i64>().ok());
+        let is_worse = |changed: &Command| {
+            value(&command)
+                .zip(value(changed))
+                .is_some_and(|(old, new)| if name == MIN_ISR { new < old } else { name.ends_with(".ms") && new > old })
+        };
+        Change::setting(setting).apply_to(&command).ok().flatten().filter(|changed| !is_worse(changed)).unwrap_or(command)
     };
     let changed = Rc::unwrap_or_clone(settings.split(' ').fold(Rc::new(with_new_ids(command.clone(), settings)), apply));
     // Share consumers, and those of the consumer protocol, refuse some settings that the others need.
     if matches!(command, Command::Consumer { .. } | Command::Share { .. }) && changed.config_error().is_some() { command } else { changed }
-}
-
-/// The smallest number of replicas that a `topic` command gives a partition, or `None` if it leaves that to the brokers.
-fn declared_replicas(command: &Command) -> Option<i32> {
-    let Command::Topic { placement, .. } = command else { return None };
-    match placement {
-        Placement::Automatic { replication_factor, .. } => (*replication_factor > 0).then_some(i32::from(*replication_factor)),
-        Placement::Manual(lists) => lists.iter().map(|replicas| replicas.len() as i32).min(),
-        Placement::Existing(partitions) => partitions.iter().map(|partition| partition.replicas.len() as i32).min(),
-    }
 }
 
 /// If `settings` add brokers to a cluster that lists its ids, gives them the next ids.

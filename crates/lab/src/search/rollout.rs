@@ -1,6 +1,7 @@
 //! Finds what an operator has to do for a remedy besides the obvious. A remedy rewrites a scenario, but a real cluster is already running.
 
 use super::remedy::Remedy;
+use super::scope::Scope;
 use crate::kafka::record::is_internal;
 use crate::world::World;
 use crate::world::command::Command;
@@ -20,13 +21,14 @@ pub struct Rollout {
 }
 
 impl Rollout {
-    /// Compares `scenario` with the one of `remedy`. `before` and `after` are their worlds.
-    pub(super) fn new(scenario: &str, remedy: &Remedy, before: &World, after: &World) -> Rollout {
+    /// Compares `scenario` with the one of `remedy`. `before` is the world of the first, and `scope` the search of the second.
+    pub(super) fn new(scenario: &str, remedy: &Remedy, before: &World, scope: &Scope) -> Rollout {
+        let (after, is_used) = (&scope.base.world, |topic: &str| scope.partitions.iter().any(|partition| *partition.topic == *topic));
         let commands = |text: &str| Vec::from_iter(Script::parse(text).unwrap_or_default().steps.into_iter().map(|step| step.command));
         let (old, mut changed) = (commands(scenario), commands(&remedy.scenario));
         changed.retain(|command| !old.contains(command) && remedy.is_set_by(command));
         let internal_topic = |command: &Command| match command {
-            Command::Topic { topic, .. } if is_internal(topic) => Some(topic.to_string()),
+            Command::Topic { topic, .. } if is_internal(topic) && is_used(topic) => Some(topic.to_string()),
             _ => None,
         };
         // Any other remedy can move a replica only by chance, because it changes the random numbers.
@@ -34,12 +36,13 @@ impl Rollout {
             before.metadata().filter(|_| remedy.setting.contains("replication.factor")).into_iter().flat_map(|of| of.topics.keys());
         let is_moved = |topic: &str| {
             let ((old_count, old_brokers), (count, brokers)) = (replicas_of(before, topic), replicas_of(after, topic));
-            count > old_count || !brokers.is_subset(&old_brokers)
+            (count > old_count || !brokers.is_subset(&old_brokers)) && (is_used(topic) || !is_internal(topic))
         };
         let mut reassigned_topics: Vec<String> = topics.filter(|topic| is_moved(topic)).map(ToString::to_string).collect();
         reassigned_topics.sort_by_key(|topic| !is_internal(topic));
         Rollout {
-            changes_all_clients: changed.iter().any(|command| matches!(command, Command::Producer { .. }))
+            changes_all_clients: scope.promise.needs_readers()
+                && changed.iter().any(|command| matches!(command, Command::Producer { .. }))
                 && changed.iter().any(|command| matches!(command, Command::Consumer { .. } | Command::Share { .. })),
             configured_topics: changed.iter().filter_map(internal_topic).collect(),
             reassigned_topics,

@@ -241,7 +241,7 @@ impl RemedyTrials {
             longest_wait: 0,
             breaking_seed: None,
             has_unmeasured_writes: availability::writers(&self.traffic).len() > self.waits_without.len(),
-            rollout: Rollout::new(&self.spec.scenario, &remedy, &self.world_without, &base.world),
+            rollout: Rollout::new(&self.spec.scenario, &remedy, &self.world_without, &search.scope),
             waits: availability::compare(
                 &self.waits_without,
                 &availability::measure(base, &changed(&self.traffic), &found, self.harmed.as_ref()),
