@@ -890,3 +890,12 @@ fn a_run_waits_for_the_markers_of_a_decided_transaction() {
         );
     }
 }
+
+#[test]
+fn a_record_that_is_lost_after_its_read_counts_also_while_its_partition_has_no_leader() {
+    // Why: with ELR, the wiped broker is elected only minutes later, and a topic with one replica passed `read-all`.
+    let scenario = "cluster brokers=3\ntopic t replicas=1\nproducer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 10s\n";
+    let (promise, lasts) = (Promise::ReadAll, vec![FaultDuration::For(50 * SECOND)]);
+    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::LoseDisk], 1) }).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::LostAfterRead { .. })), "{outcome:?}");
+}

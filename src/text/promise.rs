@@ -122,7 +122,11 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::OutOfOrder => {
             ("%0 record|s arrived out of order; the first is %1.", "레코드 %0개의 순서가 뒤바뀌었습니다. 첫 레코드는 %1입니다.")
         }
-        Finding::Skipped | Finding::SkippedInput => (
+        Finding::SkippedInput => (
+            "%0 input record|s skipped. Group %3 missed %1 first.",
+            "건너뛴 입력 레코드가 %0개입니다. 그룹 %3|이 처음 놓친 레코드는 %1입니다.",
+        ),
+        Finding::Skipped => (
             "%0 record|s never read. Group %3 missed %1 first.",
             "끝내 읽지 않은 레코드가 %0개입니다. 그룹 %3|이 처음 놓친 레코드는 %1입니다.",
         ),
@@ -216,6 +220,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The contents of %0 record|s were not recorded. Serve with a test command or with `--save`.",
             "레코드 %0개의 내용이 기록되지 않았습니다. 테스트 명령이나 `--save`와 함께 실행하세요.",
         ),
+        Finding::OldValueRepeated => (
+            "%1 repeats an older record, and is now the last one of its key. The cluster can't see whether the application meant that.",
+            "%1|은 예전 레코드와 내용이 같은데, 이제 그 키의 마지막 레코드입니다. 애플리케이션이 의도한 것인지 클러스터는 알 수 없습니다.",
+        ),
         Finding::UncertainOrder if has_case => (
             "%1 follows a record that reached the cluster later. That one may be older, or from another producer with the same `client.id`.",
             "%1|이 클러스터에 더 늦게 도착한 레코드 뒤에 저장됐습니다. 그 레코드가 더 오래됐거나, `client.id`가 같은 다른 프로듀서가 보낸 것일 수 있습니다.",
@@ -265,8 +273,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",
         ),
         Finding::FetchedBeforeRestart => (
-            "Group %3 rejoined without a committed offset, and went on after %1. The cluster can't see whether it had processed what it had fetched until then.",
-            "그룹 %3|이 커밋한 오프셋 없이 다시 참여해 %1 다음부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
+            "Group %3 rejoined and went on after %1, which it had not committed. The cluster can't see whether it had processed what it had fetched until then.",
+            "그룹 %3|이 다시 참여해, 커밋하지 않은 %1 뒤에서부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
         ),
         Finding::FetchedAndLost => (
             "Group %3 fetched %1 before it was lost, and has also gone back. The cluster can't see whether the application got that record.",

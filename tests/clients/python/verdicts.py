@@ -480,6 +480,64 @@ def no_record_of_a_new_topic_is_late_for_a_group_that_has_unsubscribed():
     reader.close()
 
 
+def process_one(writer, reader):
+    """Copies the next input to the other topic, in a transaction."""
+    [record] = read(reader, 1)
+    writer.begin_transaction()
+    writer.produce("other", value=b"out-" + record.value())
+    writer.send_offsets_to_transaction([TopicPartition("orders", 0, record.offset() + 1)], reader.consumer_group_metadata())
+    writer.commit_transaction()
+
+
+def restart_pipeline(while_down, **subscription):
+    """Runs a pipeline that has fetched three inputs and processed one, and then runs it again for one more."""
+    source, writer, reader = producer(), producer("w", transactional_id="t"), consumer()
+    write(source, "a", "b", "c")
+    process_one(writer, reader)
+    reader.close()
+    write(source, "d")
+    while_down()
+    reader = consumer(topic=None)
+    reader.subscribe(["orders"], **subscription)
+    process_one(writer, reader)
+
+
+@case("effect-once", "kept")
+def a_pipeline_fetches_again_what_it_had_fetched_ahead():
+    restart_pipeline(lambda: None)
+
+
+@case("effect-once", "BROKEN")
+def input_that_was_only_fetched_ahead_can_be_deleted():
+    restart_pipeline(lambda: command("delete-records orders-0 3"))
+
+
+@case("effect-once", "BROKEN")
+def a_pipeline_can_restart_behind_what_it_had_fetched_ahead():
+    restart_pipeline(lambda: None, on_assign=lambda reader, _: reader.assign([TopicPartition("orders", 0, 3)]))
+
+
+@case("read-all", "NOT TESTED")
+def a_group_may_not_have_processed_what_it_had_fetched_ahead():
+    restart_pipeline(lambda: command("delete-records orders-0 3"))
+
+
+def replay(*values):
+    write(producer(), "created", "paid")
+    command("stop 3")
+    write(producer("successor"), *values)
+
+
+@case("key-order", "NOT TESTED")
+def a_replay_can_leave_a_key_with_an_old_value():
+    replay("created")
+
+
+@case("key-order", "kept")
+def a_complete_replay_leaves_a_key_with_its_latest_value():
+    replay("created", "paid")
+
+
 def check(name):
     _, promise, outcome = CASES[name]
     with tempfile.TemporaryDirectory() as folder:

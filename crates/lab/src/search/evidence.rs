@@ -404,8 +404,7 @@ fn fault_names(run: &SearchRun) -> Vec<String> {
 
 /// Counts the records that were acknowledged, read and then lost.
 fn count_lost_after_read(run: &SearchRun) -> usize {
-    let ledger = &run.world.ledger;
-    ledger.lost_after_read().filter(|(partition, position)| ledger.is_promised(partition, *position)).count()
+    run.world.lost_records().iter().filter(|(partition, position)| run.world.fate(partition, *position).read).count()
 }
 
 fn idle_lines(run: &SearchRun) -> Vec<String> {

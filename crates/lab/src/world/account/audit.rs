@@ -6,6 +6,7 @@ mod facts;
 mod groups;
 mod partition;
 mod pipelines;
+mod prefetch;
 mod records;
 mod summary;
 mod transactions;

@@ -82,6 +82,8 @@ pub enum Finding {
     UnknownKeys,
     /// Requests failed, and the records do not show whether a retry changed their order.
     UncertainOrder,
+    /// An application has sent an acknowledged record again, and that copy has replaced a later value of its key.
+    OldValueRepeated,
     /// A producer wrote keys to several partitions. Kafka keeps the order only within a partition.
     KeyInSeveralPartitions,
     /// Several groups read a partition under one client id.
@@ -105,7 +107,7 @@ pub enum Finding {
     PassedWithoutGroup,
     /// A share group acquired records that none of its members has received.
     Undelivered,
-    /// An external group that had never committed began anew, and did not go back to the records that it had fetched.
+    /// An external group began anew, and did not go back to the records that it had fetched and not committed.
     FetchedBeforeRestart,
     /// An external group that has gone back had fetched acknowledged records that are lost.
     FetchedAndLost,

@@ -1,5 +1,6 @@
 //! Follows a group through a partition: which records it has read, where it stands, and what its transactions have committed.
 
+use super::prefetch::{Buffer, Prefetch};
 use crate::kafka::record::OffsetRange;
 use crate::sim::{Micros, NodeId};
 use crate::world::account::history::FactAt;
@@ -107,6 +108,7 @@ pub(super) struct GroupProgress {
     pub(super) has_overlapping_readers: bool,
     /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
     pub(super) fetched_before_restart: Option<i64>,
+    pub(super) prefetch: Prefetch,
     pub(super) transactional_commits: Vec<TransactionalCommit>,
     /// The commits outside of transactions that have moved the offset forward. Their producer id is -1.
     pub(super) plain_commits: Vec<TransactionalCommit>,
@@ -130,6 +132,10 @@ impl GroupProgress {
     /// The progress of a group that is expected to read from `offset` on.
     pub(super) fn assigned_at(offset: i64) -> GroupProgress {
         GroupProgress { was_assigned: true, ..GroupProgress::starting_at(offset) }
+    }
+
+    fn committed_or_start(&self) -> Option<i64> {
+        self.committed.map(|(offset, _)| offset).or(self.start)
     }
 
     pub(super) fn has_gone_back(&self) -> bool {
@@ -165,7 +171,7 @@ impl GroupProgress {
     /// Whether a consumer outside of the group must have made `reads` for it, given that the group now commits `offset`.
     pub(super) fn is_explained_by(&self, reads: &UngroupedReads, offset: i64) -> bool {
         // What a former owner had fetched ahead does not explain the commit.
-        let committed = self.committed.map(|(offset, _)| offset).or(self.start).filter(|_| self.is_empty || self.is_owner_gone);
+        let committed = self.committed_or_start().filter(|_| self.is_empty || self.is_owner_gone);
         let unexplained = committed.unwrap_or(self.position)..offset;
         (!self.was_assigned || self.is_empty || self.is_manual) && !reads.records.within(unexplained).is_empty()
     }
@@ -175,8 +181,12 @@ impl GroupProgress {
     }
 
     pub(super) fn assign(&mut self, node: NodeId, is_external: bool) {
-        if is_external && self.committed.is_none() && (self.is_empty || self.members.last() != Some(&node)) {
+        let is_new_owner = self.is_empty || self.members.last() != Some(&node);
+        if is_external && self.committed.is_none() && is_new_owner {
             self.fetched_before_restart = self.last_read.map(|(_, end)| end - 1);
+        }
+        if is_new_owner || self.is_owner_gone {
+            self.prefetch.on_buffer(if is_new_owner { Buffer::Dropped } else { Buffer::PossiblyDropped });
         }
         self.members.retain(|member| *member != node);
         self.members.push(node);
@@ -186,6 +196,7 @@ impl GroupProgress {
     /// Moves the position if `node` is the owner.
     pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
         if self.members.last() == Some(&node) {
+            self.prefetch.on_buffer(if offset < self.position { Buffer::Dropped } else { Buffer::Kept });
             self.move_to(offset, when);
         }
     }
@@ -218,6 +229,7 @@ impl GroupProgress {
             return;
         }
         self.on_passed(node, first.from..last.to, when);
+        self.prefetch.on_read(first.from, self.committed_or_start().unwrap_or(0)..self.last_read.map_or(0, |(_, end)| end));
         let is_rewind = self.last_read.is_some_and(|(_, end)| first.from < end);
         let committed = self.committed.filter(|(_, producer_id)| producer_id.is_some()).map_or(0, |(offset, _)| offset);
         let catches_up = self.last_read.is_some_and(|(_, end)| end < first.from && end <= committed && committed <= first.from);
@@ -256,7 +268,8 @@ impl GroupProgress {
         } else if offset > self.position || self.start.is_none() {
             self.move_to(offset, when);
         }
-        let from = self.committed.map(|(offset, _)| offset).or(self.start).unwrap_or(offset);
+        self.prefetch.on_commit(offset, producer_id.is_some(), when);
+        let from = self.committed_or_start().unwrap_or(offset);
         if producer_id.is_some() || (from < offset && self.plain_commits.len() < MAX_PLAIN_COMMITS) {
             let commits = if producer_id.is_some() { &mut self.transactional_commits } else { &mut self.plain_commits };
             commits.push(TransactionalCommit {

@@ -291,6 +291,29 @@ impl Records {
         found
     }
 
+    /// The copies that are the last of their key and partition, although an external client had written the same record before a later,
+    /// acknowledged one. The copy may be a late retry or a replay, but the application may also have returned to an earlier value.
+    pub(super) fn repeated_old_values(
+        &self,
+        counts: &impl Fn(&StoredCopy) -> bool,
+        is_acknowledged: &impl Fn(&StoredCopy) -> bool,
+    ) -> Vec<StoredCopy> {
+        let repeated =
+            self.repeated.iter().filter(|identity| matches!(identity, Identity::Content(_))).map(|identity| &self.records[identity]);
+        let keys: BTreeSet<u64> = repeated.filter(|record| record.has_key() && !record.is_ambiguous).map(|record| record.key).collect();
+        let mut by_key = BTreeMap::<_, Vec<(&StoredCopy, &TrackedRecord)>>::new();
+        for record in self.records.values().filter(|record| keys.contains(&record.key)) {
+            let copies = record.copies.iter().filter(|copy| counts(copy));
+            copies.for_each(|copy| by_key.entry((record.key, copy.partition)).or_default().push((copy, record)));
+        }
+        let old_value = |copies: Vec<(&StoredCopy, &TrackedRecord)>| {
+            let (last, record) = copies.iter().max_by_key(|(copy, _)| copy.position).filter(|(_, record)| !record.is_ambiguous)?;
+            let order = |record: &TrackedRecord| record.copies.iter().find(|copy| counts(copy)).map(|copy| copy.position);
+            copies.iter().any(|(copy, other)| is_acknowledged(copy) && order(other) > order(record)).then_some(**last)
+        };
+        by_key.into_values().filter_map(old_value).collect()
+    }
+
     /// For each key with several of the `stored` records of a partition, their positions in ascending order.
     pub(super) fn versions(&self, partition: i32, stored: &RecordSet) -> Vec<Vec<OffsetAndEpoch>> {
         let mut by_key = BTreeMap::<u64, Vec<OffsetAndEpoch>>::new();
