@@ -353,3 +353,19 @@ fn a_share_group_does_not_skip_a_record_of_which_it_has_received_another_copy() 
         · lose-disk 1 · wait 12s · heal · start 1 · wait 120s";
     assert_verdict(scenario, "read-all", (NotTested, Some(Finding::Undelivered)));
 }
+
+#[test]
+fn a_pipeline_has_not_processed_what_a_killed_consumer_had_read() {
+    // Why: the input counted as read, although it was deleted before the next process could read it.
+    let scenario = |while_down: &str| {
+        format!(
+            "cluster brokers=1 · topic t replicas=1 · topic u replicas=1 · producer s · producer p transactional.id=x \
+             · consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false · wait 8s \
+             · produce s t value=a · wait 1s · begin p · produce p u value=A · offsets p c · commit p \
+             · produce s t value=b · wait 1s · kill c · {while_down} · start c · produce s t value=c · wait 60s \
+             · begin p · produce p u value=C · offsets p c · commit p · wait 5s"
+        )
+    };
+    assert_verdict(&scenario("delete-records t-0 2"), "effect-once", (Broken, Some(Finding::SkippedInput)));
+    assert_verdict(&scenario("wait 1s"), "effect-once", (Kept, None));
+}

@@ -500,6 +500,7 @@ def restart_pipeline(while_down, **subscription):
     reader = consumer(topic=None)
     reader.subscribe(["orders"], **subscription)
     process_one(writer, reader)
+    reader.close()
 
 
 @case("effect-once", "kept")
@@ -536,6 +537,14 @@ def a_replay_can_leave_a_key_with_an_old_value():
 @case("key-order", "kept")
 def a_complete_replay_leaves_a_key_with_its_latest_value():
     replay("created", "paid")
+
+
+@case("key-order", "NOT TESTED")
+def a_refused_record_leaves_a_gap():
+    command("on Produce orders nth=2 error INVALID_RECORD")
+    writer = producer()
+    for value in "abc":
+        write(writer, value)
 
 
 def check(name):

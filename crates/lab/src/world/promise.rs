@@ -122,7 +122,9 @@ impl Promise {
             Promise::NothingLost => (&[F::Lost, F::Discarded, F::LostInCompaction], &F::LOSS_DOUBTS),
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated, F::UnreplicatedRead, F::DivergedReplicas]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::UnknownContents]),
-            Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::OldValueRepeated, F::UncertainOrder, F::KeyInSeveralPartitions]),
+            Promise::KeyOrder => {
+                (&[F::Gap, F::OutOfOrder], &[F::OldValueRepeated, F::PossibleGap, F::UncertainOrder, F::KeyInSeveralPartitions])
+            }
             Promise::ReadAll => (
                 &[F::Skipped],
                 &[

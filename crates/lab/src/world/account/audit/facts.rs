@@ -26,6 +26,9 @@ impl Audit {
         if matches!(fact, Fact::Killed | Fact::Stopped) && !self.senders.contains(&node) {
             self.producer_transactions.retain(|(producer, _), _| *producer != node);
         }
+        if matches!(fact, Fact::ConsumerStarted | Fact::ProcessKilled) {
+            self.all_partitions().flat_map(|of| of.groups.iter_mut()).for_each(|(_, progress)| progress.on_new_process(node));
+        }
         match fact {
             Fact::RecordSent { record, partition, key, .. } => {
                 self.topic(partition).records.on_simulated_send(

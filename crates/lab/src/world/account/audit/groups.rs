@@ -80,6 +80,8 @@ pub(super) struct GroupProgress {
     /// The consumers to which the partition has been assigned. The owner is the last. A member stays when its session expires, because it
     /// goes on reading until it notices.
     pub(super) members: Vec<NodeId>,
+    /// All consumers that have ever been members.
+    pub(super) all_members: BTreeSet<NodeId>,
     pub(super) was_assigned: bool,
     /// Whether a coordinator has found the group empty since the latest assignment.
     pub(super) is_empty: bool,
@@ -180,6 +182,11 @@ impl GroupProgress {
         self.is_owner_gone |= self.members.last() == Some(&node);
     }
 
+    /// Handles a consumer whose process has ended or begun.
+    pub(super) fn on_new_process(&mut self, node: NodeId) {
+        self.prefetch.on_buffer(if self.members.last() == Some(&node) { Buffer::Dropped } else { Buffer::Kept });
+    }
+
     pub(super) fn assign(&mut self, node: NodeId, is_external: bool) {
         let is_new_owner = self.is_empty || self.members.last() != Some(&node);
         if is_external && self.committed.is_none() && is_new_owner {
@@ -190,6 +197,7 @@ impl GroupProgress {
         }
         self.members.retain(|member| *member != node);
         self.members.push(node);
+        self.all_members.insert(node);
         (self.was_assigned, self.is_empty, self.is_manual, self.is_owner_gone) = (true, false, false, false);
     }
 

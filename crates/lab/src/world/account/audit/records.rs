@@ -314,6 +314,18 @@ impl Records {
         by_key.into_values().filter_map(old_value).collect()
     }
 
+    /// The acknowledged copies that follow a record of the same external client and key which has neither an acknowledgement nor a copy.
+    pub(super) fn after_missing_records(&self, is_acknowledged: &impl Fn(&StoredCopy) -> bool) -> Vec<StoredCopy> {
+        let missing = self.unacknowledged.iter().map(|identity| &self.records[identity]);
+        let missing = missing.filter(|record| record.copies.is_empty() && record.latest.wants_ack && !record.latest.is_transactional);
+        let successor = |record: &TrackedRecord| {
+            let appends = &self.keys.get(&(record.first.sender, record.key, record.first.partition))?.appends;
+            let (identity, _, index) = appends.last().filter(|(_, sequence, _)| *sequence > record.sequence)?;
+            Some(self.records[identity].copies[*index]).filter(is_acknowledged)
+        };
+        missing.filter_map(successor).collect()
+    }
+
     /// For each key with several of the `stored` records of a partition, their positions in ascending order.
     pub(super) fn versions(&self, partition: i32, stored: &RecordSet) -> Vec<Vec<OffsetAndEpoch>> {
         let mut by_key = BTreeMap::<u64, Vec<OffsetAndEpoch>>::new();

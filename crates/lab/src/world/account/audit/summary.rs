@@ -259,6 +259,9 @@ impl TopicAudit {
         for copy in self.records.repeated_old_values(&counts, &is_acknowledged) {
             summary.tallies.findings.add(Finding::OldValueRepeated, 1, Some(case(&copy)));
         }
+        for copy in self.records.after_missing_records(&is_acknowledged) {
+            summary.tallies.findings.add(Finding::PossibleGap, 1, Some(case(&copy)));
+        }
         for Fates { partition, audit, acknowledged, .. } in fates.values() {
             for (digest, position, when) in audit.mistaken_acks.iter().filter(|(_, at, _)| acknowledged.has(*at)) {
                 let case = WorstCase::of_record(partition, position.offset, Some(*when), now);

@@ -109,7 +109,7 @@ impl Fates<'_> {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
         }
         // A client drops the records in its buffer when it goes back, and can't fetch them again once they are lost.
-        if !progress.rewinds.is_empty() && progress.members.iter().any(|member| summary.is_external(*member)) {
+        if !progress.rewinds.is_empty() && has_external_member(progress, summary) {
             let lost = from_start(&self.losses.acknowledged).intersection(&progress.read);
             summary.tallies.findings.add(Finding::FetchedAndLost, lost.len(), case(&lost, &|_| None));
         }
@@ -137,7 +137,7 @@ impl Fates<'_> {
                 let finding = if is_dropped { Finding::SkippedInput } else { Finding::UncertainEffect };
                 summary.tallies.findings.add(finding, records.len(), case.clone());
             }
-            if is_dropped && progress.members.iter().any(|member| summary.is_external(*member)) {
+            if is_dropped && has_external_member(progress, summary) {
                 summary.tallies.findings.add(Finding::FetchedBeforeRestart, records.len(), case);
             }
         }
@@ -181,4 +181,8 @@ impl Fates<'_> {
     fn reads_of_unknown_groups(&self, summary: &Summary) -> impl Iterator<Item = &UngroupedReads> {
         self.audit.reads_without_group.iter().filter(|(node, _)| summary.is_external(**node)).map(|(_, reads)| reads)
     }
+}
+
+fn has_external_member(progress: &GroupProgress, summary: &Summary) -> bool {
+    progress.members.iter().chain(&progress.all_members).any(|member| summary.is_external(*member))
 }
