@@ -523,6 +523,45 @@ def a_group_may_not_have_processed_what_it_had_fetched_ahead():
     restart_pipeline(lambda: command("delete-records orders-0 3"))
 
 
+@case("effect-once", "kept")
+def a_consumer_that_drops_its_buffer_keeps_what_it_has_delivered():
+    writer, reader, partitions = producer("w", transactional_id="t"), consumer(), [TopicPartition("orders", 0)]
+    write(producer(), "a", "b", "c")
+    read(reader, 1)
+    reader.committed(partitions)
+    reader.pause(partitions)
+    reader.poll(0.2)
+    reader.resume(partitions)
+    process_one(writer, reader)
+
+
+@case("effect-once", "BROKEN")
+def a_transaction_can_commit_a_position_behind_deleted_input():
+    writer, reader = producer("w", transactional_id="t"), consumer()
+    write(producer(), "a", "b", "c")
+    process_one(writer, reader)
+    reader.close()
+    command("delete-records orders-0 3")
+    reader = consumer()
+    read(reader, 1, seconds=8)
+    writer.begin_transaction()
+    writer.send_offsets_to_transaction([TopicPartition("orders", 0, 3)], reader.consumer_group_metadata())
+    writer.commit_transaction()
+
+
+@case("effect-once", "NOT TESTED")
+def a_pipeline_with_assign_may_have_restarted_behind_its_buffer():
+    source, writer = producer(), producer("w", transactional_id="t")
+    write(source, "a", "b", "c")
+    for offset in 0, 3:
+        reader = consumer(topic=None)
+        reader.assign([TopicPartition("orders", 0, offset)])
+        process_one(writer, reader)
+        reader.close()
+        time.sleep(0.5)
+        write(source, f"after {offset}")
+
+
 def replay(*values):
     write(producer(), "created", "paid")
     command("stop 3")
@@ -545,6 +584,13 @@ def a_refused_record_leaves_a_gap():
     writer = producer()
     for value in "abc":
         write(writer, value)
+
+
+@case("key-order", "NOT TESTED")
+def a_replay_can_leave_a_key_deleted():
+    write(producer(), "created", None, "created again")
+    command("stop 3")
+    write(producer("successor"), "created", None)
 
 
 def check(name):

@@ -218,13 +218,17 @@ impl ClientAccounting {
         let repeated = reader.add_read(offsets.ranges());
         if let (Some(first), Some(last), Some((previous_reader, previous_read_at))) = (repeated.lowest(), repeated.last(), reader.furthest)
         {
+            // The consumer whose group is found out later may have read first.
+            let mut reads = [(previous_read_at, previous_reader), (at, node)];
+            reads.sort_by_key(|(at, _)| *at);
+            let [(previous_read_at, previous_reader), (at, later_reader)] = reads;
             let again = Reread {
                 partition: partition.clone(),
                 first: first.offset,
                 last: last.offset,
                 previous_reader,
                 previous_read_at,
-                reader: node,
+                reader: later_reader,
                 at,
                 is_owner: true,
                 was_committed: first.offset < reader.committed,

@@ -1,6 +1,6 @@
 //! Follows a group through a partition: which records it has read, where it stands, and what its transactions have committed.
 
-use super::prefetch::{Buffer, Prefetch};
+use super::prefetch::{Interruption, Prefetch};
 use crate::kafka::record::OffsetRange;
 use crate::sim::{Micros, NodeId};
 use crate::world::account::history::FactAt;
@@ -179,21 +179,38 @@ impl GroupProgress {
     }
 
     pub(super) fn on_disconnected(&mut self, node: NodeId) {
-        self.is_owner_gone |= self.members.last() == Some(&node);
+        if self.members.last() == Some(&node) {
+            self.is_owner_gone = true;
+            self.interrupt(Interruption::Disconnected);
+        }
     }
 
     /// Handles a consumer whose process has ended or begun.
     pub(super) fn on_new_process(&mut self, node: NodeId) {
-        self.prefetch.on_buffer(if self.members.last() == Some(&node) { Buffer::Dropped } else { Buffer::Kept });
+        if self.members.last() == Some(&node) {
+            self.interrupt(Interruption::Dropped);
+        }
+    }
+
+    /// Notes that all that was fetched and not committed may be gone.
+    fn interrupt(&mut self, interruption: Interruption) {
+        self.prefetch.on_interruption(interruption, self.committed_or_start().unwrap_or(0)..self.end_of_last_read());
+    }
+
+    fn end_of_last_read(&self) -> i64 {
+        self.last_read.map_or(0, |(_, end)| end)
     }
 
     pub(super) fn assign(&mut self, node: NodeId, is_external: bool) {
-        let is_new_owner = self.is_empty || self.members.last() != Some(&node);
-        if is_external && self.committed.is_none() && is_new_owner {
+        let is_other_owner = self.members.last() != Some(&node);
+        if is_external && self.committed.is_none() && (self.is_empty || is_other_owner) {
             self.fetched_before_restart = self.last_read.map(|(_, end)| end - 1);
         }
-        if is_new_owner || self.is_owner_gone {
-            self.prefetch.on_buffer(if is_new_owner { Buffer::Dropped } else { Buffer::PossiblyDropped });
+        // The group of a consumer with `assign` is empty even while that consumer runs.
+        if is_other_owner || (self.is_empty && !self.is_manual) {
+            self.interrupt(Interruption::Dropped);
+        } else if self.is_owner_gone {
+            self.interrupt(Interruption::Rejoined);
         }
         self.members.retain(|member| *member != node);
         self.members.push(node);
@@ -204,7 +221,9 @@ impl GroupProgress {
     /// Moves the position if `node` is the owner.
     pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
         if self.members.last() == Some(&node) {
-            self.prefetch.on_buffer(if offset < self.position { Buffer::Dropped } else { Buffer::Kept });
+            // A client goes back to the first record that it has not passed to the application.
+            self.prefetch.on_interruption(Interruption::Dropped, offset..self.position.min(self.end_of_last_read()));
+            self.prefetch.on_position(offset);
             self.move_to(offset, when);
         }
     }
@@ -237,7 +256,7 @@ impl GroupProgress {
             return;
         }
         self.on_passed(node, first.from..last.to, when);
-        self.prefetch.on_read(first.from, self.committed_or_start().unwrap_or(0)..self.last_read.map_or(0, |(_, end)| end));
+        self.prefetch.on_read(first.from);
         let is_rewind = self.last_read.is_some_and(|(_, end)| first.from < end);
         let committed = self.committed.filter(|(_, producer_id)| producer_id.is_some()).map_or(0, |(offset, _)| offset);
         let catches_up = self.last_read.is_some_and(|(_, end)| end < first.from && end <= committed && committed <= first.from);

@@ -4,56 +4,67 @@
 use crate::world::account::history::FactAt;
 use std::ops::Range;
 
-/// What has happened to the buffer of a partition's owner since its latest read.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Buffer {
-    #[default]
-    Kept,
-    /// The client has lost all connections and rejoined. It may be a new process.
-    PossiblyDropped,
+/// What shows that a consumer has dropped its buffer, from the weakest sign to certainty.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Interruption {
+    /// An external client has lost all connections. It may or may not come back as a new process.
+    Disconnected,
+    /// It has also been assigned the partition again. With a cooperative protocol, it can still be the same process.
+    Rejoined,
+    /// The partition has a new owner, or its owner has gone back.
     Dropped,
 }
 
-/// Offsets that were fetched, but neither committed nor fetched again.
+/// Offsets that were fetched before an interruption, and have been neither committed nor fetched again.
 #[derive(Clone, Debug)]
 pub(super) struct AbandonedReads {
-    pub(super) offsets: Range<i64>,
-    pub(super) buffer: Buffer,
-    /// The offset at which the group went on.
-    resumed_at: i64,
-    /// The first commit of a transaction that covers the records read since then, and with them these offsets.
+    offsets: Range<i64>,
+    pub(super) interruption: Interruption,
+    /// The position after the interruption. It is final once the group has read from there.
+    resumed_at: Option<i64>,
+    has_read: bool,
+    /// The first commit of a transaction that has passed the offsets.
     pub(super) passed_in: Option<FactAt>,
+}
+
+impl AbandonedReads {
+    /// The offsets that the group has left behind.
+    pub(super) fn passed(&self) -> Range<i64> {
+        self.offsets.start..self.resumed_at.unwrap_or(0).min(self.offsets.end).max(self.offsets.start)
+    }
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Prefetch {
-    buffer: Buffer,
     pub(super) abandoned: Vec<AbandonedReads>,
 }
 
 impl Prefetch {
-    pub(super) fn on_buffer(&mut self, state: Buffer) {
-        self.buffer = self.buffer.max(state);
+    /// `offsets` are those that may be in the buffer.
+    pub(super) fn on_interruption(&mut self, interruption: Interruption, offsets: Range<i64>) {
+        if !offsets.is_empty() {
+            self.abandoned.push(AbandonedReads { offsets, interruption, resumed_at: None, has_read: false, passed_in: None });
+        }
     }
 
-    /// Handles a read that begins at `from`. `uncommitted` is what had been fetched beyond the committed offset until then.
-    pub(super) fn on_read(&mut self, from: i64, uncommitted: Range<i64>) {
-        let buffer = std::mem::take(&mut self.buffer);
-        if buffer != Buffer::Kept {
-            self.abandoned.push(AbandonedReads { offsets: uncommitted, buffer, resumed_at: from, passed_in: None });
-        }
+    pub(super) fn on_position(&mut self, offset: i64) {
+        self.abandoned.iter_mut().filter(|of| !of.has_read).for_each(|of| of.resumed_at = Some(offset));
+    }
+
+    pub(super) fn on_read(&mut self, from: i64) {
+        self.on_position(from);
         self.abandoned.retain_mut(|of| {
-            of.offsets.end = of.offsets.end.min(from);
+            (of.offsets.end, of.has_read) = (of.offsets.end.min(from), true);
             !of.offsets.is_empty()
         });
     }
 
     pub(super) fn on_commit(&mut self, offset: i64, is_transactional: bool, when: FactAt) {
         for of in self.abandoned.iter_mut().filter(|of| of.passed_in.is_none()) {
-            if offset <= of.resumed_at {
-                // The commit of the previous owner can complete after the next one has begun to read.
-                of.offsets.start = of.offsets.start.max(offset).min(of.offsets.end);
-            } else if is_transactional {
+            let is_from_buffer = of.interruption != Interruption::Dropped && Some(offset) <= of.resumed_at;
+            if of.passed().is_empty() || is_from_buffer {
+                of.offsets.start = of.offsets.start.max(offset);
+            } else if is_transactional && offset >= of.passed().end {
                 of.passed_in = Some(when);
             }
         }

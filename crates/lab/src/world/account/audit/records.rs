@@ -59,6 +59,8 @@ struct TrackedRecord {
     acknowledged_at: Option<Micros>,
     /// Whether the content stands for several records.
     is_ambiguous: bool,
+    /// Whether the client had a reason to send the record again when it last did so.
+    may_be_retried: bool,
     /// Whether another producer or process has sent the record after its first attempt. It may send in a different order.
     has_changed_producer: bool,
     copies: Vec<StoredCopy>,
@@ -127,6 +129,7 @@ impl Records {
         // An application can give its values a unique part, but all tombstones of a key are equal.
         let may_be_new = !has_reason || (digest.is_tombstone() && known.acknowledged_at.is_some());
         known.is_ambiguous |= may_be_new;
+        known.may_be_retried = has_reason;
         self.has_equal_records |= may_be_new;
         // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order. But a
         // client that has timed out does not read a slow acknowledgement, and retries the batch with its timestamps.
@@ -151,6 +154,7 @@ impl Records {
             latest: send,
             acknowledged_at: None,
             is_ambiguous: false,
+            may_be_retried: false,
             has_changed_producer: false,
             copies,
         };
@@ -298,16 +302,15 @@ impl Records {
         counts: &impl Fn(&StoredCopy) -> bool,
         is_acknowledged: &impl Fn(&StoredCopy) -> bool,
     ) -> Vec<StoredCopy> {
-        let repeated =
-            self.repeated.iter().filter(|identity| matches!(identity, Identity::Content(_))).map(|identity| &self.records[identity]);
-        let keys: BTreeSet<u64> = repeated.filter(|record| record.has_key() && !record.is_ambiguous).map(|record| record.key).collect();
+        let repeated = self.repeated.iter().map(|identity| &self.records[identity]);
+        let keys: BTreeSet<u64> = repeated.filter(|record| record.has_key() && record.may_be_retried).map(|record| record.key).collect();
         let mut by_key = BTreeMap::<_, Vec<(&StoredCopy, &TrackedRecord)>>::new();
         for record in self.records.values().filter(|record| keys.contains(&record.key)) {
             let copies = record.copies.iter().filter(|copy| counts(copy));
             copies.for_each(|copy| by_key.entry((record.key, copy.partition)).or_default().push((copy, record)));
         }
         let old_value = |copies: Vec<(&StoredCopy, &TrackedRecord)>| {
-            let (last, record) = copies.iter().max_by_key(|(copy, _)| copy.position).filter(|(_, record)| !record.is_ambiguous)?;
+            let (last, record) = copies.iter().max_by_key(|(copy, _)| copy.position).filter(|(_, record)| record.may_be_retried)?;
             let order = |record: &TrackedRecord| record.copies.iter().find(|copy| counts(copy)).map(|copy| copy.position);
             copies.iter().any(|(copy, other)| is_acknowledged(copy) && order(other) > order(record)).then_some(**last)
         };

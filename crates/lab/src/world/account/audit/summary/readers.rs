@@ -3,7 +3,7 @@
 use super::{Fates, IN_FLIGHT_DURATION};
 use crate::sim::Micros;
 use crate::world::account::audit::groups::{GroupProgress, UngroupedReads};
-use crate::world::account::audit::prefetch::{AbandonedReads, Buffer};
+use crate::world::account::audit::prefetch::{AbandonedReads, Interruption};
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
@@ -117,7 +117,9 @@ impl Fates<'_> {
             let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
             summary.tallies.findings.add(Finding::FetchedBeforeRestart, 1, Some(case));
         }
-        self.summarize_abandoned_reads(&client, progress, &expected, summary);
+        if !progress.prefetch.abandoned.is_empty() {
+            self.summarize_abandoned_reads(&client, progress, &expected, summary);
+        }
         summary.coverage.read_by_groups += progress.read.without(&undelivered).without(&self.aborted).without(&self.open).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
         summary.coverage.transactional_inputs += expected.within(0..committed).len();
@@ -128,19 +130,20 @@ impl Fates<'_> {
     /// Finds the `expected` records that only a consumer which has since ended or gone back has fetched. It may have processed them, but
     /// not in a committed transaction.
     fn summarize_abandoned_reads(&self, group: &ReportedClient, progress: &GroupProgress, expected: &RecordSet, summary: &mut Summary) {
-        for AbandonedReads { offsets, buffer, passed_in, .. } in &progress.prefetch.abandoned {
-            let records = self.not_compacted(summary.world, expected.within(offsets.clone()).intersection(&progress.read));
-            let case = records.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, *passed_in, summary.now));
-            let case = case.map(|case| WorstCase { client: Some(group.clone()), ..case });
-            let is_dropped = *buffer == Buffer::Dropped;
-            if passed_in.is_some() {
-                let finding = if is_dropped { Finding::SkippedInput } else { Finding::UncertainEffect };
-                summary.tallies.findings.add(finding, records.len(), case.clone());
-            }
-            if is_dropped && has_external_member(progress, summary) {
-                summary.tallies.findings.add(Finding::FetchedBeforeRestart, records.len(), case);
-            }
-        }
+        let has_external_member = has_external_member(progress, summary);
+        let mut report = |finding, counts: &dyn Fn(&AbandonedReads) -> bool| {
+            let abandoned = || progress.prefetch.abandoned.iter().filter(|of| counts(of));
+            let mut records = RecordSet::default();
+            abandoned().for_each(|of| records.add_all(&expected.within(of.passed()).intersection(&progress.read)));
+            let records = self.not_compacted(summary.world, records);
+            let shown = if finding == Finding::FetchedBeforeRestart { records.last() } else { records.lowest() };
+            let passed_in = |offset| abandoned().find(|of| of.passed().contains(&offset))?.passed_in;
+            let case = shown.map(|shown| WorstCase::of_record(&self.partition, shown.offset, passed_in(shown.offset), summary.now));
+            summary.tallies.findings.add(finding, records.len(), case.map(|case| WorstCase { client: Some(group.clone()), ..case }));
+        };
+        report(Finding::SkippedInput, &|of| of.passed_in.is_some() && of.interruption == Interruption::Dropped);
+        report(Finding::UncertainEffect, &|of| of.passed_in.is_some() && of.interruption < Interruption::Dropped);
+        report(Finding::FetchedBeforeRestart, &|of| has_external_member && of.interruption >= Interruption::Rejoined);
     }
 
     /// The records that a group with `assign` has read, and also an external consumer whose group is unknown and may be the same.
