@@ -115,8 +115,8 @@ pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich>
     if report.coverage.has_external_clients {
         sentences.push(say(
             lang,
-            "The cluster sees only requests: not the records that a client never sent, nor what it did with those that it fetched.",
-            "클러스터는 요청만 봅니다. 클라이언트가 끝내 보내지 않은 레코드나, 가져간 레코드를 어떻게 처리했는지는 알 수 없습니다.",
+            "The cluster sees only requests: not whether a client gave up on a record, nor what it did with those that it fetched.",
+            "클러스터는 요청만 봅니다. 클라이언트가 레코드를 포기했는지, 가져간 레코드를 어떻게 처리했는지는 알 수 없습니다.",
             &[],
         ));
     }

@@ -48,6 +48,8 @@ pub fn injectable_errors(api: Api) -> Vec<ErrorCode> {
         [&all, own].concat()
     };
     let mut errors = match api {
+        // `DUPLICATE_SEQUENCE_NUMBER` is left out. Producers take it for a success, and a broker answers a duplicate with its offset
+        // instead (`UnifiedLog.analyzeAndValidateProducerState`).
         Api::Produce => partition(&[
             E::NotEnoughReplicas,
             E::NotEnoughReplicasAfterAppend,
@@ -61,7 +63,6 @@ pub fn injectable_errors(api: Api) -> Vec<ErrorCode> {
             E::InvalidRecord,
             E::UnsupportedCompressionType,
             E::OutOfOrderSequenceNumber,
-            E::DuplicateSequenceNumber,
             E::UnknownProducerId,
             E::InvalidProducerEpoch,
             E::InvalidProducerIdMapping,
