@@ -34,6 +34,7 @@ mod tidy;
 mod twins;
 mod verdicts;
 mod verdicts_after_loss;
+mod verdicts_of_injected_errors;
 mod verdicts_of_keys;
 mod verdicts_of_new_topics;
 mod verdicts_of_reads;

@@ -71,10 +71,3 @@ fn a_producer_does_not_inherit_the_transaction_of_its_name() {
         · close p · producer p acks=1 · produce p t value=b · wait 1s · cut 1 2 · produce p t value=c · kill 1 · wait 20s";
     assert_eq!(assert_verdict(scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
 }
-
-#[test]
-fn an_error_that_producers_take_for_a_success_cannot_be_injected() {
-    // Why: the record was neither stored nor failed, and the report took it for one that was sent with acks=0.
-    let parse = |error| kafka_playground::world::command::Command::parse(&format!("on Produce t error {error}"));
-    assert!(parse("OUT_OF_ORDER_SEQUENCE_NUMBER").is_ok() && parse("DUPLICATE_SEQUENCE_NUMBER").is_err());
-}

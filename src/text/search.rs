@@ -341,8 +341,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             say(lang, "“%0” had no effect in any run", "‘%0’ 명령이 어느 실행에서도 적용되지 않음", &[Arg::Text(line)])
         }
         NotTestedReason::Undecided { faults } if faults.is_empty() => plain(
-            "even without a fault, the promise remained in doubt, for example because a group has no running consumer",
-            "그룹에 실행 중인 컨슈머가 없는 등의 이유로, 장애가 없어도 조건을 판정할 수 없음",
+            "even without a fault, the promise remained in doubt, for example because a record stayed unread or unreplicated",
+            "읽지 않았거나 복제되지 않은 레코드가 남는 등의 이유로, 장애가 없어도 조건을 판정할 수 없음",
         ),
         NotTestedReason::Undecided { faults } => say(
             lang,

@@ -562,6 +562,19 @@ def a_pipeline_with_assign_may_have_restarted_behind_its_buffer():
         write(source, f"after {offset}")
 
 
+@case("read-all", "NOT TESTED")
+def records_can_be_deleted_after_a_consumer_has_dropped_its_buffer():
+    writer, reader = producer(), consumer()
+    write(writer, "a", "b", "c")
+    read(reader, 1)
+    reader.pause(reader.assignment())
+    read(reader, 1, seconds=1)
+    command("delete-records orders-0 3")
+    write(writer, "d")
+    reader.resume(reader.assignment())
+    assert [record.value() for record in read(reader, 1)] == [b"d"]
+
+
 def replay(*values):
     write(producer(), "created", "paid")
     command("stop 3")

@@ -677,6 +677,8 @@ impl Consumer {
                 head.retry_at = now + self.config.client.retry_backoff;
                 return;
             }
+            // The classic protocol does not know this error (`ConsumerCoordinator.OffsetCommitResponseHandler`).
+            E::StaleMemberEpoch if m.consumer_protocol.is_none() => Some(Exception::Kafka),
             E::UnknownMemberId | E::IllegalGeneration | E::StaleMemberEpoch => {
                 // With the consumer protocol, only heartbeat responses decide whether the consumer is still a member.
                 if m.subscribed && m.consumer_protocol.is_none() {

@@ -220,7 +220,8 @@ impl IdempotenceState {
         transactional: bool,
     ) -> bool {
         if error != ErrorCode::OutOfOrderSequenceNumber {
-            return error.is_retriable();
+            // `UNKNOWN_PRODUCER_ID` can only be injected. Its response then has no log start offset, which Kafka waits for with retries.
+            return error.is_retriable() || error == ErrorCode::UnknownProducerId;
         }
         let unresolved = self.unresolved.get(partition).copied();
         let next_in_line = self.is_next(partition, base_sequence) && !sequence_reset;

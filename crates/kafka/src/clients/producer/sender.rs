@@ -218,9 +218,9 @@ impl Producer {
         let (base_sequence, last_sequence, sequence_reset) = (batch.base_sequence, batch.last_sequence(), batch.sequence_reset);
         let (records, attempts, expired) = (batch.records.len(), batch.attempts, batch.created_at + self.config.delivery_timeout <= now);
         match error {
-            ErrorCode::None | ErrorCode::DuplicateSequenceNumber => {
+            ErrorCode::None => {
                 self.identity.on_acknowledged(partition, id, base_sequence, last_sequence);
-                let base_offset = if error.is_none() && base_offset >= 0 { Some(base_offset) } else { None };
+                let base_offset = (base_offset >= 0).then_some(base_offset);
                 self.acknowledge(now, id, base_offset, leader_epoch, out);
             }
             ErrorCode::MessageTooLarge if records > 1 && !expired => {

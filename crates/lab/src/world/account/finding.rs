@@ -109,7 +109,7 @@ pub enum Finding {
     PassedWithoutGroup,
     /// A share group acquired records that none of its members has received.
     Undelivered,
-    /// An external group began anew, and did not go back to the records that it had fetched and not committed.
+    /// An external group began anew or went back, and then left out records that it had fetched and not committed.
     FetchedBeforeRestart,
     /// An external group that has gone back had fetched acknowledged records that are lost.
     FetchedAndLost,

@@ -222,7 +222,8 @@ impl GroupProgress {
     pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
         if self.members.last() == Some(&node) {
             // A client goes back to the first record that it has not passed to the application.
-            self.prefetch.on_interruption(Interruption::Dropped, offset..self.position.min(self.end_of_last_read()));
+            let from = offset.max(self.committed_or_start().unwrap_or(0));
+            self.prefetch.on_interruption(Interruption::Dropped, from..self.position.min(self.end_of_last_read()));
             self.prefetch.on_position(offset);
             self.move_to(offset, when);
         }

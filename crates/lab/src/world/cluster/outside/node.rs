@@ -184,6 +184,9 @@ impl OutsideNode {
                     let is_idle = read.answered_at.is_some_and(|at| now - at > MAX_FETCH_INTERVAL);
                     let starts_again = !has_group && read.is_caught_up && is_idle;
                     let was_out_of_range = read.failure == Some(OutsideFailure::Refused(ErrorCode::OffsetOutOfRange));
+                    // The refused fetch had gone back, so the client had dropped the records from there on.
+                    let dropped_from = read.next.filter(|next| was_out_of_range && *next < offset.min(read.furthest));
+                    told.extend(dropped_from.map(|offset| Fact::PositionReset { partition: partition.clone(), offset }));
                     if read.next.is_none() || offset > read.furthest || starts_again || was_out_of_range {
                         told.push(Fact::PositionReset { partition: partition.clone(), offset });
                     }
