@@ -73,8 +73,8 @@ pub(super) fn writers(traffic: &[Command]) -> Vec<(&Rc<str>, &SendSpec)> {
 
 /// Measures a few [`writers`], first those of the harmed topic. `found` gives the faults, and `harmed` the partition that they harm.
 pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, harmed: Option<&TopicPartition>) -> Vec<Measurement> {
-    let (base, mut writes) = (&base.with_new_account(), writers(traffic));
-    writes.sort_by_key(|(_, send)| harmed.is_none_or(|harmed| harmed.topic != send.topic));
+    let base = &base.with_new_account();
+    let (first, others): (Vec<_>, _) = writers(traffic).into_iter().partition(|(_, send)| harmed.is_some_and(|of| of.topic == send.topic));
     let wait = |situation, producer: &Rc<str>, send: &SendSpec| {
         let injections = match situation {
             Situation::NoFault => Vec::new(),
@@ -98,7 +98,7 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         let send = SendSpec { partition: harmed.or(send.partition).or_else(|| chosen_partition(producer, send)), ..send.clone() };
         Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, &send)).collect()
     };
-    writes.into_iter().take(MAX_MEASURED_WRITERS).map(measure).collect()
+    first.into_iter().chain(others).take(MAX_MEASURED_WRITERS).map(measure).collect()
 }
 
 /// Pairs the measurements without a remedy and with it, and keeps for each situation the wait that grew most. Without the remedy, a

@@ -5,12 +5,11 @@ use super::fault::CandidateFault;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
 use crate::kafka::record::TopicPartition;
-use crate::sim::NodeId;
+use crate::sim::{NodeId, SortedMap};
 use crate::world::World;
 use crate::world::command::Command;
 use crate::world::trace::TraceEntry;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
 
@@ -28,9 +27,9 @@ impl PartialLoss {
     /// Returns the partial losses to try for a log with this many unflushed batches. The cuts are densest at both ends, because
     /// the middle of a long log mostly repeats itself, as periodic commits do.
     pub(super) fn all(partition: &TopicPartition, unflushed: usize) -> impl Iterator<Item = PartialLoss> {
-        let counts = successors(Some(0), |count| Some(count + 1 + count / 4)).take_while(|count| 2 * count <= unflushed);
-        let counts: BTreeSet<usize> = counts.flat_map(|count| [count, unflushed - count]).collect();
-        let losses = counts.into_iter().flat_map(move |batches| [(batches, false), (batches, true)]);
+        let counts = successors(Some(0), |count| Some(count + 1 + count / 4)).take_while(move |count| 2 * count <= unflushed);
+        let counts = counts.flat_map(move |count| [count].into_iter().chain((2 * count < unflushed).then_some(unflushed - count)));
+        let losses = counts.flat_map(move |batches| [(batches, false), (batches, true)]);
         // Losing nothing is a crash, and losing everything is the plain power loss.
         let partial = losses.filter(move |loss| *loss != (0, false) && *loss != (unflushed, true));
         partial.map(|(batches, includes_other_logs)| PartialLoss { partition: partition.clone(), batches, includes_other_logs })
@@ -59,10 +58,10 @@ impl PartialLoss {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ShortenedLogs {
     /// The end offset and the number of unflushed batches of each log before the power loss.
-    before: Rc<BTreeMap<(NodeId, TopicPartition), (i64, usize)>>,
+    before: Rc<SortedMap<(NodeId, TopicPartition), (i64, usize)>>,
     /// The partitions whose leader has had such a log, each with that number of batches. What a follower has lost makes no difference,
     /// because it fetches that again.
-    pub(super) of_leaders: BTreeMap<TopicPartition, usize>,
+    pub(super) of_leaders: SortedMap<TopicPartition, usize>,
 }
 
 impl ShortenedLogs {

@@ -38,14 +38,14 @@ impl Rollout {
             let ((old_count, old_brokers), (count, brokers)) = (replicas_of(before, topic), replicas_of(after, topic));
             (count > old_count || !brokers.is_subset(&old_brokers)) && (is_used(topic) || !is_internal(topic))
         };
-        let mut reassigned_topics: Vec<String> = topics.filter(|topic| is_moved(topic)).map(ToString::to_string).collect();
-        reassigned_topics.sort_by_key(|topic| !is_internal(topic));
+        let (internal, others): (Vec<_>, _) =
+            topics.filter(|topic| is_moved(topic)).map(ToString::to_string).partition(|topic| is_internal(topic));
         Rollout {
             changes_all_clients: scope.promise.needs_readers()
                 && changed.iter().any(|command| matches!(command, Command::Producer { .. }))
                 && changed.iter().any(|command| matches!(command, Command::Consumer { .. } | Command::Share { .. })),
             configured_topics: changed.iter().filter_map(internal_topic).collect(),
-            reassigned_topics,
+            reassigned_topics: [internal, others].concat(),
         }
     }
 }

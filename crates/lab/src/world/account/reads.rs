@@ -219,9 +219,8 @@ impl ClientAccounting {
         if let (Some(first), Some(last), Some((previous_reader, previous_read_at))) = (repeated.lowest(), repeated.last(), reader.furthest)
         {
             // The consumer whose group is found out later may have read first.
-            let mut reads = [(previous_read_at, previous_reader), (at, node)];
-            reads.sort_by_key(|(at, _)| *at);
-            let [(previous_read_at, previous_reader), (at, later_reader)] = reads;
+            let (known, own) = ((previous_read_at, previous_reader), (at, node));
+            let ((previous_read_at, previous_reader), (at, later_reader)) = if at < previous_read_at { (own, known) } else { (known, own) };
             let again = Reread {
                 partition: partition.clone(),
                 first: first.offset,

@@ -4,7 +4,7 @@
 //! although nothing has gone wrong, it writes equal records on purpose, and a second copy no longer proves a duplicate.
 
 use crate::kafka::record::{RecordDigest, RecordId};
-use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::collections::{BTreeMap, BTreeSet};
@@ -304,17 +304,17 @@ impl Records {
     ) -> Vec<StoredCopy> {
         let repeated = self.repeated.iter().map(|identity| &self.records[identity]);
         let keys: BTreeSet<u64> = repeated.filter(|record| record.has_key() && record.may_be_retried).map(|record| record.key).collect();
-        let mut by_key = BTreeMap::<_, Vec<(&StoredCopy, &TrackedRecord)>>::new();
+        let mut by_key = SortedMap::<_, Vec<(&StoredCopy, &TrackedRecord)>>::new();
         for record in self.records.values().filter(|record| keys.contains(&record.key)) {
             let copies = record.copies.iter().filter(|copy| counts(copy));
             copies.for_each(|copy| by_key.entry((record.key, copy.partition)).or_default().push((copy, record)));
         }
-        let old_value = |copies: Vec<(&StoredCopy, &TrackedRecord)>| {
+        let old_value = |copies: &[(&StoredCopy, &TrackedRecord)]| {
             let (last, record) = copies.iter().max_by_key(|(copy, _)| copy.position).filter(|(_, record)| record.may_be_retried)?;
             let order = |record: &TrackedRecord| record.copies.iter().find(|copy| counts(copy)).map(|copy| copy.position);
             copies.iter().any(|(copy, other)| is_acknowledged(copy) && order(other) > order(record)).then_some(**last)
         };
-        by_key.into_values().filter_map(old_value).collect()
+        by_key.values().map(Vec::as_slice).filter_map(old_value).collect()
     }
 
     /// The acknowledged copies that follow a record of the same external client and key which has neither an acknowledgement nor a copy.
