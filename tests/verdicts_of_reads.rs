@@ -369,3 +369,18 @@ fn a_pipeline_has_not_processed_what_a_killed_consumer_had_read() {
     assert_verdict(&scenario("delete-records t-0 2"), "effect-once", (Broken, Some(Finding::SkippedInput)));
     assert_verdict(&scenario("wait 1s"), "effect-once", (Kept, None));
 }
+
+#[test]
+fn input_that_an_automatic_commit_has_passed_can_still_take_effect() {
+    // Why: the pipeline went back after a pause and processed the input once, but was said not to have read it again.
+    for (more_input, back) in [("wait 1s", "seek c t-0 1"), ("produce s t value=c", "seek c t-0 1"), ("wait 1s", "wait 1s")] {
+        let scenario = format!(
+            "cluster brokers=1 · topic t replicas=1 · topic u replicas=1 · producer s · producer p transactional.id=x \
+             · consumer c topics=t group=g auto.offset.reset=earliest · wait 8s \
+             · produce s t value=a · wait 100ms · begin p · produce p u value=A · offsets p c · commit p \
+             · produce s t value=b · wait 100ms · begin p · produce p u value=B1 · abort p · wait 6s · {back} · {more_input} · wait 100ms \
+             · begin p · produce p u value=B2 · offsets p c · commit p · wait 5s"
+        );
+        assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::PlainCommit)));
+    }
+}

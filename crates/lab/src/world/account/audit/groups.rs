@@ -29,6 +29,16 @@ pub(super) struct TransactionalCommit {
     pub(super) follows_other_producer: bool,
 }
 
+impl TransactionalCommit {
+    /// Whether this commit is about the input that the `earlier` one has passed: it goes no further, or the group has read that again.
+    pub(super) fn takes_up(&self, earlier: &TransactionalCommit, progress: &GroupProgress) -> bool {
+        let has_gone_back = || progress.rewinds.iter().any(|rewind| (earlier.when.fact..self.when.fact).contains(rewind));
+        self.when.fact > earlier.when.fact
+            && self.offsets.end > earlier.offsets.start
+            && (self.offsets.end <= earlier.offsets.end || (self.reading_from <= earlier.offsets.start && has_gone_back()))
+    }
+}
+
 /// What a consumer outside of all groups has read.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UngroupedReads {

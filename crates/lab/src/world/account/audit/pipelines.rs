@@ -47,8 +47,9 @@ impl<'a> Input<'a> {
         records: Rc<InputRecords>,
     ) -> Input<'a> {
         let producers: BTreeSet<i64> = progress.transactional_commits.iter().map(|commit| commit.producer_id).collect();
-        // A commit outside of a transaction passes input whether or not its output is committed.
-        let plain = progress.plain_commits.iter().flat_map(|commit| producers.iter().map(move |id| (*id, commit)));
+        // A commit outside of a transaction passes input whether or not its output is committed, unless a transaction takes it up again.
+        let is_final = |plain: &&TransactionalCommit| !progress.transactional_commits.iter().any(|later| later.takes_up(plain, progress));
+        let plain = progress.plain_commits.iter().filter(is_final).flat_map(|commit| producers.iter().map(move |id| (*id, commit)));
         let transactional = progress.transactional_commits.iter().filter(|commit| !commit.offsets.is_empty());
         let mut advances: Vec<_> = plain.chain(transactional.map(|commit| (commit.producer_id, commit))).collect();
         advances.sort_by_cached_key(|(_, commit)| commit.when.fact);
