@@ -899,3 +899,19 @@ fn a_record_that_is_lost_after_its_read_counts_also_while_its_partition_has_no_l
     let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::LoseDisk], 1) }).outcome();
     assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::LostAfterRead { .. })), "{outcome:?}");
 }
+
+#[test]
+fn a_follower_that_has_missed_a_tombstone_must_not_lead() {
+    // Why: the search knew only its own records, so a deleted key came back unnoticed. It comes back on Kafka 4.4.0 too.
+    let scenario = |fault: &str| {
+        format!(
+            "cluster brokers=2 log.cleaner.backoff.ms=500\n\
+             topic t replicas=1,2 cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000\n\
+             producer p\nproduce p t key=a value=1\nwait 3s\n{fault}\nproduce p t key=a\nwait 2s\nproduce p t key=b value=1\nwait 3s\n\
+             produce p t key=b value=2\nwait 3s\nproduce p t key=b value=3\nwait 5s\n"
+        )
+    };
+    let stop = |scenario: &str| search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) });
+    assert_eq!(found_faults(&stop(&(scenario("stop 2") + "start 2\nwait 8s\n"))), ["stop 1"]);
+    assert_eq!(stop(&scenario("")).outcome(), SearchOutcome::Kept);
+}

@@ -178,8 +178,9 @@ impl FaultSearch {
             let so_far = earlier.report(&base.world);
             evidence.is_already_broken = promise.evaluate(&so_far, &base.world).outcome == Outcome::Broken;
             let is_complete = so_far.findings.count(Finding::BeginningDiscarded) == 0;
-            // The ledger knows all records that can be lost, and a search that copies less for each fork is faster.
-            if is_complete && !evidence.is_already_broken && *promise != Promise::NothingLost {
+            // Without compaction, the ledger knows all records that can be lost, and a search that copies less for each fork is faster.
+            let has_compaction = partitions::user_topics(&base.world).any(|topic| base.world.is_compacted(topic));
+            if is_complete && !evidence.is_already_broken && (*promise != Promise::NothingLost || has_compaction) {
                 let is_about_partitions = matches!(promise, Promise::OnlineWithin(_));
                 base.continue_account(earlier, if is_about_partitions { 0 } else { promise.checked_count(&so_far) });
             }
