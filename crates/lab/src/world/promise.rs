@@ -120,7 +120,9 @@ impl Promise {
         use Finding as F;
         match self {
             Promise::NothingLost => (&[F::Lost, F::Discarded, F::LostInCompaction], &F::LOSS_DOUBTS),
-            Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated, F::UnreplicatedRead, F::DivergedReplicas]),
+            Promise::NothingReadLost => {
+                (&[F::LostAfterRead], &[F::LostInCompaction, F::Unreplicated, F::UnreplicatedRead, F::DivergedReplicas])
+            }
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::UnknownContents]),
             Promise::KeyOrder => {
                 (&[F::Gap, F::OutOfOrder], &[F::OldValueRepeated, F::PossibleGap, F::UncertainOrder, F::KeyInSeveralPartitions])
