@@ -603,7 +603,7 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
     Rich::join_sentences([waits].into_iter().chain(failed).chain(tried.has_unmeasured_writes.then_some(unmeasured))).text()
 }
 
-/// For a remedy that helps, says what has to be done besides the obvious. Returns `None` if there is nothing.
+/// For a remedy that helps, names the clients and topics that also have to change. Returns `None` if there are none.
 pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<String> {
     let Rollout { changes_all_clients, configured_topics, reassigned_topics } = &tried.rollout;
     let of_topics = |topics: &[String], en, ko| (!topics.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&first_few(topics))]));

@@ -1,4 +1,4 @@
-//! Finds what an operator has to do for a remedy besides the obvious. A remedy rewrites a scenario, but a real cluster is already running.
+//! Finds the topics and clients that an operator has to change to apply a remedy to a running cluster.
 
 use super::remedy::Remedy;
 use super::scope::Scope;

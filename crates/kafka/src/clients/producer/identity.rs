@@ -220,7 +220,7 @@ impl IdempotenceState {
         transactional: bool,
     ) -> bool {
         if error != ErrorCode::OutOfOrderSequenceNumber {
-            // `UNKNOWN_PRODUCER_ID` can only be injected. Its response then has no log start offset, which Kafka waits for with retries.
+            // `UNKNOWN_PRODUCER_ID` is always injected, without a log start offset. Kafka's producer retries such a response.
             return error.is_retriable() || error == ErrorCode::UnknownProducerId;
         }
         let unresolved = self.unresolved.get(partition).copied();

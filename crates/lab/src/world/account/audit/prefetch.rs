@@ -1,5 +1,5 @@
 //! Finds the records that a group has fetched ahead and then abandoned. A consumer that ends or goes back drops its buffer, so a group that
-//! goes on behind these records has not processed them.
+//! resumes after these records may not have processed them.
 
 use crate::world::account::history::FactAt;
 use std::ops::Range;
