@@ -9,6 +9,7 @@ mod inside;
 mod inside_groups;
 mod large_application;
 mod layout;
+mod missed_tombstones;
 mod narration;
 mod outside_cards;
 mod outside_reports;

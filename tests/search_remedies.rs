@@ -213,10 +213,10 @@ fn a_higher_minimum_isr_spares_a_topic_with_too_few_replicas() {
     // a topic has.
     let scenario = "cluster brokers=3 profile=3.4-kraft min.insync.replicas=1\ntopic t replicas=1\ntopic logs replicas=3\nreassign t-0 1,2,3\n\
         producer p acks=1\nproducer q\nproduce p t\nproduce q logs\nwait 8s\n";
-    assert_eq!(
-        remedy(&remedies_for(scenario, Promise::NothingLost, FaultKind::Stop, 1), "acks=all min.insync.replicas=2").helps(),
-        Some(true)
-    );
+    let all = remedies_for(scenario, Promise::NothingLost, FaultKind::Stop, 1);
+    assert_eq!(remedy(&all, "acks=all min.insync.replicas=2").helps(), Some(true));
+    let all = remedies_for(&scenario.replace("logs replicas=3", "other replicas=3"), Promise::NothingLost, FaultKind::Stop, 1);
+    assert_eq!(remedy(&all, "acks=all min.insync.replicas=2").rollout.spared_topics, ["logs", "other"]);
 }
 
 #[test]

@@ -25,7 +25,7 @@ fn a_leader_that_has_missed_a_tombstone_or_an_abort_marker_has_lost_data() {
         assert_verdict(&scenario(before, meanwhile, "3,1,2"), "nothing-lost", (Kept, None));
         let read = scenario(&format!("consumer c assign=o-0 auto.offset.reset=earliest · wait 2s · {before}"), meanwhile, "2,1,3");
         assert_verdict(&read, "nothing-read-lost", (NotTested, Some(Finding::LostInCompaction)));
-        let without_leader = format!("{} · stop 1 · stop 3 · stop 2 · wait 1s", scenario(before, meanwhile, "3,1,2"));
+        let without_leader = format!("{} · stop 2 · stop 1 · stop 3 · wait 1s", scenario(before, meanwhile, "3,1,2"));
         assert_verdict(&without_leader, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
     }
 }

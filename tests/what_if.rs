@@ -25,7 +25,7 @@ fn apply_line(lab: &mut Lab, line: &str) {
 }
 
 fn outcome(lab: &Lab, failure: BrokerFailure, brokers: &[i32]) -> FailureImpact {
-    let mut fork = Fork::new(lab.world(), failure, brokers);
+    let mut fork = Fork::new(lab.world(), lab.compaction_history(lab.world()), failure, brokers);
     loop {
         if let Some(outcome) = fork.advance(100_000) {
             return outcome;
@@ -287,7 +287,7 @@ fn an_empty_log_is_no_evidence_that_nothing_is_lost() {
     // Why: a pasted cluster has no records, so the loss of the only disk showed 0 lost.
     let mut lab = run_scenario("cluster brokers=3\ntopic t replicas=1\ntopic u replicas=2\nproducer p\nwait 3s\n");
     let failure = BrokerFailure { mode: FailureMode::DiskLoss, duration: Some(10 * SECOND) };
-    let mut table = WhatIfTable::with_traffic(lab.world(), failure);
+    let mut table = WhatIfTable::with_traffic(&lab, failure);
     while table.advance(0..3, 100_000) {}
     let outcome = |row: usize| table.rows[row].outcome.clone().expect("an outcome");
     assert_eq!(
@@ -306,7 +306,7 @@ fn an_empty_log_is_no_evidence_that_nothing_is_lost() {
 fn a_transactional_producer_gets_no_assumed_traffic() {
     // Why: it refuses records outside a transaction, so even the failure of an unused broker showed an outage.
     let lab = run_scenario("cluster brokers=4\ntopic t replicas=1,2,3\nproducer tx transactional.id=a\nproducer p\nwait 3s\n");
-    let mut table = WhatIfTable::with_traffic(lab.world(), BrokerFailure::default());
+    let mut table = WhatIfTable::with_traffic(&lab, BrokerFailure::default());
     while table.advance([3], 100_000) {}
     let report = &table.rows[3].outcome.as_ref().expect("an outcome").report;
     assert!(tally_of(report, "p").acknowledged > 0);
@@ -392,7 +392,7 @@ fn a_row_is_marked_if_an_idle_partition_loses_its_leader() {
 fn the_assumed_traffic_avoids_a_topic_that_is_already_offline() {
     // Why: every broker was blamed for an outage that none of them had caused.
     let lab = run_scenario("cluster brokers=3\ntopic orders replicas=2,3\ntopic test replicas=1\nproducer p\nkill 1\nwait 15s\n");
-    let table = WhatIfTable::with_traffic(lab.world(), BrokerFailure::default());
+    let table = WhatIfTable::with_traffic(&lab, BrokerFailure::default());
     assert!(table.assumed[0].to_string().starts_with("rate p orders "), "{}", table.assumed[0]);
     assert_eq!(table.stopped_brokers(), [1]);
 }
@@ -431,7 +431,7 @@ fn the_caption_counts_the_records_that_were_sent_without_an_ack() {
     // Why: it said that no client was writing, while the details counted the missing records.
     let lab = run_scenario("cluster brokers=1\ntopic t replicas=1\nproducer p acks=0\nrate p t 5/s\nwait 2s\n");
     let failure = BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(10 * SECOND) };
-    let mut table = WhatIfTable::with_traffic(lab.world(), failure);
+    let mut table = WhatIfTable::with_traffic(&lab, failure);
     while table.advance([0], 100_000) {}
     let (said, _) = what_if_caption(Lang::En, failure, &table.rows[0]).expect("a caption");
     assert!(said.text().contains("would go missing"), "{said:?}");

@@ -132,3 +132,13 @@ pub fn point_of_no_return_caption(lang: Lang) -> (Rich, Rich) {
     );
     (headline, because)
 }
+
+/// Explains a run whose only loss is one by compaction.
+pub fn describe_loss_in_compaction(lang: Lang) -> Rich {
+    say(
+        lang,
+        "A replica that had missed a tombstone or an abort marker became the leader, so a deleted or aborted value came back.",
+        "툼스톤이나 중단 마커를 놓친 복제본이 리더가 되어, 삭제되거나 중단된 값이 되살아났습니다.",
+        &[],
+    )
+}

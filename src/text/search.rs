@@ -21,6 +21,9 @@ use crate::world::account::Note;
 use crate::world::command::Promise;
 use crate::world::error::ScenarioError;
 
+/// How many topics the rollout of a remedy lists by name.
+const MAX_LISTED_TOPICS: usize = 10;
+
 /// The label for a kind of fault, such as "slow link".
 pub fn fault_kind_label(lang: Lang, kind: FaultKind) -> &'static str {
     match kind {
@@ -605,8 +608,12 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
 
 /// For a remedy that helps, names the clients and topics that also have to change. Returns `None` if there are none.
 pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<String> {
-    let Rollout { changes_all_clients, configured_topics, reassigned_topics } = &tried.rollout;
-    let of_topics = |topics: &[String], en, ko| (!topics.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&first_few(topics))]));
+    let Rollout { changes_all_clients, configured_topics, reassigned_topics, spared_topics } = &tried.rollout;
+    let list = |topics: &[String]| match topics.len() {
+        ..=MAX_LISTED_TOPICS => format_list(topics),
+        count => say(lang, "%0 topics (%1)", "토픽 %0개(%1)", &[Arg::Text(&count), Arg::Text(&first_few(topics))]).text(),
+    };
+    let of_topics = |topics: &[String], en, ko| (!topics.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&list(topics))]));
     let steps = [
         changes_all_clients.then(|| say(lang, "Change both producers and consumers.", "프로듀서와 컨슈머를 모두 바꾸세요.", &[])),
         of_topics(configured_topics, "Change the configuration of %0 too.", "%0의 설정도 바꾸세요."),
@@ -614,6 +621,11 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
             reassigned_topics,
             "A running cluster needs a reassignment of %0.",
             "실행 중인 클러스터에서는 %0의 파티션 재할당이 필요합니다.",
+        ),
+        of_topics(
+            spared_topics,
+            "Keep the old minimum ISR for %0, with too few replicas.",
+            "복제본이 부족한 %0의 최소 ISR은 그대로 두세요.",
         ),
     ];
     Some(Rich::join_sentences(steps.into_iter().flatten()).text()).filter(|text| !text.is_empty() && tried.helps() == Some(true))

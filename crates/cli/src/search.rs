@@ -14,7 +14,7 @@ use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::search::{self, FaultSearch, SearchError};
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run};
+use kafka_playground::text::odds::{confidence_interval_label, describe_loss_in_compaction, describe_records_per_run};
 use kafka_playground::text::report::{describe_note, format_cause_step};
 use kafka_playground::text::search::{
     describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost,
@@ -215,7 +215,9 @@ fn format_error(file: &str, wrong: SearchError) -> String {
 
 /// Why a count of losses in this scenario would mislead, if it would.
 fn odds_obstacle(scenario: &str) -> Option<String> {
-    let (world, report) = odds_trial(runner::run(scenario).into_world().ok()?);
+    let result = runner::run(scenario);
+    let has_lost_record = result.account().report(&result.world).lost_count() > 0;
+    let (world, report) = odds_trial(result.into_world().ok()?);
     let streams = || world.producers().filter(|(_, producer)| producer.rate.is_some());
     let has_no_ack = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_some_and(|tally| tally.acknowledged == 0);
     // A stream never commits its transaction.
@@ -229,7 +231,8 @@ fn odds_obstacle(scenario: &str) -> Option<String> {
     } else if !search::traffic::has_stream(&world) || report.total(|tally| tally.acknowledged) == 0 {
         Some("no producer keeps sending during the restarts".to_owned())
     } else {
-        (!world.lost_records().is_empty()).then(|| "the scenario has already lost a record; see `kafka-playground lost`".to_owned())
+        (has_lost_record || !world.lost_records().is_empty())
+            .then(|| "the scenario has already lost a record; see `kafka-playground lost`".to_owned())
     }
 }
 
@@ -304,9 +307,8 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
     writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, [lost.len(), count.runs]), describe_records_per_run(Lang::En, &count))?;
-    let (result, mut whole) = (runner::run(scenario), ClientAccounting::begin(&World::new()));
-    whole.on_facts(&result.world, &result.facts);
-    for note in whole.report(&result.world).notes.iter().filter(|note| matches!(note, Note::NotSimulated(_))) {
+    let result = runner::run(scenario);
+    for note in result.account().report(&result.world).notes.iter().filter(|note| matches!(note, Note::NotSimulated(_))) {
         writeln!(out, "{}", describe_note(Lang::En, note).text())?;
     }
     // A waiting line may start or stop a stream, so only a run shows who writes.
@@ -332,7 +334,9 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     }
     writeln!(out, "\nThe scenario that replays one of them:\n{}", first.scenario)?;
     out.flush()?;
-    if let Some(at) = odds.point_of_no_return(first) {
+    if first.is_lost_in_compaction {
+        writeln!(out, "{}", describe_loss_in_compaction(Lang::En).text())?;
+    } else if let Some(at) = odds.point_of_no_return(first) {
         writeln!(
             out,
             "From {} on, the loss was unavoidable: {FORKS_PER_INSTANT} of {FORKS_PER_INSTANT} continuations lose the record too.",

@@ -4,11 +4,12 @@ use super::why::{CauseStep, WhyTarget, combined_cause_chain};
 use super::{Lab, RecordedCommand, Replay};
 use crate::kafka::record::TopicPartition;
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport, Finding};
+use crate::world::account::{ClientAccounting, ClientImpactReport, CompactionHistory, Finding};
 use crate::world::command::{Command, Promise};
 use crate::world::error::LineError;
 use crate::world::promise::{Outcome, PromiseVerdict};
 use crate::world::trace::TraceEntry;
+use std::ops::Range;
 use std::rc::Rc;
 
 /// How many of the preceding faults are shown for a harm that cannot be traced to one of them.
@@ -123,25 +124,35 @@ impl Lab {
 
     /// Returns the client accounting for the part of the run after the earlier world `before`.
     pub fn account_since(&self, before: &World) -> ClientAccounting {
-        let mut account = ClientAccounting::begin(before);
-        let mut hear = |number: u64, entry: &Rc<TraceEntry>| {
-            if number >= before.fact_count {
+        let account = ClientAccounting::begin_with_history(before, self.compaction_history(before));
+        self.with_facts(account, before.fact_count..u64::MAX)
+    }
+
+    /// Takes the history of the run up to `world`, which is one of its states.
+    pub fn compaction_history(&self, world: &World) -> Option<CompactionHistory> {
+        CompactionHistory::new(world, || self.with_facts(ClientAccounting::begin(&World::new()), 0..world.fact_count))
+    }
+
+    /// Passes the facts with these numbers to an accounting.
+    fn with_facts(&self, mut account: ClientAccounting, numbers: Range<u64>) -> ClientAccounting {
+        let mut on_fact = |number: u64, entry: &Rc<TraceEntry>| {
+            if numbers.contains(&number) {
                 account.on_fact(number, entry);
             }
         };
-        self.replay_dropped_facts(&mut hear);
-        (self.run.dropped_facts..).zip(&self.run.facts).for_each(|(number, entry)| hear(number, entry));
+        self.replay_dropped_facts(&mut on_fact);
+        (self.run.dropped_facts..).zip(&self.run.facts).for_each(|(number, entry)| on_fact(number, entry));
         account
     }
 
     /// Replays the beginning of the run to recover the facts that a long recording has dropped, and passes each fact to the callback.
-    pub fn replay_dropped_facts(&self, mut hear: impl FnMut(u64, &Rc<TraceEntry>)) {
+    pub fn replay_dropped_facts(&self, mut on_fact: impl FnMut(u64, &Rc<TraceEntry>)) {
         let mut at = Replay::default();
         while at.world.fact_count < self.run.dropped_facts && at.step(&self.run.commands) {
             let facts = at.world.drain_facts();
             let first = at.world.fact_count - facts.len() as u64;
             let forgotten = (first..self.run.dropped_facts).zip(facts);
-            forgotten.for_each(|(number, entry)| hear(number, &Rc::new(entry)));
+            forgotten.for_each(|(number, entry)| on_fact(number, &Rc::new(entry)));
         }
     }
 }

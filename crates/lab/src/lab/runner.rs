@@ -3,6 +3,7 @@
 use super::Lab;
 use crate::sim::Micros;
 use crate::world::World;
+use crate::world::account::ClientAccounting;
 use crate::world::apply::{CommandId, Refusal};
 use crate::world::command::{Command, When};
 use crate::world::error::{LineError, ScenarioError};
@@ -200,6 +201,13 @@ impl World {
 }
 
 impl ScenarioResult {
+    /// The client accounting of the whole scenario.
+    pub fn account(&self) -> ClientAccounting {
+        let mut account = ClientAccounting::begin(&World::new());
+        account.on_facts(&self.world, &self.facts);
+        account
+    }
+
     /// The world at the end of the scenario.
     ///
     /// # Errors

@@ -349,7 +349,10 @@ fn are_doubts_inherent(run: &SearchRun, promise: &Promise) -> bool {
     let hits_client = |injection: &Injection| injection.fault.nodes.iter().any(|node| run.world.clients.contains_key(node));
     let is_inherent = |doubt| match doubt {
         Finding::Unreplicated | Finding::UnreplicatedRead => true,
-        Finding::HangingTransaction => run.with_faults_ended().report().findings.count(doubt) == 0,
+        Finding::HangingTransaction => {
+            let ended = run.with_faults_ended();
+            ended.report().findings.count(doubt) == 0 && !ended.is_broken()
+        }
         _ => run.active_faults().any(hits_client),
     };
     !run.active.is_empty() && promise.doubts(&run.report()).all(is_inherent)

@@ -36,8 +36,7 @@ pub mod what_if;
 
 use crate::lab::runner;
 use crate::sim::EPOCH;
-use crate::world::World;
-use crate::world::account::{ClientAccounting, Finding};
+use crate::world::account::Finding;
 use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
@@ -169,8 +168,7 @@ impl FaultSearch {
     /// Fails if the spec's scenario, node names, `meanwhile` commands or promise are invalid.
     pub fn new(question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
         let scenario = runner::run(&question.scenario);
-        let (mut evidence, mut earlier) = (Evidence::of_scenario(&scenario), ClientAccounting::begin(&World::new()));
-        earlier.on_facts(&scenario.world, &scenario.facts);
+        let (mut evidence, earlier) = (Evidence::of_scenario(&scenario), scenario.account());
         evidence.unsimulated = earlier.unsimulated_configs();
         let (mut base, promise) = (SearchRun::new(scenario.into_world()?, &question.promise), &question.promise);
         // An answer is only about the state at the end of a run.
@@ -179,8 +177,7 @@ impl FaultSearch {
             evidence.is_already_broken = promise.evaluate(&so_far, &base.world).outcome == Outcome::Broken;
             let is_complete = so_far.findings.count(Finding::BeginningDiscarded) == 0;
             // Without compaction, the ledger knows all records that can be lost, and a search that copies less for each fork is faster.
-            let has_compaction = partitions::user_topics(&base.world).any(|topic| base.world.is_compacted(topic));
-            if is_complete && !evidence.is_already_broken && (*promise != Promise::NothingLost || has_compaction) {
+            if is_complete && !evidence.is_already_broken && (*promise != Promise::NothingLost || base.world.may_compact()) {
                 let is_about_partitions = matches!(promise, Promise::OnlineWithin(_));
                 base.continue_account(earlier, if is_about_partitions { 0 } else { promise.checked_count(&so_far) });
             }

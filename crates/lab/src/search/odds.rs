@@ -9,6 +9,7 @@ use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::lab::runner;
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
+use crate::world::account::CompactionHistory;
 use crate::world::apply::CommandId;
 use crate::world::command::{Command, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
@@ -89,6 +90,8 @@ pub struct TrialOutcome {
     pub number: u64,
     /// The time of the first permanent record loss, measured from the start of the run.
     pub lost_at: Option<Micros>,
+    /// Whether the only loss is one by compaction. Its time is not known, so `lost_at` is the end of the run.
+    pub is_lost_in_compaction: bool,
     /// The number of records that were acknowledged during the run. Without any, the run has tested nothing.
     pub acknowledged: u64,
     /// A scenario that reproduces the whole run.
@@ -110,6 +113,7 @@ struct Trial {
     /// Whether all commands have been applied.
     is_done: bool,
     lost_at: Option<Micros>,
+    history: Option<CompactionHistory>,
 }
 
 /// Runs a plan repeatedly, each time starting at the end of a scenario.
@@ -118,6 +122,7 @@ pub struct OddsSampler {
     scenario: String,
     base: World,
     lost: LostRecords,
+    history: Option<CompactionHistory>,
     plan: Routine,
     shard: Shard,
     trial: Option<Trial>,
@@ -130,9 +135,11 @@ impl OddsSampler {
     /// # Errors
     /// Fails if a line of the scenario is invalid or refused.
     pub fn new(scenario: &str, plan: &OddsPlan, share: Shard) -> Result<OddsSampler, SearchError> {
-        let base = World::from_scenario(scenario)?;
+        let result = runner::run(scenario);
+        let history = CompactionHistory::new(&result.world, || result.account());
+        let base = result.into_world()?;
         let (lost, plan) = (base.lost_records(), plan.routine(&base));
-        Ok(OddsSampler { scenario: scenario.to_owned(), lost, base, plan, shard: share, trial: None, outcomes: Vec::new() })
+        Ok(OddsSampler { scenario: scenario.to_owned(), lost, history, base, plan, shard: share, trial: None, outcomes: Vec::new() })
     }
 
     /// The world in which all runs begin.
@@ -148,7 +155,8 @@ impl OddsSampler {
     /// Runs at most `steps` steps of the current run, starting a new run if necessary.
     pub fn advance(&mut self, steps: usize) {
         let number = self.shard.index + self.outcomes.len() as u64 * self.shard.of;
-        let attempt = self.trial.get_or_insert_with(|| Trial::new(&self.base, &self.plan, number));
+        let attempt =
+            self.trial.get_or_insert_with(|| Trial { history: self.history.clone(), ..Trial::new(&self.base, &self.plan, number) });
         for _ in 0..steps {
             if attempt.step(&self.lost) {
                 continue;
@@ -158,7 +166,10 @@ impl OddsSampler {
             attempt.applied.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
             _ = writeln!(scenario, "{}", When { at: attempt.world.now, steps: None });
             let acknowledged = acknowledged_count(&attempt.world).saturating_sub(acknowledged_count(&self.base));
-            self.outcomes.push(TrialOutcome { number, lost_at: attempt.lost_at.map(|at| at - EPOCH), acknowledged, scenario });
+            let is_lost_in_compaction =
+                attempt.lost_at.is_none() && attempt.history.as_ref().is_some_and(|history| history.has_new_loss(&attempt.world));
+            let lost_at = attempt.lost_at.or(is_lost_in_compaction.then_some(attempt.world.now)).map(|at| at - EPOCH);
+            self.outcomes.push(TrialOutcome { number, lost_at, is_lost_in_compaction, acknowledged, scenario });
             self.trial = None;
             return;
         }
@@ -174,7 +185,7 @@ impl OddsSampler {
 
     /// Starts an incremental bisection for the point of no return. Continue it with `narrow`.
     pub(super) fn start_bisection(&self, outcome: &TrialOutcome) -> Option<PointOfNoReturn> {
-        let lost_at = outcome.lost_at? + EPOCH;
+        let lost_at = outcome.lost_at.filter(|_| !outcome.is_lost_in_compaction)? + EPOCH;
         let mut run = Trial::new(&self.base, &self.plan, outcome.number);
         let mut steps = 0;
         while run.world.now < lost_at || run.lost_at.is_none() {
@@ -237,7 +248,8 @@ impl Trial {
     fn new(base: &World, plan: &Routine, number: u64) -> Trial {
         let mut rng = Rng::stream(number, "odds");
         let next_at = base.now + rng.up_to(MAX_OPERATOR_DELAY);
-        Trial { world: base.clone(), plan: plan.clone(), rng, applied: Vec::new(), waits_for: None, next_at, is_done: false, lost_at: None }
+        let (world, plan) = (base.clone(), plan.clone());
+        Trial { world, plan, rng, applied: Vec::new(), waits_for: None, next_at, is_done: false, lost_at: None, history: None }
     }
 
     /// Copies the run and reseeds its randomness with `number`, so that the copy continues differently.
@@ -291,6 +303,7 @@ impl Trial {
     /// Sets `lost_at` when a record is lost, and clears it if all records are recovered. Always returns `true`.
     fn update_lost_at(&mut self, lost_before: &LostRecords) -> bool {
         if !self.world.facts.is_empty() {
+            self.history.iter_mut().for_each(|history| history.on_facts(&self.world, &self.world.facts));
             self.world.facts.clear();
             let is_lost = self.world.ledger.lost_after_ack().next().is_some()
                 && self.world.lost_records().iter().any(|record| !lost_before.contains(record));

@@ -53,6 +53,12 @@ impl Remedy {
         change_command(command.clone(), &|command| apply_settings(command, &self.setting))
     }
 
+    /// The topics that have fewer replicas than the remedy's minimum ISR.
+    pub(super) fn small_topics<'a>(&self, world: &'a World) -> impl Iterator<Item = &'a Rc<str>> + use<'a> {
+        let min_isr = self.setting.split(' ').find_map(|setting| setting.strip_prefix(MIN_ISR)?.strip_prefix('=')?.parse().ok());
+        user_topics(world).filter(move |topic| min_isr.is_some() && replication_factor(world, topic) < min_isr)
+    }
+
     /// Whether `command` has one of the settings.
     pub(super) fn is_set_by(&self, command: &Command) -> bool {
         let mut settings = self.setting.split(' ').filter_map(|setting| setting.split_once('='));
@@ -146,7 +152,7 @@ fn safer_settings(script: &Script, scope: &Scope, found: &Schedule, harmed: &[&R
     // A topic that a producer has created has the brokers' defaults.
     let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
     let has_few_replicas = |topic: &&Rc<str>| replication_factor(world, topic) < Some(USUAL_REPLICATION_FACTOR);
-    let has_lost_coordinator_log = found.injections.iter().any(|injection| injection.fault.kind == FaultKind::PowerLoss)
+    let may_have_lost_coordinator_log = found.injections.iter().any(|injection| injection.fault.kind == FaultKind::PowerLoss)
         && scope.partitions.iter().any(|partition| is_internal(&partition.topic));
     let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder);
     let has_transactions = producers().any(|config| config.transactional_id.is_some());
@@ -164,7 +170,7 @@ fn safer_settings(script: &Script, scope: &Scope, found: &Schedule, harmed: &[&R
         (is_about_writes && producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
         (user_topics(world).any(|topic| !flushes(topic)), "flush.messages=1".into()),
-        (!created.is_empty() || has_lost_coordinator_log, "log.flush.interval.messages=1".into()),
+        (!created.is_empty() || may_have_lost_coordinator_log, "log.flush.interval.messages=1".into()),
         (created.iter().any(has_few_replicas), with_enough_brokers(script, world, "default.replication.factor", USUAL_REPLICATION_FACTOR)),
         (consumer_lacks("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
         (has_transactions && consumer_lacks("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
@@ -244,16 +250,20 @@ fn shorter_group_timeouts(world: &World, ms: i64) -> Vec<String> {
 /// Gives the topics that have fewer replicas than a remedy's minimum ISR their old minimum back. Before Kafka 3.7, they would refuse all
 /// writes with acks=all.
 fn with_small_topics_spared(remedy: Remedy, world: &World) -> Remedy {
-    let min_isr = remedy.setting.split(' ').find_map(|setting| setting.strip_prefix(MIN_ISR)?.strip_prefix('=')?.parse().ok());
-    let Some(script) = min_isr.and_then(|_| Script::parse(&remedy.scenario).ok()) else { return remedy };
-    let scenario = rewrite(&script, |command| match &command {
-        Command::Topic { topic, .. } if replication_factor(world, topic).is_some_and(|count| Some(count) < min_isr) => {
-            let old = format!("{MIN_ISR}={}", world.min_insync_replicas(topic));
-            command.with_setting(None, &old).and_then(Result::ok).unwrap_or(command)
+    let small = Vec::from_iter(remedy.small_topics(world));
+    let Some(script) = Script::parse(&remedy.scenario).ok().filter(|_| !small.is_empty()) else { return remedy };
+    let old = |topic: &Rc<str>| format!("{MIN_ISR}={}", world.min_insync_replicas(topic));
+    let mut scenario = rewrite(&script, |command| match &command {
+        Command::Topic { topic, .. } if small.contains(&topic) => {
+            command.with_setting(None, &old(topic)).and_then(Result::ok).unwrap_or(command)
         }
         _ => command,
     });
-    Remedy { scenario, ..remedy }
+    // A topic that a producer has created has no line of its own.
+    for topic in small.iter().filter(|topic| !is_declared(&script, topic)) {
+        _ = writeln!(scenario, "config {topic} {}", old(topic));
+    }
+    Remedy { scenario, can_compare: false, ..remedy }
 }
 
 /// Lets share groups start at the earliest offset. This is a setting of the group, so it needs a line of its own.

@@ -8,9 +8,10 @@ use super::traffic::{after, has_stream, stream_commands, streaming_producers, us
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{TopicPartition, is_internal};
+use crate::lab::Lab;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport};
+use crate::world::account::{ClientAccounting, ClientImpactReport, CompactionHistory};
 use crate::world::command::{Command, NodeName};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -176,6 +177,7 @@ pub struct WhatIfTable {
     start_time: Micros,
     /// The world in which the failures begin.
     base: Rc<World>,
+    history: Option<CompactionHistory>,
     /// The fork being simulated, with the index of its row.
     fork: Option<(usize, Fork)>,
 }
@@ -202,8 +204,8 @@ pub struct Fork {
 }
 
 impl Fork {
-    pub fn new(base: &World, failure: BrokerFailure, nodes: &[i32]) -> Fork {
-        let (mut world, account) = (base.clone(), ClientAccounting::begin(base));
+    pub fn new(base: &World, history: Option<CompactionHistory>, failure: BrokerFailure, nodes: &[i32]) -> Fork {
+        let (mut world, account) = (base.clone(), ClientAccounting::begin_with_history(base, history));
         for command in failure.commands(base, nodes) {
             let given = world.apply(&command);
             debug_assert!(given.is_ok(), "{command}: {given:?}");
@@ -330,20 +332,22 @@ impl WhatIfTable {
                 }
             }
         }
-        WhatIfTable { failure, rows, assumed: Vec::new(), start_time: base.now, base, fork: None }
+        WhatIfTable { failure, rows, assumed: Vec::new(), start_time: base.now, base, history: None, fork: None }
     }
 
-    /// Like [`WhatIfTable::new`], but if no producer sends continuously, they start to, and the failures begin two seconds later.
-    pub fn with_traffic(world: &World, failure: BrokerFailure) -> WhatIfTable {
+    /// An empty table for the playhead of a run. If no producer sends continuously, they start to, and the failures begin two seconds later.
+    pub fn with_traffic(lab: &Lab, failure: BrokerFailure) -> WhatIfTable {
+        let (world, mut history) = (lab.world(), lab.compaction_history(lab.world()));
         let is_online = |replicas: &[i32]| replicas.iter().any(|id| world.is_up(NodeId(*id)));
         let mut assumed =
             if has_stream(world) { Vec::new() } else { stream_commands(streaming_producers(world, is_online), ASSUMED_RECORDS_PER_SECOND) };
         let mut base = world.clone();
         assumed.retain(|stream| base.apply(stream).is_ok());
         while !assumed.is_empty() && base.step_until(world.now + ASSUMED_LEAD) {
-            base.drain_facts();
+            let facts = base.drain_facts();
+            history.iter_mut().for_each(|history| history.on_facts(&base, &facts));
         }
-        WhatIfTable { assumed, start_time: world.now, ..WhatIfTable::new(Rc::new(base), failure) }
+        WhatIfTable { assumed, history, start_time: world.now, ..WhatIfTable::new(Rc::new(base), failure) }
     }
 
     /// The brokers that are down before the failures begin.
@@ -363,7 +367,7 @@ impl WhatIfTable {
         let Some(at) = wanted.into_iter().find(is_open) else { return false };
         // Start a new fork if a different row now has priority.
         if self.fork.as_ref().is_none_or(|(of, _)| *of != at) {
-            self.fork = Some((at, Fork::new(&self.base, self.failure, &self.rows[at].nodes())));
+            self.fork = Some((at, Fork::new(&self.base, self.history.clone(), self.failure, &self.rows[at].nodes())));
         }
         if let Some((_, fork)) = &mut self.fork
             && let Some(outcome) = fork.advance(steps)

@@ -5,6 +5,7 @@
 //! a run is based on it.
 
 mod audit;
+mod compaction_history;
 mod finding;
 mod history;
 mod holes;
@@ -16,6 +17,7 @@ mod subscriptions;
 mod summary;
 mod writes;
 
+pub use compaction_history::CompactionHistory;
 pub use finding::{Finding, Findings, WorstCase};
 pub use lane::ActivityTimeline;
 pub use report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientStats, ClientWait, Coverage, Note, ReportedClient, Reread};
@@ -167,9 +169,15 @@ pub struct ClientAccounting {
     has_silent_failure: bool,
     /// What was already lost when accounting began.
     lost_before: SortedMap<TopicPartition, Losses>,
+    compaction_history: Option<CompactionHistory>,
 }
 
 impl ClientAccounting {
+    /// Like [`ClientAccounting::begin`], but also counts the earlier records that compaction loses from now on.
+    pub fn begin_with_history(world: &World, compaction_history: Option<CompactionHistory>) -> ClientAccounting {
+        ClientAccounting { compaction_history, ..ClientAccounting::begin(world) }
+    }
+
     /// Starts accounting at the world's current time, for all clients that are producing or consuming.
     pub fn begin(world: &World) -> ClientAccounting {
         let mut account = ClientAccounting {
@@ -311,6 +319,7 @@ impl ClientAccounting {
         if self.awaited_first_fact.take().is_some_and(|first| first < number) {
             self.tallies.findings.add(Finding::BeginningDiscarded, 1, None);
         }
+        self.compaction_history.iter_mut().for_each(|history| history.on_fact(number, entry));
         self.topic_ids.on_fact(&entry.fact);
         if let Fact::RecordsRead { partition, first_offset, records, .. } = &entry.fact
             && self.topic_ids.is_read_of_former_topic(&entry.fact)

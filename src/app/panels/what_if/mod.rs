@@ -93,7 +93,7 @@ impl WhatIfState {
         if self.table.as_ref().is_some_and(|table| !player.playing && table.start_time() != world.now) {
             self.invalidate();
         }
-        let table = self.table.get_or_insert_with(|| WhatIfTable::with_traffic(world, self.failure));
+        let table = self.table.get_or_insert_with(|| WhatIfTable::with_traffic(&player.lab, self.failure));
         let shown = if self.has_pairs { table.rows.len() } else { table.rows.iter().take_while(|row| !row.is_pair()).count() };
         let wanted = || self.selected.into_iter().chain(0..shown);
         run_within_budget(|| table.advance(wanted(), STEPS_PER_SLICE))

@@ -98,6 +98,7 @@ impl ClientAccounting {
 
         let mut summary = Summary { account: self, world, now, tallies, coverage, lost: Vec::new() };
         self.audit.summarize(&mut summary);
+        self.compaction_history.iter().for_each(|history| history.add_new_losses(world, &mut summary.tallies));
         // A partition can lose records from before the accounting began without any client using it since.
         for (partition, losses) in world.ledger.all_losses(world) {
             if !self.audit.covers(partition) {

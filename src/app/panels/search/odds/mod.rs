@@ -264,6 +264,7 @@ impl OddsJob {
         let opened = self.opened.as_ref().map(|opened| OpenedRunView {
             steps: opened.run.view.steps.clone(),
             loses: opened.outcome.lost_at.is_some(),
+            is_lost_in_compaction: opened.outcome.is_lost_in_compaction,
             decided: opened.decided,
         });
         OddsResultView {

@@ -9,8 +9,8 @@ use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Word;
 use kafka_playground::text::describe_untested_transactions;
 use kafka_playground::text::odds::{
-    confidence_interval_label, describe_conditions, describe_point_of_no_return, describe_records_per_run, describe_result,
-    disruption_label, outcome_label, progress_label, send_rate_label,
+    confidence_interval_label, describe_conditions, describe_loss_in_compaction, describe_point_of_no_return, describe_records_per_run,
+    describe_result, disruption_label, outcome_label, progress_label, send_rate_label,
 };
 use kafka_playground::text::search::{format_thousands, time_left_label};
 use std::rc::Rc;
@@ -67,6 +67,7 @@ pub(super) struct OddsResultView {
 pub(super) struct OpenedRunView {
     pub(super) steps: Rc<Vec<ChainLine>>,
     pub(super) loses: bool,
+    pub(super) is_lost_in_compaction: bool,
     pub(super) decided: Option<Micros>,
 }
 
@@ -208,7 +209,7 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
 }
 
 /// Renders why a run lost a record and when the loss became unavoidable. For a run without a loss, lists what happened instead.
-fn why(ui: &Ui, OpenedRunView { steps, loses, decided: at }: &OpenedRunView) -> Html {
+fn why(ui: &Ui, OpenedRunView { steps, loses, is_lost_in_compaction, decided: at }: &OpenedRunView) -> Html {
     let title = if *loses { Word::HowItBreaks } else { Word::HowItWent };
     let step = |line: (usize, &ChainLine)| render_row_with_action(ui, line, Act::Odds(OddsAct::At(steps[line.0].at)));
     html! {
@@ -218,6 +219,8 @@ fn why(ui: &Ui, OpenedRunView { steps, loses, decided: at }: &OpenedRunView) -> 
                 <button type="button" class="odds-decided" onclick={ui.callback(Act::Odds(OddsAct::At(at + EPOCH)))}>
                     { rich(&describe_point_of_no_return(ui.lang, Some(*at))) }
                 </button>
+            } else if *is_lost_in_compaction {
+                <p class="odds-decided">{ rich(&describe_loss_in_compaction(ui.lang)) }</p>
             } else if *loses {
                 <p class="odds-decided">{ rich(&describe_point_of_no_return(ui.lang, None)) }</p>
             }

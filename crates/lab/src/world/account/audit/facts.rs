@@ -96,7 +96,8 @@ impl Audit {
             }
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {
                 self.on_written(when, fact);
-                if self.deleted.iter().any(|(name, ..)| *name == partition.topic) && !self.partition(partition).leaders.contains(&node) {
+                if self.deleted.iter().any(|(name, ..)| *name == partition.topic) && !self.partition(partition).leaders.contains_key(&node)
+                {
                     let offsets = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
                     let sender = client.or(records.first().map(|record| NodeId(record.producer)));
                     sender.into_iter().for_each(|sender| self.partition(partition).misdirected.entry(sender).or_default().add(offsets));
@@ -150,7 +151,7 @@ impl Audit {
             Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
             Fact::BecameLeader { partition, start_offset, leader_epoch, .. } => {
                 let PartitionAudit { groups, appended, written, has_leader_lost_records, leaders, .. } = self.partition(partition);
-                leaders.insert(node);
+                leaders.insert(node, *start_offset);
                 *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }

@@ -425,19 +425,29 @@ impl<'a> Fates<'a> {
             // Only a former follower can have missed a tombstone or a marker.
             let doubts = if self.audit.leaders.len() > 1 { self.audit.unidentified.len() } else { 0 };
             summary.tallies.findings.add(Finding::UnknownKeys, doubts, case(&self.audit.unidentified));
-        } else if let Some(log) = self.leader_log(world) {
-            let lost = lost_in(log);
-            summary.tallies.findings.add(Finding::LostInCompaction, lost.len(), case(&lost));
-            for position in lost.iter() {
-                let producer = world.ledger.producer_of(partition, position).map(ReportedClient::Producer);
-                summary.tallies.count(partition, producer, |tally| tally.lost += 1);
-            }
-            self.compaction.lost = lost;
-        } else if self.deleted_at.is_none() {
+            return;
+        }
+        if self.deleted_at.is_some() {
+            return;
+        }
+        let of_leader = self.leader_log(world).map(lost_in);
+        // An earlier leader has served its log too. Kafka never repairs it, because replicas compare only offsets and epochs.
+        let mut lost = of_leader.clone().unwrap_or_default();
+        for (leader, end) in &self.audit.leaders {
+            let log = world.brokers.get(&leader.0).and_then(|broker| broker.log(partition));
+            log.into_iter().for_each(|log| lost.add_all(&lost_in(log).within(0..*end)));
+        }
+        summary.tallies.findings.add(Finding::LostInCompaction, lost.len(), case(&lost));
+        for position in lost.iter() {
+            let producer = world.ledger.producer_of(partition, position).map(ReportedClient::Producer);
+            summary.tallies.count(partition, producer, |tally| tally.lost += 1);
+        }
+        if of_leader.is_none() {
             let mut at_risk = RecordSet::default();
-            logs.iter().for_each(|log| at_risk.add_all(&lost_in(log)));
+            logs.iter().for_each(|log| at_risk.add_all(&lost_in(log).without(&lost)));
             summary.tallies.findings.add(Finding::Unreplicated, at_risk.len(), case(&at_risk));
         }
+        self.compaction.lost = of_leader.unwrap_or_default();
     }
 
     fn leader_log<'w>(&self, world: &'w World) -> Option<&'w Log> {

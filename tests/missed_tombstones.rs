@@ -1,0 +1,56 @@
+//! Tests that every kind of verdict sees a deleted key that comes back, because a follower has missed its tombstone.
+
+use crate::verdicts::assert_verdict;
+use kafka_playground::lab::player::Player;
+use kafka_playground::search::odds::{OddsPlan, OddsSampler};
+use kafka_playground::search::report::Shard;
+use kafka_playground::search::what_if::{BrokerFailure, WhatIfTable};
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, Kept};
+
+/// Key `gone` is deleted and its tombstone expires. If `is_missed`, broker 2 is down meanwhile.
+fn scenario(is_missed: bool) -> String {
+    let (stop, start) = if is_missed { ("stop 2", "start 2") } else { ("wait 1s", "wait 1s") };
+    format!(
+        "cluster brokers=2 log.cleaner.backoff.ms=500\n\
+         topic t replicas=1,2 cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000\n\
+         producer p\nproduce p t key=gone value=1\nwait 3s\n{stop}\nproduce p t key=gone\nwait 2s\nproduce p t key=b value=1\nwait 3s\n\
+         produce p t key=b value=2\nwait 3s\nproduce p t key=b value=3\nwait 5s\n{start}\nwait 8s\n"
+    )
+}
+
+#[test]
+fn a_stale_replica_that_has_led_for_a_while_has_lost_data() {
+    // Why: only the last leader was checked, although consumers had read the deleted value from the one before.
+    let handover = "stop 1\nwait 3s\nstart 1\nwait 8s\nelect preferred t-0\nwait 3s";
+    assert_verdict(&(scenario(true) + handover), "nothing-lost", (Broken, Some(Finding::LostInCompaction)));
+    assert_verdict(&(scenario(false) + handover), "nothing-lost", (Kept, None));
+    // This broker has led only before it missed the tombstone.
+    let early = scenario(true).replace("replicas=1,2", "replicas=2,1");
+    assert_verdict(&early, "nothing-lost", (Kept, None));
+}
+
+#[test]
+fn what_if_counts_a_tombstone_from_before_the_failure() {
+    // Why: a row knew only the records of its own fork, and said that no acknowledged record would be lost.
+    for (is_missed, expected) in [(true, [1, 0]), (false, [0, 0])] {
+        let lab = Player::open(&scenario(is_missed)).expect("a scenario").lab;
+        let mut table = WhatIfTable::with_traffic(&lab, BrokerFailure::default());
+        while table.advance(0..2, 100_000) {}
+        assert_eq!([0, 1].map(|row| table.rows[row].outcome.as_ref().expect("an outcome").report.lost_count()), expected);
+    }
+}
+
+#[test]
+fn the_odds_count_a_tombstone_from_before_the_restarts() {
+    // Why: they counted only the records that a log drops, and gave "0 of 1000" for restarts that all bring the key back.
+    for is_missed in [true, false] {
+        let plan = OddsPlan { rate: Some(1), ..OddsPlan::RESTART };
+        let mut odds = OddsSampler::new(&scenario(is_missed), &plan, Shard::ALL).expect("a plan");
+        while odds.outcomes().is_empty() {
+            odds.advance(100_000);
+        }
+        let outcome = &odds.outcomes()[0];
+        assert_eq!((outcome.lost_at.is_some(), outcome.is_lost_in_compaction), (is_missed, is_missed));
+    }
+}
