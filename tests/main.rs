@@ -19,10 +19,13 @@ mod questions;
 mod scene;
 mod search;
 mod search_coverage;
+mod search_order;
 mod search_power_loss;
+mod search_readers;
 mod search_remedies;
 mod search_scope;
 mod search_traffic;
+mod search_trials;
 mod search_verdicts;
 mod space_time;
 #[allow(dead_code)] // the tests of `kafka-lab` use the rest

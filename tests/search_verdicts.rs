@@ -1,21 +1,19 @@
-//! Tests what the search concludes: when it is an all-clear and when not, which faults and traffic are in its scope, and which remedies it
-//! offers.
+//! Tests what the search concludes: when it is an all-clear and when not, and which faults and traffic are in its scope.
 
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::FaultSearch;
-use kafka_playground::search::availability::Situation;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
-use kafka_playground::text::search::{describe_no_violation, describe_remedy_cost, describe_remedy_result, describe_search_evidence};
-use kafka_playground::world::command::{Command, Promise};
+use kafka_playground::text::search::{describe_no_violation, describe_search_evidence};
+use kafka_playground::world::command::Promise;
 
-const SAFE: &str = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
-const UNCLEAN: &str = "cluster brokers=2\ntopic orders replicas=1,2 unclean.leader.election.enable=true\nproducer p1\nwait 8s\n";
-const ONE_REPLICA: &str = "cluster brokers=1\ntopic orders replicas=1\nproducer p1\nwait 8s\n";
+pub(crate) const SAFE: &str = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
+pub(crate) const UNCLEAN: &str = "cluster brokers=2\ntopic orders replicas=1,2 unclean.leader.election.enable=true\nproducer p1\nwait 8s\n";
+pub(crate) const ONE_REPLICA: &str = "cluster brokers=1\ntopic orders replicas=1\nproducer p1\nwait 8s\n";
 
 pub(crate) fn spec(scenario: &str, kinds: &[FaultKind], faults: usize) -> SearchSpec {
     SearchSpec { kinds: kinds.to_vec(), faults, ..SearchSpec::new(scenario) }
@@ -29,11 +27,11 @@ pub(crate) fn search(spec: SearchSpec) -> SearchReport {
     search.report().clone()
 }
 
-fn found_faults(report: &SearchReport) -> Vec<&str> {
+pub(crate) fn found_faults(report: &SearchReport) -> Vec<&str> {
     report.found.iter().flat_map(|found| &found.steps).map(|step| &*step.line).collect()
 }
 
-fn headline(spec: SearchSpec) -> String {
+pub(crate) fn headline(spec: SearchSpec) -> String {
     describe_no_violation(Lang::En, &search(spec))
 }
 
@@ -175,62 +173,6 @@ fn the_found_faults_are_in_scope_and_a_milder_form_is_separate() {
 }
 
 #[test]
-fn a_loss_from_a_random_run_is_not_saved_by_every_setting() {
-    // Why: only the levels that had never failed were repeated, so every setting seemed to help.
-    let scenario = SAFE.replace("min.insync.replicas=2", "min.insync.replicas=1 unclean.leader.election.enable=true");
-    let report = search(SearchSpec { random: 100, ..spec(&scenario, &[FaultKind::Stop], 0) });
-    let all = remedies(&report);
-    assert_eq!(remedy(&all, "flush.messages=1").replay, SearchOutcome::Broken);
-    assert_eq!(remedy(&all, "flush.messages=1").helps(), Some(false));
-    assert_eq!(remedy(&all, "unclean.leader.election.enable=false").helps(), Some(true));
-}
-
-#[test]
-fn a_remedy_can_save_the_found_run_and_still_be_broken() {
-    // Why: "still broken" hid that the setting does save the run that is shown. The cost shows why people hesitate to use it.
-    let scenario = "cluster brokers=2\ntopic orders replicas=1,2\nproducer p1\nwait 8s\n";
-    let lasts = vec![FaultDuration::For(15 * SECOND)];
-    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::PowerLoss], 2) }));
-    let min_isr = remedy(&all, "min.insync.replicas=2");
-    assert_eq!(min_isr.search, Some(SearchOutcome::Broken));
-    assert_ne!(min_isr.replay, SearchOutcome::Broken, "{}", describe_remedy_result(Lang::En, min_isr));
-    let follower_down = min_isr.waits.iter().find(|waits| waits.situation == Situation::FollowerDown).expect("a measurement");
-    assert!(follower_down.without < 15 * SECOND && follower_down.with > 45 * SECOND, "{follower_down:?}");
-    assert!(describe_remedy_cost(Lang::En, min_isr).contains("if a follower is down for 60 s"));
-}
-
-#[test]
-fn idempotence_and_more_replicas_are_among_the_remedies() {
-    // Why: these are the first things that an operator would try, and they were never offered.
-    let retries = SAFE.replace("producer p1", "producer p1 enable.idempotence=false");
-    let all = remedies(&search(SearchSpec { promise: Promise::StoredOnce, ..spec(&retries, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "enable.idempotence=true").helps(), Some(true));
-    // acks=all alone would seem to help, because Java then turns on idempotence.
-    let all =
-        remedies(&search(SearchSpec { promise: Promise::StoredOnce, ..spec(&SAFE.replace("p1", "p1 acks=1"), &[FaultKind::Isolate], 1) }));
-    assert_eq!(remedy(&all, "enable.idempotence=true acks=all").helps(), Some(true));
-    assert!(all.iter().all(|result| result.setting != "acks=all"), "{all:?}");
-
-    let all = remedies(&search(spec(ONE_REPLICA, &[FaultKind::LoseDisk], 1)));
-    assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(true));
-
-    // The group's offsets are on one broker. Once its disk is lost, the group starts anew at the end, and skips the second record.
-    let offsets = "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\ntopic orders replicas=1,2,3\n\
-                   producer p1\nconsumer c topics=orders group=g\nwait 8s\n";
-    let meanwhile = ["send p1 orders", "after 7s close c", "after 8s send p1 orders", "after 30s consumer c topics=orders group=g"];
-    let meanwhile = meanwhile.iter().map(|line| Command::parse(line).expect("a command")).collect();
-    let lasts = vec![FaultDuration::For(SECOND)];
-    let read_all = SearchSpec { promise: Promise::ReadAll, meanwhile, lasts, ..spec(offsets, &[FaultKind::LoseDisk], 1) };
-    assert_eq!(found_faults(&search(read_all.clone())), ["lose-disk 1"]);
-    // Without the periodic elections, it never gets a coordinator again.
-    let scenario = offsets.replace("brokers=3", "brokers=3 unclean.leader.election.interval.ms=3600000 auto.leader.rebalance.enable=false");
-    let undecided = NotTestedReason::Undecided { faults: vec!["lose-disk 1".to_owned()] };
-    assert_eq!(search(SearchSpec { scenario, ..read_all.clone() }).outcome(), SearchOutcome::NotTested(undecided));
-    let all = remedies(&search(SearchSpec { promise: Promise::ReadWithin(60 * SECOND), ..read_all }));
-    assert_eq!(remedy(&all, "offsets.topic.replication.factor=3").replay, SearchOutcome::Kept);
-}
-
-#[test]
 fn a_site_fails_with_its_controllers() {
     // Why: two data centres look safe as long as the controllers are in neither of them.
     let sites = "cluster brokers=4 racks=a,a,b,b controllers=3 controller-racks=a,a,b\n\
@@ -255,51 +197,6 @@ fn acks_1_is_never_called_safe() {
 }
 
 #[test]
-fn a_remedy_applies_to_every_client() {
-    // Why: a restarted consumer came back without the remedy, and the cost was that of the first producer, which was already safe.
-    let latest = format!("{SAFE}consumer c topics=orders group=g auto.offset.reset=latest enable.auto.commit=false\nwait 8s\n");
-    let meanwhile = ["send p1 orders", "after 500ms send p1 orders", "after 70s send p1 orders"];
-    let meanwhile = meanwhile.iter().map(|line| Command::parse(line).expect("a command")).collect();
-    let (nodes, lasts) = (vec![NodeSelector::Name("c".into())], vec![FaultDuration::For(SECOND)]);
-    let all = remedies(&search(SearchSpec { promise: Promise::ReadAll, nodes, lasts, meanwhile, ..spec(&latest, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "auto.offset.reset=earliest").helps(), Some(true));
-
-    let lasts = vec![FaultDuration::For(15 * SECOND)];
-    let all = remedies(&search(SearchSpec { lasts, ..spec(&format!("{SAFE}producer q acks=1\n"), &[FaultKind::Isolate], 1) }));
-    assert!(describe_remedy_cost(Lang::En, remedy(&all, "acks=all")).contains("if a follower is down"));
-}
-
-#[test]
-fn a_promise_about_time_gets_remedies_about_time() {
-    // Why: no setting for durability ends an outage sooner.
-    let lasts = vec![FaultDuration::For(15 * SECOND)];
-    let all = remedies(&search(SearchSpec { promise: Promise::OnlineWithin(6 * SECOND), lasts, ..spec(SAFE, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=750").helps(), Some(true));
-    assert!(all.iter().all(|result| result.setting != "flush.messages=1"));
-}
-
-#[test]
-fn a_shorter_session_comes_with_the_heartbeats_that_it_needs() {
-    // Why: Kafka refused the proposed session timeout, because it was below the heartbeat interval.
-    let consumer = |name| format!("consumer {name} topics=orders group=g heartbeat.interval.ms=12000\n");
-    let scenario = format!("{SAFE}{}{}wait 20s\n", consumer("c"), consumer("d"));
-    let (nodes, lasts) = (["c", "d"].map(|name| NodeSelector::Name(name.into())).into(), vec![FaultDuration::For(60 * SECOND)]);
-    let all =
-        remedies(&search(SearchSpec { promise: Promise::ReadWithin(20 * SECOND), nodes, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "session.timeout.ms=10000 heartbeat.interval.ms=2500").helps(), Some(true));
-}
-
-#[test]
-fn a_run_goes_on_until_a_removed_member_has_noticed() {
-    // Why: random schedules found this reread, and the search did not. It ended the run while the consumer still held its old positions.
-    let scenario = "cluster brokers=4 offsets.topic.num.partitions=1 group.initial.rebalance.delay.ms=0\ntopic t replicas=4\nproducer p\n\
-        consumer c topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=2000\nwait 3s\n";
-    let (nodes, lasts) = (["brokers", "c"].map(|name| NodeSelector::from(name.to_owned())).into(), vec![FaultDuration::For(9 * SECOND)]);
-    let report = search(SearchSpec { promise: Promise::ReadOnce, nodes, lasts, ..spec(scenario, &[FaultKind::Cut], 1) });
-    assert_eq!(report.outcome(), SearchOutcome::Broken);
-}
-
-#[test]
 fn partitions_differ_if_their_brokers_do() {
     // Why: only the first of two partitions was examined, although a setting or a fault in force made the second one unsafe.
     let lasts = || vec![FaultDuration::For(15 * SECOND)];
@@ -319,72 +216,6 @@ fn a_broker_that_is_stopped_briefly_comes_back() {
     let brief = spec(&SAFE.replace("1,2,3 min.insync.replicas=2", "1"), &[FaultKind::Stop], 1);
     let spec = SearchSpec { promise: Promise::OnlineWithin(30 * SECOND), lasts: vec![FaultDuration::For(SECOND)], ..brief };
     assert_eq!(search(spec).outcome(), SearchOutcome::Kept);
-}
-
-#[test]
-fn a_remedy_saves_a_record_that_the_scenario_wrote() {
-    // Why: the found run needs none of the search's own records, so the remedy seemed not to be tested.
-    let report = search(spec("cluster brokers=3\ntopic t replicas=1\nproducer p\nproduce p t\nwait 8s\n", &[FaultKind::PowerLoss], 1));
-    assert_eq!(remedy(&remedies(&report), "flush.messages=1").replay, SearchOutcome::Kept);
-}
-
-#[test]
-fn a_remedy_that_leaves_acks_1_does_not_help() {
-    // Why: such a setting only changes the timing. With slower followers, the same fault loses a record again.
-    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 acks=1 linger.ms=0\nwait 8s\n";
-    let all = remedies(&search(spec(scenario, &[FaultKind::Kill], 1)));
-    let lucky = remedy(&all, "max.in.flight.requests.per.connection=1");
-    assert_eq!((lucky.helps(), remedy(&all, "acks=all min.insync.replicas=2").helps()), (Some(false), Some(true)));
-    assert!(describe_remedy_result(Lang::En, lucky).contains("other timing can lose them"));
-}
-
-#[test]
-fn a_consumer_that_assigns_its_partitions_is_searched_like_a_member() {
-    // Why: its group was unknown until it had read something, so the runs that skip the first record gave no verdict.
-    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1\nconsumer c1 assign=orders-0 group=b\nwait 2s\n";
-    let report =
-        search(SearchSpec { promise: Promise::ReadAll, nodes: vec!["clients".to_owned().into()], ..spec(scenario, &[FaultKind::Kill], 1) });
-    assert_eq!(found_faults(&report), ["kill c1"]);
-}
-
-#[test]
-fn a_new_producer_without_idempotence_can_reorder() {
-    // Why: it put all its records into one batch while it connected, so the best-known risk to the order got an all-clear.
-    let scenario = SAFE.replace("producer p1", "producer p1 enable.idempotence=false");
-    assert_eq!(found_faults(&search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Pause], 1) })), ["pause 1"]);
-}
-
-#[test]
-fn a_run_goes_on_until_a_group_has_a_coordinator_again() {
-    // Why: the group reads everything again five minutes after its offsets were lost.
-    let scenario = SAFE.replace("brokers=3", "brokers=3 offsets.topic.replication.factor=1")
-        + "consumer c topics=orders group=g auto.offset.reset=earliest\nwait 8s\n";
-    assert_eq!(found_faults(&search(SearchSpec { promise: Promise::ReadOnce, ..spec(&scenario, &[FaultKind::LoseDisk], 1) })).len(), 1);
-}
-
-#[test]
-fn refusing_the_writes_does_not_put_them_in_order() {
-    // Why: with this setting the found run writes nothing at all, which looked like a cure for its duplicate.
-    let scenario = "cluster brokers=2\ntopic orders replicas=1,2\nproducer p1 enable.idempotence=false\nwait 8s\n";
-    let lasts = vec![FaultDuration::Forever];
-    let all = remedies(&search(SearchSpec { promise: Promise::StoredOnce, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
-    let refusal = remedy(&all, "min.insync.replicas=2");
-    assert!(refusal.helps() == Some(false) && describe_remedy_result(Lang::En, refusal).starts_with("Does not help"), "{refusal:?}");
-}
-
-#[test]
-fn a_remedy_cannot_hide_the_weak_point_from_the_faults() {
-    // Why: new controllers were in no rack, and a new broker was not among the named nodes, so neither could fail.
-    let sites = "cluster brokers=4 racks=a,a,b,b combined=1\ntopic t replicas=1,3/3,1\nproducer p\nwait 8s\n";
-    let (promise, lasts) = (Promise::OnlineWithin(30 * SECOND), vec![FaultDuration::For(40 * SECOND)]);
-    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(sites, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "controllers=3 controller-racks=a,b,new-1 instead of combined=1").helps(), Some(true));
-
-    let offsets = "cluster brokers=3 offsets.topic.replication.factor=1\ntopic t replicas=1,2,3\nproducer p\n\
-                   consumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
-    let nodes = ["1", "2", "3"].map(|name| NodeSelector::from(name.to_owned())).into();
-    let all = remedies(&search(SearchSpec { promise: Promise::ReadOnce, nodes, ..spec(offsets, &[FaultKind::LoseDisk], 1) }));
-    assert_eq!(remedy(&all, "replication.factor=4 brokers=4").helps(), Some(false));
 }
 
 #[test]
@@ -421,96 +252,6 @@ fn a_producer_that_can_fail_has_traffic_of_its_own() {
 }
 
 #[test]
-fn every_member_of_a_group_gets_records() {
-    // Why: one member stood for all, although only the other one has the setting that skips records.
-    let scenario = "cluster brokers=3\ntopic t partitions=2 replication=3\nproducer p\nconsumer c1 topics=t group=g auto.offset.reset=earliest\n\
-                    consumer c2 topics=t group=g enable.auto.commit=false\nwait 20s\n";
-    let (promise, nodes) = (Promise::ReadAll, vec!["clients".to_owned().into()]);
-    assert_eq!(found_faults(&search(SearchSpec { promise, nodes, ..spec(scenario, &[FaultKind::Kill], 1) })), ["kill c2"]);
-}
-
-#[test]
-fn a_remedy_is_a_configuration_that_kafka_accepts() {
-    // Why: a broker does not start if a follower's fetch may wait for longer than the follower may lag.
-    let scenario = SAFE.replace("brokers=3", "brokers=3 replica.fetch.wait.max.ms=8000");
-    assert!(Player::open(&scenario.replace("brokers=3", "brokers=3 replica.lag.time.max.ms=7000")).is_err());
-    let (promise, lasts) = (Promise::WriteWithin(14 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
-    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Cut], 1) }));
-    assert_eq!(remedy(&all, "replica.lag.time.max.ms=7000 replica.fetch.wait.max.ms=500").helps(), Some(true));
-}
-
-#[test]
-fn a_permanent_fault_lasts_until_a_removed_member_has_noticed() {
-    // Why: the consumer reads its records again only once it has found its new coordinator, long after the cluster has settled.
-    let scenario = "cluster brokers=4 offsets.topic.num.partitions=3 profile=3.9-zk\ntopic t replicas=1,2,3\nproducer p\n\
-        consumer c0 topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 heartbeat.interval.ms=2000\nwait 13s\n\
-        on FindCoordinator from=c0 times=200 error COORDINATOR_NOT_AVAILABLE\n";
-    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::Forever]);
-    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome(), SearchOutcome::Broken);
-}
-
-#[test]
-fn a_member_survives_the_silence_of_its_coordinator() {
-    // Why: its heartbeat never timed out, so it was removed and read its records again. On Kafka 4.4.0, it moves to the new coordinator.
-    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g\nwait 20s\n";
-    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::Forever]);
-    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome(), SearchOutcome::Kept);
-}
-
-#[test]
-fn coordinators_and_committed_offsets_tell_clients_and_partitions_apart() {
-    // Why: the first producer and the first partition stood for the second ones, which alone were at risk.
-    let lasts = vec![FaultDuration::For(50 * SECOND)];
-    let ids = SAFE.replace("brokers=3", "brokers=6").replace("p1", "p1 transactional.id=a\nproducer p2 transactional.id=c")
-        + "stop 6\nwait 15s\n";
-    let scope = SearchSpec { promise: Promise::WriteWithin(30 * SECOND), lasts: lasts.clone(), ..spec(&ids, &[FaultKind::Kill], 1) };
-    assert_eq!(search(scope).outcome(), SearchOutcome::Broken);
-    let offsets = "cluster brokers=3\ntopic t replicas=1,2,3/1,2,3\nproducer p\nreset g t-0@0\nconsumer c topics=t group=g\nwait 4s\n";
-    let (promise, nodes) = (Promise::ReadAll, vec!["clients".to_owned().into()]);
-    assert_eq!(found_faults(&search(SearchSpec { promise, nodes, lasts, ..spec(offsets, &[FaultKind::Kill], 1) })), ["kill c"]);
-}
-
-#[test]
-fn a_run_waits_for_a_group_that_has_yet_to_form() {
-    // Why: the run ended before the group had its partitions, and the search said that the consumer had not recovered.
-    let consumers = ["c", "d"].map(|name| format!("consumer {name} topics=t group=g auto.offset.reset=earliest\n")).concat();
-    let scenario = format!("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\n{consumers}wait 4s\n");
-    let (nodes, lasts) = (vec![NodeSelector::Name("c".into())], vec![FaultDuration::For(SECOND)]);
-    let report = search(SearchSpec { promise: Promise::ReadAll, nodes, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) });
-    assert_eq!(report.outcome(), SearchOutcome::Kept);
-}
-
-#[test]
-fn the_search_knows_the_readers_that_a_report_knows() {
-    // Why: it saw only the positions at the scenario's end, and cleared runs that `report` calls broken.
-    let outcome = |scenario: &str, promise, kind| {
-        search(SearchSpec { promise, lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[kind], 1) }).outcome()
-    };
-    let group = "cluster brokers=3\ntopic a replicas=1,2,3\nproducer p\nconsumer c topics=a group=g\nwait 20s\n";
-    for added in ["partitions a 2\n", "partitions a 2\nproduce p a partition=1 value=x\n"] {
-        for promise in [Promise::ReadAll, Promise::ReadWithin(30 * SECOND)] {
-            assert_eq!(outcome(&format!("{group}{added}"), promise, FaultKind::Stop), SearchOutcome::Broken, "{added}");
-        }
-    }
-    let restarts = format!("{group}produce p a value=x\nwait 100ms\nkill c\nafter 1s consumer c topics=a group=g\n");
-    assert_eq!(outcome(&restarts, Promise::ReadOnce, FaultKind::Stop), SearchOutcome::Broken);
-    let gone = format!("{group}consumer d topics=a group=h\nwait 10s\nclose d\n");
-    assert_eq!(outcome(&gone, Promise::ReadAll, FaultKind::Stop), SearchOutcome::NotTested(NotTestedReason::Undecided { faults: vec![] }));
-    let share =
-        "cluster brokers=3 uneven=on\ntopic o replicas=2,3,1\nproducer p enable.idempotence=false\nshare c topics=o group=g\nwait 18s\n";
-    let (promise, lasts) = (Promise::ReadWithin(20 * SECOND), vec![FaultDuration::For(34 * SECOND)]);
-    assert_eq!(search(SearchSpec { promise, lasts, ..spec(share, &[FaultKind::PowerLoss], 1) }).outcome(), SearchOutcome::Broken);
-}
-
-#[test]
-fn a_run_waits_for_a_consumer_that_is_too_slow_for_its_poll_interval() {
-    // Why: the run ended while the consumer was still processing, before it lost its partitions and read the records again.
-    let scenario = "cluster brokers=3\ntopic a replicas=1,2,3\nproducer p\nconsumer c topics=a group=g process=400s\nwait 10s\n";
-    let report = search(SearchSpec { promise: Promise::ReadOnce, ..spec(scenario, &[FaultKind::Kill], 1) });
-    assert_eq!((report.outcome(), found_faults(&report)), (SearchOutcome::Broken, vec![]));
-}
-
-#[test]
 fn controllers_with_empty_disks_may_win_the_election() {
     // Why: they do so in one run of twenty, and the search tried too few to see it.
     let scenario = "cluster brokers=3 racks=a,a,b combined=1,2,3\ntopic orders replicas=1,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
@@ -542,58 +283,6 @@ fn a_fault_also_strikes_while_a_request_is_on_its_way() {
 }
 
 #[test]
-fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
-    // Why: the few records of the search stayed in order, but a steady stream is reordered by one of the same faults.
-    let outcome = |settings: &str| {
-        let scenario = format!(
-            "cluster brokers=3 replica.lag.time.max.ms=10000\ntopic t replicas=1,3 min.insync.replicas=2\nproducer p {settings}\n\
-             wait 12s\nproduce p t value=first\nwait 6s\n"
-        );
-        let lasts = vec![FaultDuration::For(50 * SECOND)];
-        // With a key, a late duplicate of the first record would break the order already.
-        let lines = ["send p t partition=0 value=a", "after 10ms send p t partition=0 value=b"];
-        let meanwhile = lines.map(|line| Command::parse(line).expect("a command")).into();
-        search(SearchSpec { promise: Promise::KeyOrder, lasts, meanwhile, ..spec(&scenario, &[FaultKind::CutOneWay], 1) }).outcome()
-    };
-    assert_eq!(outcome("enable.idempotence=false"), SearchOutcome::Broken);
-    // The search gives no stream to a slow consumer.
-    let unordered = outcome("enable.idempotence=false\nconsumer c topics=t group=g process=600ms");
-    assert!(matches!(unordered, SearchOutcome::NotTested(NotTestedReason::UnorderedRetry { .. })), "{unordered:?}");
-    assert_eq!(outcome("enable.idempotence=false max.in.flight.requests.per.connection=1"), SearchOutcome::Kept);
-}
-
-#[test]
-fn a_reset_to_the_earliest_offset_is_no_all_clear_for_read_once() {
-    // Why: only 2 of 139 start times let the consumer read between its two resets. A fourth broker in the same rack passed for a remedy.
-    let scenario = "cluster brokers=4 racks=a,a,a,a\ntopic orders replicas=1,2,3,4 min.insync.replicas=2\nproducer p1\n\
-        consumer c1 topics=orders group=g auto.offset.reset=earliest\nwait 8s\n";
-    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::For(15 * SECOND)]);
-    let spec = SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) };
-    assert_eq!(search(spec.clone()).outcome(), SearchOutcome::Broken);
-    let scenario = format!("{ONE_REPLICA}consumer c1 topics=orders group=g auto.offset.reset=earliest\nwait 8s\n");
-    let (kinds, meanwhile) = (vec![FaultKind::LoseDisk], vec![Command::parse("produce p1 orders").expect("a command")]);
-    let outcome = search(SearchSpec { scenario, kinds, meanwhile, ..spec }).outcome();
-    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::ResetToEarliest { .. })), "{outcome:?}");
-}
-
-#[test]
-fn a_long_linger_does_not_hide_reordering() {
-    // Why: the default traffic fitted into one batch, which cannot overtake itself.
-    let scenario = SAFE.replace("producer p1", "producer p1 enable.idempotence=false linger.ms=200");
-    let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &FaultKind::DEFAULTS, 1) });
-    assert_eq!(report.outcome(), SearchOutcome::Broken);
-}
-
-#[test]
-fn a_new_share_group_skips_records_unless_it_starts_at_the_earliest_offset() {
-    // Why: Kafka stores the group's start offset only with its first acknowledgement (`ours/share-start-is-not-stored`).
-    let scenario = format!("{SAFE}share s topics=orders group=s\nwait 15s\n");
-    let report = search(SearchSpec { promise: Promise::ReadAll, ..spec(&scenario, &[FaultKind::Stop], 1) });
-    assert_eq!(found_faults(&report), ["stop 1"]);
-    assert_eq!(remedy(&remedies(&report), "share.auto.offset.reset=earliest").helps(), Some(true));
-}
-
-#[test]
 fn the_search_writes_behind_an_open_transaction() {
     // Why: the plain records always came first, so a transactional producer that crashed seemed to delay no one.
     let scenario =
@@ -618,27 +307,6 @@ fn a_wait_that_began_in_the_scenario_goes_on_in_the_search() {
 }
 
 #[test]
-fn a_retry_in_the_search_repeats_a_record_of_the_scenario() {
-    // Why: the search did not know the first copy, which was stored before it began.
-    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p enable.idempotence=false\nwait 12s\nproduce p t\nwait 1s\n\
-        cut 1 2\nwait 1s\nkill 3\nsend p t count=2\nwait 40ms\n";
-    let meanwhile = vec![Command::parse("after 50s send p t").expect("a command")];
-    let report = search(SearchSpec { promise: Promise::StoredOnce, meanwhile, ..spec(scenario, &[], 0) });
-    assert_eq!(report.outcome(), SearchOutcome::Broken);
-}
-
-#[test]
-fn harm_in_the_scenario_is_no_all_clear_and_no_cure() {
-    // Why: the search began after the loss and found none. A remedy that only made the scenario slower seemed to prevent it.
-    let lost = format!("{ONE_REPLICA}produce p1 orders\npower-loss 1\nstart 1\nwait 15s\n");
-    assert_eq!(search(spec(&lost, &[FaultKind::Kill], 1)).outcome(), SearchOutcome::NotTested(NotTestedReason::AlreadyBroken));
-    let faults = "cut 1 3\nafter 60s power-loss 1\nafter 60s power-loss 2\nafter 65s start 1\nafter 65s start 2\n";
-    let pending = format!("{}{faults}produce p1 orders\nwait 55s\n", SAFE.replace("p1\nwait 8s", "p1 acks=1"));
-    let all = remedies(&search(spec(&pending, &[FaultKind::Kill], 1)));
-    assert_eq!(remedy(&all, "acks=all").replay, SearchOutcome::Broken);
-}
-
-#[test]
 fn the_search_finds_a_record_that_waits_for_flush_messages() {
     // Why: a new producer put both of its records into one batch, which was flushed before the ack.
     for count in 2..=6 {
@@ -647,39 +315,6 @@ fn the_search_finds_a_record_that_waits_for_flush_messages() {
             assert_eq!(search(spec(&scenario, &[FaultKind::PowerLoss], 1)).outcome(), SearchOutcome::Broken, "{scenario}");
         }
     }
-}
-
-#[test]
-fn a_remedy_names_the_pasted_internal_topic_that_needs_replicas() {
-    // Why: `offsets.topic.replication.factor` has no effect on an existing topic, and a fourth replica for `orders` seemed to be the cure.
-    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1\ntopic __consumer_offsets leader=1 replicas=1 isr=1\n\
-        topic orders replicas=2,3,1 min.insync.replicas=2\nproducer p\nconsumer c topics=orders group=g auto.offset.reset=earliest\n\
-        produce p orders\nwait 12s\nclose c\nafter 20s consumer d topics=orders group=g auto.offset.reset=earliest\n";
-    let lasts = vec![FaultDuration::For(SECOND)];
-    let all = remedies(&search(SearchSpec { promise: Promise::ReadOnce, lasts, ..spec(scenario, &[FaultKind::LoseDisk], 1) }));
-    assert_eq!(remedy(&all, "__consumer_offsets: replication.factor=3").replay, SearchOutcome::Kept);
-    assert_ne!(remedy(&all, "replication.factor=4 brokers=4").replay, SearchOutcome::Kept);
-}
-
-#[test]
-fn a_reset_to_the_log_end_is_no_all_clear() {
-    // Why: the default traffic has ended when the group loses its offsets, so nothing is skipped. With steady traffic, records are. The
-    // search gives none to a slow consumer.
-    let outcome = |reset: &str, traffic: &str, promise| {
-        let scenario = format!(
-            "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\n\
-             topic t replicas=2,3,1 min.insync.replicas=2\nproducer p\nconsumer c topics=t group=g auto.offset.reset={reset}\n\
-             wait 8s\nproduce p t\nwait 6s\n{traffic}"
-        );
-        search(SearchSpec { promise, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }).outcome()
-    };
-    assert_eq!(outcome("latest", "rate p t 2/s\n", Promise::ReadAll), SearchOutcome::Broken);
-    assert_eq!(outcome("latest", "", Promise::ReadAll), SearchOutcome::Broken);
-    for promise in [Promise::ReadAll, Promise::ReadWithin(600 * SECOND)] {
-        let idle = outcome("latest process=600ms", "", promise);
-        assert!(matches!(idle, SearchOutcome::NotTested(NotTestedReason::ResetToLatest { .. })), "{idle:?}");
-    }
-    assert_eq!(outcome("earliest", "", Promise::ReadAll), SearchOutcome::Kept);
 }
 
 #[test]
@@ -705,40 +340,6 @@ fn a_fault_is_tested_with_writes_that_follow_its_timeouts() {
 }
 
 #[test]
-fn a_gap_in_the_order_is_found() {
-    // Why: records that are sent together also expire together. A gap takes an outage that ends between the deadlines of two records.
-    let scenario = SAFE.replace("replicas=1,2,3", "replicas=1,2");
-    let short = scenario.replace("producer p1", "producer p1 request.timeout.ms=5000 delivery.timeout.ms=14000").replace(
-        "brokers=3",
-        "brokers=3 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=4000 request.timeout.ms=5000 \
-         replica.socket.timeout.ms=5000",
-    );
-    for (scenario, lasts) in [(scenario, 150), (short, 24)] {
-        let found = search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Stop], 1) }).found.expect("a run");
-        assert_eq!(found.steps[0].lasts, FaultDuration::For(lasts * SECOND));
-        assert!(!Player::open(&found.scenario).expect("a scenario").lab.review().has_passed());
-    }
-}
-
-#[test]
-fn a_remedy_asks_for_no_session_that_zookeeper_would_not_grant() {
-    // Why: asked for 2500 ms, ZooKeeper 3.8.4 grants 6000 ms, so that remedy would do less than it claims.
-    let promise = Promise::OnlineWithin(5 * SECOND);
-    let report = search(SearchSpec { promise, ..spec(&SAFE.replace("brokers=3", "brokers=3 profile=3.9-zk"), &[FaultKind::Kill], 1) });
-    assert_eq!(remedy(&remedies(&report), "zookeeper.session.timeout.ms=6000").search, Some(SearchOutcome::Broken));
-}
-
-#[test]
-fn a_gap_is_found_whatever_the_timeouts() {
-    // Why: with these, no duration ended between the expiry of one record and that of the next.
-    let scenario = "cluster brokers=2 profile=3.9-zk\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p delivery.timeout.ms=40000\n";
-    let outcome = |scenario: &str| search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Stop], 1) }).outcome();
-    assert_eq!(outcome(scenario), SearchOutcome::Broken);
-    let missed = outcome(&format!("{scenario}consumer c topics=t group=g process=600ms\n"));
-    assert!(matches!(missed, SearchOutcome::NotTested(NotTestedReason::FailedRecord { .. })), "{missed:?}");
-}
-
-#[test]
 fn a_short_crash_ends_with_zookeeper_too() {
     // Why: the one start came while the old session lived, so the broker exited, and "for 10 s" was for good.
     let scenario = "cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2,3 min.insync.replicas=3\nproducer p\nwait 8s\n";
@@ -758,71 +359,6 @@ fn the_traffic_of_a_transactional_producer_raises_no_false_alarm() {
     let paused =
         "pause p1\nafter 1s begin p1\nafter 2s send p1 orders\nafter 3s commit p1\nwait 4s\nresume p1\nwait 2s\npromise nothing-lost\n";
     assert!(Player::open(&format!("{scenario}{paused}")).expect("a scenario").lab.review().has_passed());
-}
-
-#[test]
-fn a_partitioner_that_ignores_keys_gets_no_all_clear_for_their_order() {
-    // Why: the traffic of the search names its partition, and so bypasses the very setting that breaks the order.
-    for setting in ["partitioner.ignore.keys=true", "partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner"] {
-        let outcome = |replicas: &str| {
-            let scenario = SAFE.replace("producer p1", &format!("producer p1 {setting}")).replace("1,2,3", replicas);
-            search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome()
-        };
-        assert_eq!(outcome("1,2,3/2,3,1"), SearchOutcome::NotTested(NotTestedReason::KeysIgnored { producer: "p1".into() }));
-        assert_eq!(outcome("1,2,3"), SearchOutcome::Kept);
-    }
-}
-
-#[test]
-fn a_producer_that_gives_up_early_writes_again() {
-    // Why: its first records fail before the ISR has shrunk, so a short delivery timeout once seemed to prevent the loss.
-    let scenario = UNCLEAN.replace("producer p1", "producer p1 request.timeout.ms=2000 delivery.timeout.ms=5000");
-    let report = search(SearchSpec {
-        lasts: vec![FaultDuration::For(50 * SECOND), FaultDuration::Forever],
-        ..spec(&scenario, &[FaultKind::Kill], 2)
-    });
-    assert_eq!(found_faults(&report).len(), 2);
-}
-
-#[test]
-fn a_loss_that_follows_the_read_is_no_all_clear_for_readers() {
-    // Why: only 2 of 131 start times put the fault between the ack and the read. The others got "No violation found".
-    let scenario = ONE_REPLICA
-        .replace("brokers=1", "brokers=3")
-        .replace("wait 8s", "consumer c topics=orders group=g auto.offset.reset=earliest\nwait 8s");
-    let outcome = |kind| search(SearchSpec { promise: Promise::ReadAll, ..spec(&scenario, &[kind], 1) }).outcome();
-    assert_eq!(
-        outcome(FaultKind::PowerLoss),
-        SearchOutcome::NotTested(NotTestedReason::LostAfterRead { faults: vec!["power-loss 1".into()] })
-    );
-    assert_eq!(outcome(FaultKind::Kill), SearchOutcome::Kept);
-}
-
-#[test]
-fn the_wait_of_a_group_is_repeated_at_other_times() {
-    // Why: how long the ISR takes to shrink depends on the time of the cut, and only some times give a wait of almost 15 s.
-    let scenario = "cluster brokers=4 offsets.topic.num.partitions=3 profile=3.9-zk replica.lag.time.max.ms=10000\n\
-        topic orders replicas=1,2,3/2,3,1/3,1,2 min.insync.replicas=2\n\
-        producer p1 request.timeout.ms=12000\n\
-        consumer c1 topics=orders group=g auto.offset.reset=earliest request.timeout.ms=12000 session.timeout.ms=10000\n\
-        consumer c2 topics=orders group=g auto.offset.reset=earliest request.timeout.ms=12000 session.timeout.ms=10000\n\
-        wait 1s\n\
-        produce p1 orders value=pre\n\
-        wait 12s\n";
-    let report = search(SearchSpec { promise: Promise::ReadWithin(14 * SECOND), ..spec(scenario, &[FaultKind::Cut], 1) });
-    assert_eq!(report.outcome(), SearchOutcome::Broken);
-}
-
-#[test]
-fn a_broker_can_crash_between_an_append_and_its_response() {
-    // Why: the best-known duplicate got an all-clear. On Kafka 4.4.0, twelve crashes of a single broker stored 19 records twice.
-    let search_crashes = |scenario: &str| search(SearchSpec { promise: Promise::StoredOnce, ..spec(scenario, &[FaultKind::Kill], 1) });
-    for scenario in [ONE_REPLICA.replace("p1", "p1 enable.idempotence=false"), SAFE.replace("p1", "p1 acks=1")] {
-        let found = search_crashes(&scenario).found.expect("a duplicate");
-        let replay = Player::open(&found.scenario).expect("the replay opens").lab.review();
-        assert!(replay.first_timed_violation().is_some(), "{}", found.scenario);
-    }
-    assert_eq!(search_crashes(ONE_REPLICA).outcome(), SearchOutcome::Kept);
 }
 
 #[test]
@@ -870,15 +406,6 @@ fn a_scenario_with_more_changes_than_the_traffic_can_follow_is_no_all_clear() {
 }
 
 #[test]
-fn a_gap_is_found_if_the_recovery_takes_long() {
-    // Why: the later record expired too, because a slow disk delayed the return of the broker to the ISR.
-    let scenario = "cluster brokers=2\ntopic o min.insync.replicas=2 flush.ms=1000 replicas=1,2\nproducer p linger.ms=500\nwait 10s\n\
-        disk 1 latency=300ms\nwait 50s\n";
-    let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Isolate], 1) });
-    assert_eq!(report.outcome(), SearchOutcome::Broken);
-}
-
-#[test]
 fn a_run_waits_for_the_markers_of_a_decided_transaction() {
     // Why: a marker is written some seconds after the link has healed, and the search took the healthy cluster for one that never recovers.
     let scenario = "cluster brokers=3\ntopic orders partitions=3 min.insync.replicas=2\nproducer p transactional.id=t\n";
@@ -889,15 +416,6 @@ fn a_run_waits_for_the_markers_of_a_decided_transaction() {
             "{lasts:?}"
         );
     }
-}
-
-#[test]
-fn a_record_that_is_lost_after_its_read_counts_also_while_its_partition_has_no_leader() {
-    // Why: with ELR, the wiped broker is elected only minutes later, and a topic with one replica passed `read-all`.
-    let scenario = "cluster brokers=3\ntopic t replicas=1\nproducer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 10s\n";
-    let (promise, lasts) = (Promise::ReadAll, vec![FaultDuration::For(50 * SECOND)]);
-    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::LoseDisk], 1) }).outcome();
-    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::LostAfterRead { .. })), "{outcome:?}");
 }
 
 #[test]
