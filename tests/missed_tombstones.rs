@@ -25,9 +25,20 @@ fn a_stale_replica_that_has_led_for_a_while_has_lost_data() {
     let handover = "stop 1\nwait 3s\nstart 1\nwait 8s\nelect preferred t-0\nwait 3s";
     assert_verdict(&(scenario(true) + handover), "nothing-lost", (Broken, Some(Finding::LostInCompaction)));
     assert_verdict(&(scenario(false) + handover), "nothing-lost", (Kept, None));
+    let rewritten = scenario(true) + handover + "\nproduce p t key=gone value=2";
+    assert_verdict(&rewritten, "nothing-lost", (Broken, Some(Finding::LostInCompaction)));
     // This broker has led only before it missed the tombstone.
     let early = scenario(true).replace("replicas=1,2", "replicas=2,1");
     assert_verdict(&early, "nothing-lost", (Kept, None));
+}
+
+#[test]
+fn a_deposed_leader_may_have_compacted_more_than_its_successor() {
+    // Why: it had replaced an acknowledged record with one that the unclean election then dropped. That counted as a loss of the first.
+    let scenario = "cluster brokers=3 log.cleaner.backoff.ms=500 · topic t replicas=1,2 cleanup.policy=compact segment.ms=1000 \
+        min.cleanable.dirty.ratio=0.01 unclean.leader.election.enable=true · producer p · producer z acks=0 · produce p t key=k value=1 \
+        · wait 2s · stop 1 · produce z t key=k value=2 · wait 2s · produce z t key=z value=2 · wait 3s · kill 2 · start 1 · wait 15s";
+    assert_verdict(scenario, "nothing-lost", (Kept, None));
 }
 
 #[test]

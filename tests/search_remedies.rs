@@ -227,3 +227,16 @@ fn a_shorter_timeout_leaves_those_alone_that_are_shorter_still() {
     let all = remedies_for(scenario, Promise::ReadWithin(16 * SECOND), FaultKind::Isolate, 50);
     assert!(!remedy(&all, "request.timeout.ms=8000").rollout.changes_all_clients);
 }
+
+#[test]
+fn a_higher_minimum_isr_also_spares_a_topic_without_a_line_of_its_own() {
+    // Why: the remedy raised the topic's `config` line or the brokers' default, so the topic refused every write.
+    for logs in ["topic logs replicas=1\nconfig logs min.insync.replicas=1\nproduce q logs", "produce q logs", "after 9s send q logs"] {
+        let scenario = format!(
+            "cluster brokers=3 profile=3.4-kraft min.insync.replicas=1\ntopic t replicas=1,2,3\nproducer p acks=1\nproducer q\nproduce p t\n{logs}\nwait 8s\n"
+        );
+        let all = remedies_for(&scenario, Promise::NothingLost, FaultKind::Stop, 1);
+        let both = remedy(&all, "acks=all min.insync.replicas=2");
+        assert_eq!((both.helps(), &both.rollout.spared_topics[..]), (Some(true), &["logs".to_owned()][..]), "{logs}: {both:?}");
+    }
+}

@@ -236,3 +236,13 @@ fn a_fault_outlasts_the_span_of_a_reset_by_duration() {
     let scope = SearchSpec { lasts: Vec::new(), ..of_node(&scenario, Promise::ReadAll, FaultKind::Kill, "c", 0) };
     assert_eq!(search(scope).outcome(), Broken);
 }
+
+#[test]
+fn partitions_differ_if_a_waiting_line_destroys_the_log_directory_of_one() {
+    // Why: the partition in the other directory stood for both.
+    for directory in ["a", "b"] {
+        let scenario =
+            format!("cluster brokers=3 log.dirs=a,b\ntopic t replicas=1,2/1,2\nproducer p\nwait 8s\nafter 3s lose-dir 1 {directory}\n");
+        assert_eq!(search(of_node(&scenario, Promise::NothingLost, FaultKind::LoseDisk, "2", 15)).outcome(), Broken, "{directory}");
+    }
+}

@@ -59,7 +59,7 @@ pub fn untried_topic_label(lang: Lang, topic: &str) -> String {
 }
 
 /// The entry in the "Not tried" list for a producer that is not running.
-pub fn stopped_producer_label(lang: Lang, producer: &str) -> String {
+fn stopped_producer_label(lang: Lang, producer: &str) -> String {
     say(lang, "writes of %0, which is not running", "실행 중이 아닌 %0의 쓰기", &[Arg::Text(&producer)]).text()
 }
 
@@ -485,8 +485,21 @@ pub fn describe_search_evidence(lang: Lang, report: &SearchReport) -> String {
     Rich::join_sentences(refused.into_iter().chain(earlier).chain([records, struck]).chain(open).chain(ignored)).text()
 }
 
+/// The entries in the "Not tried" list that no option of the search adds.
+pub fn untried_case_labels(lang: Lang, report: &SearchReport) -> Vec<String> {
+    let left_out = &report.left_out;
+    let mut labels = Vec::from_iter(left_out.stopped_producers.iter().map(|producer| stopped_producer_label(lang, producer)));
+    labels.extend((left_out.brokers > 0).then(|| untried_brokers_label(lang, left_out.brokers)));
+    let partial_losses = lang.pick(
+        "other parts of the unflushed records that a power loss can keep",
+        "전원이 꺼질 때 플러시되지 않은 레코드의 다른 일부가 남는 경우",
+    );
+    labels.extend(report.tried_kinds().contains(&FaultKind::PowerLoss).then(|| partial_losses.to_owned()));
+    labels
+}
+
 /// The entry in the "Not tried" list for brokers that did not fail because they add nothing new.
-pub fn untried_brokers_label(lang: Lang, count: usize) -> String {
+fn untried_brokers_label(lang: Lang, count: usize) -> String {
     let (en, ko) = (
         "faults in %0 other broker|s, whose partitions are empty or placed like those that were examined",
         "다른 브로커 %0대의 장애(파티션이 비어 있거나 시험한 파티션과 배치가 같음)",

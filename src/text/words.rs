@@ -162,7 +162,7 @@ words! {
     HowItWent "Commands in this run" "이 실행의 명령",
     HowItBreaks "How it happens" "발생 과정",
     SavedBy "What would have saved it?" "무엇으로 막을 수 있었을까요?",
-    ChangedAlone "Each setting was tried on its own. A combination can give a different result." "설정은 한 번에 하나씩만 바꿨습니다. 여러 개를 함께 바꾸면 결과가 달라질 수 있습니다.",
+    ChangedAlone "Each row was tried on its own. Combining rows can give a different result." "각 행을 따로 시험했습니다. 여러 행을 함께 적용하면 결과가 달라질 수 있습니다.",
     NothingToLose "No producer writes to this cluster, so there is nothing to lose. Add one with the same settings as yours." "쓰는 프로듀서가 없어 유실될 것도 없습니다. 실제와 같은 설정의 프로듀서를 추가하세요.",
     ChangedSince "You have changed the cluster since this search. The result does not include those changes." "탐색 후 클러스터가 바뀌었습니다. 이 결과에는 그 변경이 반영되지 않았습니다.",
     CompareWith "compare" "비교",

@@ -19,7 +19,7 @@ use kafka_playground::text::report::{describe_note, format_cause_step};
 use kafka_playground::text::search::{
     describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost,
     describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_violation_evidence, early_acks_warning,
-    fault_duration_label, stopped_producer_label, time_left_label, untried_brokers_label,
+    fault_duration_label, time_left_label, untried_case_labels, untried_topic_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
@@ -509,12 +509,10 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     let spared = |name: &String| if name.starts_with("rack ") { format!("{name} as a whole") } else { name.clone() };
     let mut left_out: Vec<String> = left_out.chain(question.spared.iter().map(spared)).collect();
     left_out.extend(report.left_out.roles.iter().map(|role| format!("faults of {}", role.name())));
-    left_out.extend((report.left_out.brokers > 0).then(|| untried_brokers_label(Lang::En, report.left_out.brokers)));
-    left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| format!("writes to {name}")));
-    left_out.extend(report.left_out.stopped_producers.iter().map(|name| stopped_producer_label(Lang::En, name)));
+    left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| untried_topic_label(Lang::En, name)));
     let latest = report.squares.iter().map(|square| square.at).max().filter(|_| report.found.is_none());
     left_out.extend(latest.map(|at| format!("a first fault after {}", format_clock(at))));
-    left_out.extend(is_tried(&FaultKind::PowerLoss).then(|| "other parts of the unflushed records that a power loss can keep".into()));
+    left_out.extend(untried_case_labels(Lang::En, report));
     left_out.push("harm after the cluster has recovered, such as from the automatic return to preferred leaders".into());
     left_out.push("another `seed=`, which moves the active controller, the coordinators and random timers".into());
     left_out.extend(

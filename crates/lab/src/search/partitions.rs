@@ -66,7 +66,8 @@ pub(super) struct PartitionClass {
     replicas: Vec<[bool; 4]>,
     /// For each replica, a hash of its broker's own settings and of the faults that are already in force there.
     conditions: Vec<u64>,
-    /// For each word of the scenario's waiting `after` and `on` lines that can be a name: whether it names the partition, and which replicas.
+    /// For each word of the scenario's waiting `after` and `on` lines that can be a name: whether it names the partition, and which replicas
+    /// it names by their broker or by their log directory.
     mentions: Vec<(bool, Vec<usize>)>,
     /// The topic's own configurations that can make a difference.
     configs: Vec<(Rc<str>, Rc<str>)>,
@@ -227,7 +228,8 @@ impl<'a> Classifier<'a> {
         let mention = |(word, nodes): &(String, Vec<NodeId>)| {
             let name = word.split(['@', ':']).any(|part| partition_matches_name(partition, part));
             let number = word.strip_prefix("partition=").is_some_and(|number| number.parse() == Ok(partition.partition));
-            (name || number, nodes.iter().filter_map(|node| state.replicas.iter().position(|id| *id == node.0)).collect())
+            let is_named = |id: &i32| nodes.contains(&NodeId(*id)) || log_directory(self.world, partition, *id) == Some(word);
+            (name || number, (0..state.replicas.len()).filter(|at| is_named(&state.replicas[*at])).collect())
         };
         let leader = self.world.brokers.get(&state.leader).and_then(|broker| broker.replicas.get(partition));
         let min_in_sync = self.world.min_insync_replicas(&partition.topic);
@@ -367,6 +369,13 @@ fn unreached_size(world: &World, duration_ms: i64) -> i64 {
     };
     let streams = world.producers().filter_map(|(_, producer)| producer.rate.as_ref()).map(streamed);
     streams.chain(logs.map(log_size).max()).fold(LIMIT_MARGIN, i64::saturating_add)
+}
+
+/// The name of the log directory in which a broker keeps a partition.
+fn log_directory<'a>(world: &'a World, partition: &TopicPartition, broker: i32) -> Option<&'a str> {
+    let broker = world.brokers.get(&broker)?;
+    let id = broker.log(partition)?.directory;
+    broker.disk.directories.iter().find(|directory| directory.id == id).map(|directory| &*directory.name)
 }
 
 /// The size of a log in bytes.

@@ -6,6 +6,7 @@ use super::partitions::{controller_role, user_topics};
 use super::schedule::Schedule;
 use super::scope::Scope;
 use crate::kafka::config;
+use crate::kafka::metadata::ConfigResource;
 use crate::kafka::protocol::Placement;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::change::Change;
@@ -101,7 +102,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
     let mut known = BTreeSet::from([hash(rewrite(&script, |command| command))]);
     let all = settings
         .into_iter()
-        .map(|setting| with_small_topics_spared(with_settings(&script, setting), world))
+        .map(|setting| with_small_topics_spared(with_settings(&script, setting), &scope.trial.world))
         .chain(more_replicas.filter(|_| hits_server))
         .chain(quorum)
         .chain(both)
@@ -252,17 +253,20 @@ fn shorter_group_timeouts(world: &World, ms: i64) -> Vec<String> {
 fn with_small_topics_spared(remedy: Remedy, world: &World) -> Remedy {
     let small = Vec::from_iter(remedy.small_topics(world));
     let Some(script) = Script::parse(&remedy.scenario).ok().filter(|_| !small.is_empty()) else { return remedy };
-    let old = |topic: &Rc<str>| format!("{MIN_ISR}={}", world.min_insync_replicas(topic));
-    let mut scenario = rewrite(&script, |command| match &command {
-        Command::Topic { topic, .. } if small.contains(&topic) => {
-            command.with_setting(None, &old(topic)).and_then(Result::ok).unwrap_or(command)
-        }
-        _ => command,
+    let scenario = rewrite(&script, |command| {
+        let spared = match &command {
+            Command::Topic { topic, .. } | Command::Config { resource: ConfigResource::Topic(topic), .. } => {
+                small.iter().find(|of| **of == topic)
+            }
+            // A topic that a producer creates has the brokers' default.
+            Command::Cluster(_) | Command::Config { resource: ConfigResource::Broker(_), .. } => {
+                small.iter().find(|of| !is_declared(&script, of))
+            }
+            _ => None,
+        };
+        let old = spared.map(|topic| format!("{MIN_ISR}={}", world.min_insync_replicas(topic)));
+        old.and_then(|old| command.with_setting(None, &old)?.ok()).unwrap_or(command)
     });
-    // A topic that a producer has created has no line of its own.
-    for topic in small.iter().filter(|topic| !is_declared(&script, topic)) {
-        _ = writeln!(scenario, "config {topic} {}", old(topic));
-    }
     Remedy { scenario, can_compare: false, ..remedy }
 }
 

@@ -355,7 +355,7 @@ impl ClientAccounting {
                 self.offset_groups.remove(&node);
             }
             Fact::TransactionDecided { by: TransactionEndReason::TimedOut | TransactionEndReason::Fenced, .. } => {
-                self.tallies.findings.add(Finding::TransactionFailed, 1, None)
+                self.tallies.add_failed_transaction(when)
             }
             Fact::Subscribed { group, topics } => self.on_subscribed(at, node, group, topics),
             Fact::TopicCreated { topic, partitions, .. } => self.inherit_readers(at, topic, *partitions),
@@ -363,7 +363,7 @@ impl ClientAccounting {
             // The records of a simulated consumer without a group wait for its restart.
             Fact::Killed if !self.outside.contains(&node) && !self.groups.contains_key(&node) => _ = self.killed.insert(node, at),
             Fact::TransactionFailed { error, .. } => {
-                self.tallies.findings.add(Finding::TransactionFailed, 1, None);
+                self.tallies.add_failed_transaction(when);
                 self.count_error(node, error.name());
                 ClientStats::add(&mut self.tallies.clients.entry(ReportedClient::Producer(node)).or_default().errors, error.name(), 1);
             }

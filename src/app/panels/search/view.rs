@@ -17,8 +17,7 @@ use kafka_playground::text::search::{
     describe_milder_form, describe_no_violation, describe_no_violation_so_far, describe_random_runs, describe_remedy_cost,
     describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_search_start, describe_search_traffic,
     describe_tried_faults, fault_count_label, fault_kind_label, found_in_copy_note, max_faults_label, more_untried_topics_label,
-    node_class_label, stopped_producer_label, time_left_label, untested_topics_warning, untried_brokers_label, untried_faults_label,
-    untried_topic_label,
+    node_class_label, time_left_label, untested_topics_warning, untried_case_labels, untried_faults_label, untried_topic_label,
 };
 use kafka_playground::text::{Word, format_clock, format_list};
 use kafka_playground::world::command::Promise;
@@ -346,11 +345,8 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
                     }
                 }
             </ul>
-            for producer in &report.left_out.stopped_producers {
-                <p class="dim">{ ui.translate(Word::NotTried) }{ ": " }{ stopped_producer_label(ui.lang, producer) }</p>
-            }
-            if report.left_out.brokers > 0 {
-                <p class="dim">{ ui.translate(Word::NotTried) }{ ": " }{ untried_brokers_label(ui.lang, report.left_out.brokers) }</p>
+            for label in untried_case_labels(ui.lang, report) {
+                <p class="dim">{ ui.translate(Word::NotTried) }{ ": " }{ label }</p>
             }
             <p class="dim">{ ui.translate(Word::NotTriedWhy) }</p>
         </>

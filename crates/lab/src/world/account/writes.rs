@@ -123,7 +123,7 @@ impl ClientAccounting {
             Fact::RequestFailed { request: Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn, error: Some(error), .. }
                 if self.outside.contains(&node) && !error.is_retriable() =>
             {
-                self.tallies.findings.add(Finding::TransactionFailed, 1, None);
+                self.tallies.add_failed_transaction(when);
             }
             Fact::ConnectionLost { to, .. } if self.outside.contains(&node) => {
                 self.count_error(node, ErrorCode::NetworkException.name());
@@ -186,7 +186,9 @@ impl ClientAccounting {
                 let has_given_up = self.outside.contains(&node) && self.committing.contains_key(&(node, id.clone()));
                 let is_aborted =
                     !self.end_commits(when, |_, other| other == id).is_empty() && matches!(fact, Fact::TransactionDecided { .. });
-                self.tallies.findings.add(Finding::TransactionFailed, u64::from(has_given_up || is_aborted), None);
+                if has_given_up || is_aborted {
+                    self.tallies.add_failed_transaction(when);
+                }
                 self.transaction_acks.retain(|(_, other), _| other != id);
             }
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
@@ -284,6 +286,10 @@ impl ClientAccounting {
 }
 
 impl Tallies {
+    pub(super) fn add_failed_transaction(&mut self, when: FactAt) {
+        self.findings.add(Finding::TransactionFailed, 1, Some(WorstCase::of_record(&no_partition(), -1, Some(when), when.at)));
+    }
+
     /// Notes a write without an outcome, unless it is so recent that nothing has delayed it.
     fn add_pending(&mut self, node: NodeId, wait: &ClientWait) {
         let (partition, client) = (wait.partition.clone().unwrap_or_else(no_partition), Some(ReportedClient::Producer(node)));

@@ -2,7 +2,9 @@
 
 use super::records::Records;
 use crate::kafka::log::Log;
+use crate::kafka::record::RecordBatch;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+use std::rc::Rc;
 
 /// The keys of a compacted partition's records.
 #[derive(Default)]
@@ -63,17 +65,37 @@ impl Compaction {
                 with_wrong_value.add(*last);
             }
         }
-        let has_value = |OffsetAndEpoch { epoch, offset }| {
-            let batches = replicas.iter().filter_map(|log| log.batches(offset, offset + 1).next());
-            let mut records = batches.filter(|batch| batch.leader_epoch == epoch).flat_map(|batch| batch.decode().unwrap_or_default());
-            records.any(|(at, record)| at == offset && record.value.is_some())
+        let has_value = |position: OffsetAndEpoch| {
+            let batches = replicas.iter().filter_map(|log| batch_with(log, position));
+            batches.flat_map(|batch| batch.decode().unwrap_or_default()).any(|(at, record)| at == position.offset && record.value.is_some())
         };
         let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
         missing.filter(|position| with_wrong_value.has(*position) || has_value(*position)).map(Into::into).collect()
+    }
+
+    /// The records that `log` lacks although it has an earlier value of their key, and that were the latest of that key when its broker
+    /// became the leader in one of these `epochs`.
+    pub(super) fn missed_in(&self, log: &Log, epochs: &[i32]) -> RecordSet {
+        let mut missed = RecordSet::default();
+        for versions in &self.versions {
+            let Some(oldest) = versions.iter().position(|version| batch_with(log, *version).is_some()) else { continue };
+            for (index, version) in versions.iter().enumerate().skip(oldest) {
+                let was_latest = |epoch: &i32| version.epoch < *epoch && versions.get(index + 1).is_none_or(|next| next.epoch >= *epoch);
+                if epochs.iter().any(was_latest) && version.offset < log.end_offset() && is_compacted_in(log, version.offset) {
+                    missed.add(*version);
+                }
+            }
+        }
+        missed
     }
 }
 
 /// Whether a log has no record at an offset that lies after its start.
 fn is_compacted_in(log: &Log, offset: i64) -> bool {
     offset >= log.start_offset() && !log.batches(offset, offset + 1).flat_map(|batch| batch.iter()).any(|(at, _)| at == offset)
+}
+
+/// The batch in which a log holds this record.
+fn batch_with(log: &Log, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<&Rc<RecordBatch>> {
+    log.batches(offset, offset + 1).find(|batch| batch.leader_epoch == epoch && batch.iter().any(|(at, _)| at == offset))
 }

@@ -151,7 +151,7 @@ impl Audit {
             Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
             Fact::BecameLeader { partition, start_offset, leader_epoch, .. } => {
                 let PartitionAudit { groups, appended, written, has_leader_lost_records, leaders, .. } = self.partition(partition);
-                leaders.insert(node, *start_offset);
+                leaders.entry(node).or_default().push(*leader_epoch);
                 *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }

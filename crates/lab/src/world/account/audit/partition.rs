@@ -39,9 +39,9 @@ pub(super) struct PartitionAudit {
     pub(super) has_found_duplicate: bool,
     /// Whether the leader lacks records of its own epoch. Otherwise, an append at a used position comes from the leader of a deleted topic.
     pub(super) has_leader_lost_records: bool,
-    /// The brokers that have led the partition, each with its log end offset when it last became the leader. Any other broker that appends
-    /// to the partition still leads a deleted topic of the same name.
-    pub(super) leaders: SortedMap<NodeId, i64>,
+    /// The brokers that have led the partition, each with its leader epochs. Any other broker that appends to the partition still
+    /// leads a deleted topic of the same name.
+    pub(super) leaders: SortedMap<NodeId, Vec<i32>>,
     /// What each producer has written to such a broker, and the part of it that was acknowledged.
     pub(super) misdirected: SortedMap<NodeId, RecordSet>,
     pub(super) misdirected_acks: RecordSet,

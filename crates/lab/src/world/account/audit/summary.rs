@@ -433,9 +433,13 @@ impl<'a> Fates<'a> {
         let of_leader = self.leader_log(world).map(lost_in);
         // An earlier leader has served its log too. Kafka never repairs it, because replicas compare only offsets and epochs.
         let mut lost = of_leader.clone().unwrap_or_default();
-        for (leader, end) in &self.audit.leaders {
-            let log = world.brokers.get(&leader.0).and_then(|broker| broker.log(partition));
-            log.into_iter().for_each(|log| lost.add_all(&lost_in(log).within(0..*end)));
+        for (leader, epochs) in &self.audit.leaders {
+            let Some(log) = world.brokers.get(&leader.0).and_then(|broker| broker.log(partition)) else { continue };
+            lost.add_all(&self.compaction.missed_in(log, epochs).intersection(&self.acknowledged));
+            // A deposed leader may rightly have compacted a record in favour of one that was lost afterwards.
+            if self.losses.gone.is_empty() {
+                lost_in(log).iter().filter(|position| Some(&position.epoch) < epochs.last()).for_each(|position| lost.add(position));
+            }
         }
         summary.tallies.findings.add(Finding::LostInCompaction, lost.len(), case(&lost));
         for position in lost.iter() {
