@@ -11,7 +11,7 @@ use kafka_playground::world::command::{Command, Promise};
 const CLUSTER: &str = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\n";
 
 /// A search with one fault of one node, which lasts for this many seconds.
-fn of_node(scenario: &str, promise: Promise, kind: FaultKind, node: &str, seconds: i64) -> SearchSpec {
+pub(crate) fn of_node(scenario: &str, promise: Promise, kind: FaultKind, node: &str, seconds: i64) -> SearchSpec {
     let (nodes, lasts) = (vec![NodeSelector::from(node.to_owned())], vec![FaultDuration::For(seconds * SECOND)]);
     SearchSpec { promise, nodes, lasts, ..spec(scenario, &[kind], 1) }
 }
@@ -235,14 +235,4 @@ fn a_fault_outlasts_the_span_of_a_reset_by_duration() {
     let scenario = format!("{CLUSTER}producer p\nconsumer c topics=t group=g auto.offset.reset=by_duration:PT5M\nwait 8s\n");
     let scope = SearchSpec { lasts: Vec::new(), ..of_node(&scenario, Promise::ReadAll, FaultKind::Kill, "c", 0) };
     assert_eq!(search(scope).outcome(), Broken);
-}
-
-#[test]
-fn partitions_differ_if_a_waiting_line_destroys_the_log_directory_of_one() {
-    // Why: the partition in the other directory stood for both.
-    for directory in ["a", "b"] {
-        let scenario =
-            format!("cluster brokers=3 log.dirs=a,b\ntopic t replicas=1,2/1,2\nproducer p\nwait 8s\nafter 3s lose-dir 1 {directory}\n");
-        assert_eq!(search(of_node(&scenario, Promise::NothingLost, FaultKind::LoseDisk, "2", 15)).outcome(), Broken, "{directory}");
-    }
 }

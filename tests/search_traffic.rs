@@ -386,7 +386,8 @@ fn a_batch_that_reaches_flush_messages_is_no_all_clear() {
 #[test]
 fn an_idempotent_producer_that_has_not_written_yet_differs_from_one_that_has() {
     // Why: a leader accepts any first sequence number from it, so its second batch can overtake the first.
-    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer old\nproduce old t\nproducer new\nwait 2s\n";
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3/1,2,3\nproducer old\nproduce old t partition=0\nproduce old t partition=1\n\
+        producer new\nproduce new t partition=1\nwait 2s\n";
     let writers = |promise| writes(&search(SearchSpec { promise, ..spec(scenario, &[], 0) }).traffic).len();
     assert_eq!((writers(Promise::KeyOrder), writers(Promise::NothingLost)), (2, 1));
 }

@@ -64,6 +64,12 @@ pub(super) struct PartitionClass {
     /// For each replica: whether it leads, whether it is in the ISR, whether it lacks records that another replica has, and whether it has
     /// records that are not flushed.
     replicas: Vec<[bool; 4]>,
+    /// For each replica: whether it is in the ELR, whether it is the last known leader, and whether a reassignment adds or removes it.
+    roles: Vec<[bool; 4]>,
+    /// Whether the log is compacted and has a tombstone, which a follower can miss.
+    has_tombstone: bool,
+    /// The partition itself, if compaction has left its replicas with different records. No other partition can stand for it then.
+    diverged: Option<TopicPartition>,
     /// For each replica, a hash of its broker's own settings and of the faults that are already in force there.
     conditions: Vec<u64>,
     /// For each word of the scenario's waiting `after` and `on` lines that can be a name: whether it names the partition, and which replicas
@@ -86,6 +92,8 @@ pub(super) struct PartitionClass {
     transaction_coordinator: Option<usize>,
     /// Whether a leader accepts any sequence number from the producer, because it has none of its records. Only `class_for` sets it.
     is_new_to_producer: bool,
+    /// Whether the leader in the producer's metadata is the current one, if it has any. Only `class_for` sets it.
+    is_known_leader: Option<bool>,
 }
 
 impl PartitionClass {
@@ -114,6 +122,8 @@ pub(super) struct Classifier<'a> {
     later_readers: BTreeMap<TopicPartition, Vec<NodeId>>,
     commits: BTreeMap<TopicPartition, Vec<(Rc<str>, i64)>>,
     share_groups: BTreeSet<&'a Rc<str>>,
+    /// The brokers that can become the transaction coordinator of a producer.
+    transaction_brokers: BTreeSet<NodeId>,
     limits: SortedMap<&'a Rc<str>, Limits>,
     /// No record gets this old, in milliseconds.
     unreached_age: i64,
@@ -196,6 +206,7 @@ impl<'a> Classifier<'a> {
             later_readers: at_rest.map(assignments).unwrap_or_default(),
             commits: at_rest.map(|at_rest| commits(world, at_rest)).unwrap_or_default(),
             share_groups: world.share_consumers().filter(|_| with_readers).map(|(_, share)| &share.group).collect(),
+            transaction_brokers: brokers_of(world, &coordinator_partitions(world, &BTreeSet::new(), false)),
             deferred_words: lines.iter().flat_map(|line| line.split(' ')).map(with_nodes).collect(),
         }
     }
@@ -234,6 +245,7 @@ impl<'a> Classifier<'a> {
         let leader = self.world.brokers.get(&state.leader).and_then(|broker| broker.replicas.get(partition));
         let min_in_sync = self.world.min_insync_replicas(&partition.topic);
         let configs = image.configs.get(&ConfigResource::Topic(partition.topic.clone())).into_iter().flatten();
+        let roles = [&state.elr, &state.last_known_elr, &state.adding_replicas, &state.removing_replicas];
         Some(PartitionClass {
             is_offline: state.leader == NO_LEADER,
             is_blocked: leader.is_some_and(|replica| replica.last_stable_offset() < replica.high_watermark),
@@ -245,6 +257,9 @@ impl<'a> Classifier<'a> {
                 .iter()
                 .map(|id| [*id == state.leader, state.isr.contains(id), log_end(id) < longest, is_dirty(id)])
                 .collect(),
+            roles: state.replicas.iter().map(|id| roles.map(|role| role.contains(id))).collect(),
+            has_tombstone: self.world.is_compacted(&partition.topic) && log(&state.leader).is_some_and(has_tombstone),
+            diverged: differ_after_compaction(&Vec::from_iter(state.replicas.iter().filter_map(log))).then(|| partition.clone()),
             conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
             mentions: self.deferred_words.iter().map(mention).collect(),
             configs: configs
@@ -261,12 +276,14 @@ impl<'a> Classifier<'a> {
                 .collect(),
             transaction_coordinator: None,
             is_new_to_producer: false,
+            is_known_leader: None,
         })
     }
 
     /// The class of a partition for the writes of one producer.
     pub(super) fn class_for(&self, producer: NodeId, partition: &TopicPartition, promise: &Promise) -> Option<PartitionClass> {
-        let config = self.world.producer(producer)?.client.config();
+        let client = &self.world.producer(producer)?.client;
+        let config = client.config();
         let id = config.transactional_id.as_ref();
         // If the leader has no state for the producer, its second batch can overtake the first (KAFKA-15591).
         let is_new_to_producer = *promise == Promise::KeyOrder
@@ -275,7 +292,8 @@ impl<'a> Classifier<'a> {
             && self.world.ledger.latest_record_of(partition, producer).is_none();
         let replicas = replicas_of(self.world, partition);
         let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, "__transaction_state", id, replicas));
-        Some(PartitionClass { transaction_coordinator, is_new_to_producer, ..self.class_of(partition)? })
+        let is_known_leader = client.metadata().leader(partition).map(|(leader, _)| self.world.leader(partition) == Some(leader.0));
+        Some(PartitionClass { transaction_coordinator, is_new_to_producer, is_known_leader, ..self.class_of(partition)? })
     }
 
     /// Whether a topic configuration can change the result of a search. The class has the minimum ISR already.
@@ -290,9 +308,10 @@ impl<'a> Classifier<'a> {
         let mut properties = world.properties(id);
         properties.retain(|(name, _)| &**name != "broker.rack");
         let dynamic = world.metadata().and_then(|image| image.configs.get(&ConfigResource::Broker(Some(id))));
-        // Another replica is named by its position. Links to the other brokers do not matter.
+        // Another replica is named by its position. Of the other brokers, a leader needs only the transaction coordinators.
         let peer = |other: NodeId| match replicas.iter().position(|id| *id == other.0) {
             Some(position) => Some(Ok(position)),
+            None if self.transaction_brokers.contains(&other) => Some(Err(other)),
             None => (!world.brokers.contains_key(&other.0) || controller_role(world, other).is_some()).then_some(Err(other)),
         };
         let own = world.network.changed_links().filter(|((from, to), _)| *from == node || *to == node);
@@ -369,6 +388,22 @@ fn unreached_size(world: &World, duration_ms: i64) -> i64 {
     };
     let streams = world.producers().filter_map(|(_, producer)| producer.rate.as_ref()).map(streamed);
     streams.chain(logs.map(log_size).max()).fold(LIMIT_MARGIN, i64::saturating_add)
+}
+
+fn has_tombstone(log: &Log) -> bool {
+    let mut records = log.batches(log.start_offset(), log.end_offset()).flat_map(|batch| batch.decode().unwrap_or_default());
+    records.any(|(_, record)| record.value.is_none())
+}
+
+/// Whether one of the logs has been compacted, and they hold different offsets of the range that all of them cover.
+fn differ_after_compaction(logs: &[&Log]) -> bool {
+    let from = logs.iter().map(|log| log.start_offset()).max().unwrap_or(0);
+    let to = logs.iter().map(|log| log.end_offset()).min().unwrap_or(0);
+    let offsets = |log: &Log| {
+        let all = log.batches(from, to).flat_map(|batch| batch.iter()).map(|(offset, _)| offset);
+        Vec::from_iter(all.filter(|offset| (from..to).contains(offset)))
+    };
+    logs.iter().any(|log| log.clean_to() > log.start_offset()) && logs.windows(2).any(|pair| offsets(pair[0]) != offsets(pair[1]))
 }
 
 /// The name of the log directory in which a broker keeps a partition.

@@ -88,7 +88,7 @@ impl Scope {
             recoveries.extend(Some(step).filter(|step| !recoveries.contains(step) && !step.is_excluded_by(world, &spec.spared)));
         }
         let mut with_traffic = start(base.clone(), &traffic)?;
-        let partitions = followed_partitions(&classifier, &trial, &traffic);
+        let partitions = followed_partitions(&classifier, world, &trial, &traffic);
         let mut brokers = brokers_of(&trial.world, &partitions);
         brokers.extend(brokers_of(world, &partitions));
         // An `on` line can move a partition to another broker only after a fault.
@@ -253,8 +253,8 @@ fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repeats: bool) -> Res
 }
 
 /// Returns the partitions that the traffic writes to, one partition of each other class that has something to lose, and the partitions of
-/// the clients' coordinators. `trial` is a finished run without faults.
-fn followed_partitions(classifier: &Classifier, trial: &SearchRun, meanwhile: &[Command]) -> BTreeSet<TopicPartition> {
+/// the clients' coordinators. `trial` is a finished run without faults that began in `base`.
+fn followed_partitions(classifier: &Classifier, base: &World, trial: &SearchRun, meanwhile: &[Command]) -> BTreeSet<TopicPartition> {
     let world = &trial.world;
     let sent = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node)).map(|sent| sent.partition.clone());
     let acknowledged = trial.report().partitions.into_iter().filter(|(_, tally)| tally.acknowledged > 0).map(|(partition, _)| partition);
@@ -263,8 +263,16 @@ fn followed_partitions(classifier: &Classifier, trial: &SearchRun, meanwhile: &[
         chosen.clear();
     }
     chosen.extend(traffic::writes(meanwhile).into_iter().flat_map(|(_, partitions)| partitions));
-    let all = user_topics(world).flat_map(|topic| world.partitions(topic));
-    let at_risk = all.filter(|partition| trial.follows_readers || world.ledger.acknowledged_count(partition) > 0);
+    let all = || user_topics(world).flat_map(|topic| world.partitions(topic));
+    // A partition can't stand for one that a producer with other settings writes to.
+    for (node, _) in world.producers() {
+        let is_written =
+            |partition: &TopicPartition| world.ledger.latest_record_of(partition, *node) != base.ledger.latest_record_of(partition, *node);
+        let mut own: BTreeSet<TopicPartition> = chosen.iter().filter(|partition| is_written(partition)).cloned().collect();
+        classifier.add_missing_classes(&mut own, all().filter(is_written));
+        chosen.extend(own);
+    }
+    let at_risk = all().filter(|partition| trial.follows_readers || world.ledger.acknowledged_count(partition) > 0);
     classifier.add_missing_classes(&mut chosen, at_risk.chain(sent));
     chosen.extend(coordinator_partitions(world, &chosen, trial.follows_readers));
     chosen

@@ -1,0 +1,87 @@
+//! Tests that the search does not let a harmless partition or producer stand for one that can be hurt.
+
+use crate::search_scope::of_node;
+use crate::search_verdicts::{search, spec};
+use kafka_playground::search::evidence::SearchOutcome::Broken;
+use kafka_playground::search::fault::{FaultDuration, FaultKind};
+use kafka_playground::search::report::SearchSpec;
+use kafka_playground::sim::SECOND;
+use kafka_playground::world::command::{Command, Promise};
+
+const WRITE_WITHIN: Promise = Promise::WriteWithin(30 * SECOND);
+
+fn assert_broken(scenario: &str, promise: Promise, kind: FaultKind, node: &str, seconds: i64) {
+    assert_eq!(search(of_node(&scenario.replace(" · ", "\n"), promise, kind, node, seconds)).outcome(), Broken, "{scenario}");
+}
+
+#[test]
+fn partitions_differ_if_a_waiting_line_destroys_the_log_directory_of_one() {
+    // Why: the partition in the other directory stood for both.
+    for directory in ["a", "b"] {
+        let scenario =
+            format!("cluster brokers=3 log.dirs=a,b\ntopic t replicas=1,2/1,2\nproducer p\nwait 8s\nafter 3s lose-dir 1 {directory}\n");
+        assert_eq!(search(of_node(&scenario, Promise::NothingLost, FaultKind::LoseDisk, "2", 15)).outcome(), Broken, "{directory}");
+    }
+}
+
+#[test]
+fn partitions_differ_in_their_next_replicas() {
+    // Why: both partitions list the same replicas, although only one of them keeps a second leader to elect.
+    let moving =
+        "cluster brokers=3 · topic t replicas=1,2/1,2 · producer p · stop 3 · reassign t-0 3,1,2 · reassign t-1 3 · after 2s start 3";
+    assert_broken(moving, Promise::NothingLost, FaultKind::LoseDisk, "3", 1);
+    let eligible =
+        "cluster brokers=3 · topic t leader=1/1 replicas=1,2,3/1,2,3 isr=1/1 elr=2/ min.insync.replicas=2 · producer p acks=1 · wait 1s";
+    assert_broken(eligible, WRITE_WITHIN, FaultKind::Kill, "1", 90);
+}
+
+#[test]
+fn writes_differ_in_what_their_producer_knows_about_the_leader() {
+    // Why: a producer with current metadata stood for one that has to fetch it first, or that writes to a former leader.
+    let cold = "cluster brokers=3 · topic t replicas=1,2,3 · producer p1 max.block.ms=2000 · producer p2 max.block.ms=2000 · produce p1 t · wait 2s";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    assert_eq!(
+        search(SearchSpec { promise: WRITE_WITHIN, lasts, ..spec(&cold.replace(" · ", "\n"), &[FaultKind::Pause], 1) }).outcome(),
+        Broken
+    );
+    let outdated = "cluster brokers=3 · topic t replicas=1,2,3/2,3,1 · producer p retries=0 enable.idempotence=false · produce p t partition=1 \
+        · produce p t partition=0 · reassign t-1 3,2,1 · elect preferred t-1 · wait 5s";
+    assert_broken(outdated, WRITE_WITHIN, FaultKind::Kill, "3001", 1);
+}
+
+#[test]
+fn a_leader_needs_its_link_to_the_transaction_coordinator() {
+    // Why: links to brokers without a replica did not count, so a partition that can't get its markers looked healthy.
+    let scenario = "cluster brokers=5 · topic orders replicas=1,3/4,3 · producer p1 transactional.id=t · begin p1 · produce p1 orders partition=1 \
+        · produce p1 orders partition=0 · commit p1 · wait 1s · cut 5 4";
+    assert_broken(scenario, WRITE_WITHIN, FaultKind::Kill, "3001", 1);
+}
+
+#[test]
+fn the_brokers_of_every_stream_fail() {
+    // Why: with many written partitions, one with acks=all stood for the only one with acks=1.
+    let scenario = format!(
+        "cluster brokers=6\ntopic a replicas={}\ntopic b replicas=4,5,6\nproducer safe\nproducer fast acks=1\nwait 2s\n",
+        ["1,2,3"; 8].join("/")
+    );
+    let streams = ["rate safe a 20/s key=a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z", "rate fast b 5/s"];
+    let (meanwhile, lasts) = (streams.map(|line| Command::parse(line).expect("a command")).into(), vec![FaultDuration::For(15 * SECOND)]);
+    assert_eq!(search(SearchSpec { meanwhile, lasts, ..spec(&scenario, &[FaultKind::Stop], 1) }).outcome(), Broken);
+}
+
+#[test]
+fn a_partition_with_a_stale_follower_is_examined_whatever_its_number() {
+    // Why: a healthy partition on other brokers stood for the one whose follower had missed a tombstone.
+    let to_both = |record: &str| format!("produce p t partition=0 {record}\nproduce p t partition=1 {record}\nwait 3s\n");
+    for partition in [0, 1] {
+        let scenario = format!(
+            "cluster brokers=4 log.cleaner.backoff.ms=500\n\
+             topic t replicas=1,2/3,4 cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000\n\
+             producer p\n{}stop 2\nstop 4\nproduce p t partition={partition} key=gone\nwait 2s\n{}start 2\nstart 4\nwait 8s\n",
+            to_both("key=gone value=1"),
+            to_both("key=b value=1").repeat(4)
+        );
+        let lasts = vec![FaultDuration::For(SECOND)];
+        assert_eq!(search(SearchSpec { lasts, ..spec(&scenario, &[FaultKind::Stop], 1) }).outcome(), Broken, "{partition}");
+    }
+}
