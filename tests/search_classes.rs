@@ -85,3 +85,46 @@ fn a_partition_with_a_stale_follower_is_examined_whatever_its_number() {
         assert_eq!(search(SearchSpec { lasts, ..spec(&scenario, &[FaultKind::Stop], 1) }).outcome(), Broken, "{partition}");
     }
 }
+
+#[test]
+fn a_partition_without_a_record_to_lose_does_not_stand_for_one_with_such_a_record() {
+    // Why: the brokers of the second partition never failed, because the first had been emptied, or its tail was not acknowledged.
+    let outcome = |scenario: &str, kind| {
+        search(SearchSpec { lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(&scenario.replace(" · ", "\n"), &[kind], 1) }).outcome()
+    };
+    let emptied = "cluster brokers=5 · topic a replicas=1,2,3 · topic t replicas=4/5 · producer old · produce old t partition=0 \
+        · produce old t partition=1 · close old · delete-records t-0 1 · producer p · produce p a · wait 2s";
+    assert_eq!(outcome(emptied, FaultKind::LoseDisk), Broken);
+    let unacknowledged = "cluster brokers=7 · topic a replicas=5,6,7 · topic t replicas=1,2/3,4 · producer q acks=1 · producer r \
+        · produce q t partition=0 · produce q t partition=1 · producer p · produce p a · wait 1s · cut 1 2 · cut 3 4 \
+        · produce q t partition=1 · send r t partition=0 · wait 200ms · kill q · kill r";
+    assert_eq!(outcome(unacknowledged, FaultKind::Kill), Broken);
+}
+
+#[test]
+fn the_commands_during_the_search_tell_partitions_apart() {
+    // Why: a reassignment in `--meanwhile` left one replica of a partition whose brokers never failed.
+    let scenario = "cluster brokers=4\ntopic t replicas=1,2/3,4\nproducer p\nproduce p t partition=0\nproduce p t partition=1\nwait 2s\n";
+    let meanwhile = ["send p t partition=0", "reassign t-1 3"].map(|line| Command::parse(line).expect("a command")).into();
+    assert_eq!(search(SearchSpec { meanwhile, ..spec(scenario, &[FaultKind::LoseDisk], 1) }).outcome(), Broken);
+}
+
+#[test]
+fn a_restarted_producer_is_new_to_the_partitions_of_its_predecessor() {
+    // Why: it has another producer id, so its second batch can overtake the first (KAFKA-15591).
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3/1,2,3 min.insync.replicas=2 · producer p linger.ms=0 · produce p t partition=1 \
+        · stop p · wait 1s · start p · produce p t partition=0 · wait 2s";
+    let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario.replace(" · ", "\n"), &[], 0) });
+    assert_eq!(report.evidence.written, ["t-0", "t-1"]);
+}
+
+#[test]
+fn a_short_outage_does_not_stand_for_one_that_outlasts_a_tombstone() {
+    // Why: compaction changes no offset of a log, so both runs had the same outline, and listing a shorter duration hid the loss.
+    let scenario = "cluster brokers=3 log.cleaner.backoff.ms=500\ntopic t replicas=1,2 cleanup.policy=compact segment.ms=1000 \
+        min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000 min.compaction.lag.ms=20000\nproducer p\nproduce p t key=gone value=1\nwait 8s\n";
+    let sends = ["send p t key=gone", "after 12s send p t key=b value=1", "after 14s send p t key=b value=2"];
+    let meanwhile = sends.map(|line| Command::parse(line).expect("a command")).into();
+    let lasts = vec![FaultDuration::For(15 * SECOND), FaultDuration::For(50 * SECOND)];
+    assert_eq!(search(SearchSpec { meanwhile, lasts, ..spec(scenario, &[FaultKind::Kill], 2) }).outcome(), Broken);
+}

@@ -100,3 +100,18 @@ fn a_retry_after_a_slow_acknowledgement_keeps_its_place() {
     }
     assert_says(&server.open_recording(), &["BROKEN      Records with the same key stay in order"]);
 }
+
+#[test]
+fn a_gap_stays_in_doubt_if_the_last_record_of_its_key_gets_no_ack() {
+    // Why: only the last record was compared with the missing one, so one more fault turned a failing run into a passing one.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    for (call, (acks, record)) in (1..).zip([(-1, "k=0"), (-1, "k=1"), (-1, "k=2"), (0, "k=3")]) {
+        if call == 2 {
+            server.apply_line("on Produce orders error NOT_ENOUGH_REPLICAS");
+        }
+        server.request(1, call, produce(acks, &[record]));
+        server.run(SECOND);
+    }
+    assert_says(&server.open_recording(), &["NOT TESTED  Records with the same key stay in order"]);
+}

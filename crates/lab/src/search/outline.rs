@@ -39,6 +39,8 @@ pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
                 continue;
             }
             log.map(|log| (log.start_offset(), log.end_offset(), log.flushed_to, &log.epochs)).hash(&mut state);
+            // Compaction changes none of these when it removes a tombstone or a marker.
+            log.map(|log| log.batches(log.start_offset(), log.clean_to()).flat_map(|batch| batch.iter()).count()).hash(&mut state);
             replica.map(|replica| (replica.leader_epoch, replica.high_watermark, replica.waiting_produces.len())).hash(&mut state);
             let followers = replica.and_then(|replica| replica.leader_state()).into_iter().flat_map(|leader| leader.followers.iter());
             followers.for_each(|(id, known)| (id, known.log_end_offset).hash(&mut state));
@@ -95,6 +97,10 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     }
     faults.hash(&mut state);
     run.injections.iter().find_map(|injection| injection.late_write).hash(&mut state);
+    // A run that has raised a doubt must not be skipped in favour of one that has not.
+    let retries = [run.retries.can_reorder, run.retries.can_duplicate, run.retries.has_failure];
+    matches!(scope.promise, Promise::KeyOrder | Promise::StoredOnce).then_some(retries).hash(&mut state);
+    run.risky_resets.hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting.
     if scope.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));

@@ -3,6 +3,7 @@
 
 use super::fault::{CandidateFault, FaultKind};
 use super::hash::hash;
+use super::traffic::is_repeatable;
 use crate::kafka::config::{self, Scope};
 use crate::kafka::fault::partition_matches_name;
 use crate::kafka::log::Log;
@@ -66,6 +67,8 @@ pub(super) struct PartitionClass {
     replicas: Vec<[bool; 4]>,
     /// For each replica: whether it is in the ELR, whether it is the last known leader, and whether a reassignment adds or removes it.
     roles: Vec<[bool; 4]>,
+    /// For each replica that has a log: whether it has an acknowledged record, and whether it lacks one.
+    acknowledged: Vec<Option<[bool; 2]>>,
     /// Whether the log is compacted and has a tombstone, which a follower can miss.
     has_tombstone: bool,
     /// The partition itself, if compaction has left its replicas with different records. No other partition can stand for it then.
@@ -135,8 +138,14 @@ pub(super) struct Classifier<'a> {
 
 impl<'a> Classifier<'a> {
     /// `at_rest` is what becomes of `world` without faults, or `None` if it does not matter who reads a partition. The faults of one run
-    /// last for at most `duration` in all.
-    pub(super) fn new(world: &'a World, faults: &'a [CandidateFault], at_rest: Option<&World>, duration: Micros) -> Classifier<'a> {
+    /// last for at most `duration` in all. The `meanwhile` commands count as waiting lines, unless they only write.
+    pub(super) fn new(
+        world: &'a World,
+        faults: &'a [CandidateFault],
+        meanwhile: &[Command],
+        at_rest: Option<&World>,
+        duration: Micros,
+    ) -> Classifier<'a> {
         let with_readers = at_rest.is_some();
         let unreached_age =
             (world.deferred_times().fold(world.now, Micros::max) - EPOCH).saturating_add(duration) / MILLISECOND + LIMIT_MARGIN;
@@ -181,7 +190,8 @@ impl<'a> Classifier<'a> {
             let partitions = share.topics.iter().flat_map(|topic| world.partitions(topic));
             partitions.filter(|one| !shared.contains(&(&share.group, one))).for_each(|one| add(one, node, None, true));
         }
-        let lines: Vec<String> = world.deferred_lines().map(ToString::to_string).collect();
+        let changes = meanwhile.iter().filter(|command| !is_repeatable(command) && !matches!(command, Command::Rate { .. }));
+        let lines: Vec<String> = world.deferred_lines().chain(changes).map(ToString::to_string).collect();
         let with_nodes = |word: &str| {
             let names = Command::parse(&format!("isolate {}", word.rsplit('=').next().unwrap_or(word))).map(|command| command.nodes());
             (word.to_owned(), names.iter().flatten().flat_map(|name| world.nodes(name)).collect())
@@ -258,6 +268,7 @@ impl<'a> Classifier<'a> {
                 .map(|id| [*id == state.leader, state.isr.contains(id), log_end(id) < longest, is_dirty(id)])
                 .collect(),
             roles: state.replicas.iter().map(|id| roles.map(|role| role.contains(id))).collect(),
+            acknowledged: Vec::from_iter(state.replicas.iter().map(|id| Some(self.world.ledger.acknowledged_in(partition, log(id)?)))),
             has_tombstone: self.world.is_compacted(&partition.topic) && log(&state.leader).is_some_and(has_tombstone),
             diverged: differ_after_compaction(&Vec::from_iter(state.replicas.iter().filter_map(log))).then(|| partition.clone()),
             conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
@@ -286,10 +297,8 @@ impl<'a> Classifier<'a> {
         let config = client.config();
         let id = config.transactional_id.as_ref();
         // If the leader has no state for the producer, its second batch can overtake the first (KAFKA-15591).
-        let is_new_to_producer = *promise == Promise::KeyOrder
-            && config.idempotence
-            && id.is_none()
-            && self.world.ledger.latest_record_of(partition, producer).is_none();
+        let state = || self.world.brokers.get(&self.world.leader(partition)?)?.log(partition)?.producers.get(client.producer_id()?);
+        let is_new_to_producer = *promise == Promise::KeyOrder && config.idempotence && id.is_none() && state().is_none();
         let replicas = replicas_of(self.world, partition);
         let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, "__transaction_state", id, replicas));
         let is_known_leader = client.metadata().leader(partition).map(|(leader, _)| self.world.leader(partition) == Some(leader.0));

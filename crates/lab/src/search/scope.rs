@@ -72,7 +72,7 @@ impl Scope {
         let given = spec.lasts.iter().filter_map(|lasts| lasts.finite()).chain(spec.promise.time_limit());
         let longest = given.chain(durations::timeouts(world)).max().unwrap_or_default();
         let at_rest = follows_readers.then(|| base.world_at_rest());
-        let classifier = Classifier::new(world, &faults, at_rest.as_ref(), longest.saturating_mul(spec.faults as Micros));
+        let classifier = Classifier::new(world, &faults, &spec.meanwhile, at_rest.as_ref(), longest.saturating_mul(spec.faults as Micros));
         // More records would change an answer, and would be outputs without an input.
         let allows_repetition = !matches!(spec.promise, Promise::Answer { .. } | Promise::EffectOnce);
         let is_default = spec.meanwhile.is_empty();

@@ -124,6 +124,11 @@ impl Producer {
         &self.metadata
     }
 
+    /// The producer id, once an idempotent producer has one.
+    pub fn producer_id(&self) -> Option<i64> {
+        self.identity.producer().map(|(id, _)| id)
+    }
+
     /// The number of records that have no outcome yet.
     pub fn pending_records(&self) -> usize {
         self.waiting.len() + self.accumulator.record_count()

@@ -317,14 +317,19 @@ impl Records {
         by_key.values().map(Vec::as_slice).filter_map(old_value).collect()
     }
 
-    /// The acknowledged copies that follow a record of the same external client and key which has neither an acknowledgement nor a copy.
-    pub(super) fn after_missing_records(&self, is_acknowledged: &impl Fn(&StoredCopy) -> bool) -> Vec<StoredCopy> {
+    /// The acknowledged copies that follow a record of the same external client and key which is neither acknowledged nor stored.
+    pub(super) fn after_missing_records(
+        &self,
+        counts: &impl Fn(&StoredCopy) -> bool,
+        is_acknowledged: &impl Fn(&StoredCopy) -> bool,
+    ) -> Vec<StoredCopy> {
         let missing = self.unacknowledged.iter().map(|identity| &self.records[identity]);
-        let missing = missing.filter(|record| record.copies.is_empty() && record.latest.wants_ack && !record.latest.is_transactional);
+        let missing =
+            missing.filter(|record| !record.copies.iter().any(counts) && record.latest.wants_ack && !record.latest.is_transactional);
         let successor = |record: &TrackedRecord| {
             let appends = &self.keys.get(&(record.first.sender, record.key, record.first.partition))?.appends;
-            let (identity, _, index) = appends.last().filter(|(_, sequence, _)| *sequence > record.sequence)?;
-            Some(self.records[identity].copies[*index]).filter(is_acknowledged)
+            let later = appends.iter().rev().filter(|(_, sequence, _)| *sequence > record.sequence);
+            later.map(|(identity, _, index)| self.records[identity].copies[*index]).find(is_acknowledged)
         };
         missing.filter_map(successor).collect()
     }

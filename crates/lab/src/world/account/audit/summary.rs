@@ -259,7 +259,7 @@ impl TopicAudit {
         for copy in self.records.repeated_old_values(&counts, &is_acknowledged) {
             summary.tallies.findings.add(Finding::OldValueRepeated, 1, Some(case(&copy)));
         }
-        for copy in self.records.after_missing_records(&is_acknowledged) {
+        for copy in self.records.after_missing_records(&counts, &is_acknowledged) {
             summary.tallies.findings.add(Finding::PossibleGap, 1, Some(case(&copy)));
         }
         for Fates { partition, audit, acknowledged, .. } in fates.values() {
