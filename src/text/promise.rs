@@ -225,8 +225,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%1|은 예전 레코드와 내용이 같은데, 이제 그 키의 마지막 레코드입니다. 애플리케이션이 의도한 것인지 클러스터는 알 수 없습니다.",
         ),
         Finding::PossibleGap => (
-            "%1 was acknowledged, but an earlier record with the same key was never stored. The cluster can't see whether the application knew that when it sent %1.",
-            "%1|은 ack를 받았지만, 키가 같은 이전 레코드는 저장되지 않았습니다. 애플리케이션이 그 사실을 알고 보냈는지 클러스터는 알 수 없습니다.",
+            "%1 was acknowledged, but an earlier record with the same key is not in the log. The cluster can't see whether the application knew that when it sent %1.",
+            "%1|은 ack를 받았지만, 키가 같은 이전 레코드는 로그에 없습니다. 애플리케이션이 그 사실을 알고 보냈는지 클러스터는 알 수 없습니다.",
         ),
         Finding::UncertainOrder if has_case => (
             "%1 follows a record that reached the cluster later. That one may be older, or from another producer with the same `client.id`.",

@@ -84,7 +84,7 @@ pub enum Finding {
     UncertainOrder,
     /// An application has sent an acknowledged record again, and that copy has replaced a later value of its key.
     OldValueRepeated,
-    /// An application's record was never stored, and a later one with the same key was acknowledged.
+    /// An application's record is neither acknowledged nor stored, and a later one with the same key was acknowledged.
     PossibleGap,
     /// A producer wrote keys to several partitions. Kafka keeps the order only within a partition.
     KeyInSeveralPartitions,
