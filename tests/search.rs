@@ -4,6 +4,7 @@
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::counting::LossCount;
+use kafka_playground::search::evidence::NotTestedReason;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use kafka_playground::search::job::{Job, JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, OddsSampler};
@@ -527,4 +528,11 @@ fn an_invalid_search_spec_is_rejected_with_a_reason() {
     assert!(matches!(wrong(SearchSpec { nodes: vec![NodeSelector::Name("5".into())], ..usual.clone() }), Some(SearchError::Nodes(_))));
     assert!(matches!(wrong(SearchSpec { meanwhile: commands(&["send p t"]), ..usual }), Some(SearchError::Meanwhile(_, _))));
     assert!(matches!(kafka_playground::search::parse_promise("promise nothing").err(), Some(SearchError::Promise(_, _))));
+}
+
+#[test]
+fn a_rolling_restart_that_cannot_finish_has_no_odds() {
+    // Why: the first run waited for ever for a broker that a waiting line had killed.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 1/s\non Stopped from=1 kill 2\nwait 1s\n";
+    assert_eq!(OddsPlan::RESTART.obstacle(scenario), Some(NotTestedReason::Unhealthy));
 }

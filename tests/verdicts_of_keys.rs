@@ -85,6 +85,10 @@ fn a_duplicate_that_leaves_a_key_with_an_outdated_value_breaks_the_order() {
         · produce p t key=a value=0 · on Produce t delay request 8s · produce p t key=a value=1 · produce p t key=a value=2 · wait 15s";
     assert_eq!(assert_verdict(scenario, "key-order", (Broken, Some(Finding::OutOfOrder))), 1);
     assert_verdict(&format!("{scenario} · produce p t key=a value=3"), "key-order", (Kept, None));
+    // A record without an ack between them makes the duplicate no less outdated.
+    let unanswered = scenario.replace("value=2", "value=2 · on Produce t times=2 lose response · produce p t key=a value=3");
+    let unanswered = unanswered.replace("ms=2000", "ms=2000 retries=1");
+    assert_verdict(&unanswered, "key-order", (Broken, Some(Finding::OutOfOrder)));
 }
 
 #[test]

@@ -296,8 +296,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|이 획득했지만 어느 멤버도 받지 못한 레코드가 %0개입니다. 첫 레코드는 %1입니다.",
         ),
         Finding::LateStart => (
-            "Group %3 was running when %1 was written, but began to read that partition only %2 later, and after that record.",
-            "%1|이 쓰일 때 그룹 %3|은 실행 중이었지만, %2 뒤에야 그 레코드 다음부터 파티션을 읽기 시작했습니다.",
+            "Group %3 had started before %1 was written, but began to read that partition only %2 later, and after that record.",
+            "%1|이 쓰이기 전에 그룹 %3|은 이미 시작했지만, %2 뒤에야 그 레코드 다음부터 파티션을 읽기 시작했습니다.",
         ),
         Finding::PlainCommit => (
             "Group %3 committed past %1 outside of a transaction, as `enable.auto.commit` does. That input may have had no effect.",

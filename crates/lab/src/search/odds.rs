@@ -62,6 +62,7 @@ impl OddsPlan {
         let result = runner::run(scenario);
         let refused = Evidence::of_scenario(&result).refused;
         let mut world = result.into_world().ok()?;
+        let mut trial = Trial::new(&world, &self.routine(&world), 0);
         let deadline = world.now + HEALING_DURATION;
         // Kafka answers a delayed command a moment after it is due, and a cut or slow link shrinks an ISR only later.
         let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
@@ -70,7 +71,12 @@ impl OddsPlan {
             world.facts.clear();
         }
         let refused = refused.or_else(|| refused_line(&world)).map(NotTestedReason::Refused);
-        refused.or((self.event == Disruption::RollingRestart && !world.has_healed(0)).then_some(NotTestedReason::Unhealthy))
+        // An `on` line may take a broker down only during the restarts.
+        let mut stalls = || {
+            while trial.step(&Vec::new()) {}
+            !trial.is_done
+        };
+        refused.or((self.event == Disruption::RollingRestart && (!world.has_healed(0) || stalls())).then_some(NotTestedReason::Unhealthy))
     }
 
     fn routine(&self, world: &World) -> Routine {
@@ -283,6 +289,8 @@ impl Trial {
         }
         self.world.idle_to(self.next_at);
         match self.plan.next_command(&self.world) {
+            // The routine doubles its wait for as long as a replica is out of sync.
+            Some(Command::Wait { duration }) if duration > HEALING_DURATION => false,
             Some(command) => {
                 let when = self.world.when();
                 // Skip a command that is refused, for example because the cluster is already in the requested state.

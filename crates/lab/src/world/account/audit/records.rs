@@ -276,12 +276,15 @@ impl Records {
             // After an unclean election, new records can take the offsets of deleted ones, so the epoch comes first.
             copies.sort_by_cached_key(|(.., copy)| (if has_falling_epochs { 0 } else { copy.position.epoch }, copy.position.offset));
             let (mut seen, mut latest) = (BTreeSet::new(), None::<(u64, &TrackedRecord)>);
-            let last = copies.len().saturating_sub(1);
+            let (last, mut highest_acknowledged) = (copies.len().saturating_sub(1), 0);
             for (index, (identity, sequence, copy)) in copies.into_iter().enumerate() {
                 let record = &self.records[&identity];
-                // While the later record has no acknowledgement, its own retry may still follow.
-                let is_final = || index == last && record.has_key() && latest.is_some_and(|(_, of)| of.copies.iter().any(is_acknowledged));
-                let is_harmless_duplicate = !seen.insert(identity) && !is_final();
+                // While no later record has an acknowledgement, their own retries may still follow.
+                let is_final = index == last && record.has_key() && sequence < highest_acknowledged;
+                let is_harmless_duplicate = !seen.insert(identity) && !is_final;
+                if !record.is_ambiguous && record.copies.iter().any(is_acknowledged) {
+                    highest_acknowledged = highest_acknowledged.max(sequence);
+                }
                 match latest {
                     _ if record.is_ambiguous || is_harmless_duplicate => {}
                     Some((highest, later)) if sequence < highest => {
