@@ -119,3 +119,14 @@ fn a_gap_stays_in_doubt_if_the_last_record_of_its_key_gets_no_ack() {
     }
     assert_says(&server.open_recording(), &["NOT TESTED  Records with the same key stay in order"]);
 }
+
+#[test]
+fn a_gap_outlives_its_topic_and_its_producer() {
+    // Why: the failed record counted as stored once the topic was deleted, and as aborted once a transactional producer had the same name.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2 · producer p request.timeout.ms=3000 delivery.timeout.ms=10000 \
+        · produce p t key=k · wait 1s · isolate 2 · heal 2 · cut 1 2 · send p t key=k · wait 1s · isolate 1 · wait 8s · send p t key=k \
+        · wait 30s · heal · wait 20s";
+    for cleanup in ["wait 1s", "delete t · wait 1s", "close p · producer p transactional.id=x"] {
+        assert_verdict(&format!("{scenario} · {cleanup}"), "key-order", (Broken, Some(Finding::Gap)));
+    }
+}

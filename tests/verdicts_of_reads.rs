@@ -269,6 +269,15 @@ fn an_abort_between_the_offsets_of_two_readers_tests_nothing() {
 }
 
 #[test]
+fn a_later_reset_excuses_no_second_read() {
+    // Why: any reset after the first read counted, also one at the end of the test.
+    let scenario = "cluster brokers=5 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest · wait 20s · produce p t value=a · wait 1s · stop 2 · wait 3s \
+        · cut 1 -> p · send p t value=b · wait 2s · kill 1 · wait 12s · start 2 · wait 60s · close c · wait 2s · reset g t-0@0 · wait 2s";
+    assert_verdict(scenario, "read-once", (Broken, Some(Finding::RetryReadAgain)));
+}
+
+#[test]
 fn a_reset_that_kafka_refuses_excuses_no_second_read() {
     // Why: the group has a member, so it never went back on purpose.
     let scenario = "cluster brokers=5 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p \

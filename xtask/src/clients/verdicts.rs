@@ -23,6 +23,7 @@ pub(super) fn run(simulated_runs: u32, stock_runs: u32) -> Result<(), String> {
         python
     };
     build::run_command("checking the verdicts on simulated clients", &mut checker("simulated.py", simulated_runs))?;
+    build::run_command("checking that a cleanup changes no verdict", &mut checker("cleanup.py", simulated_runs / 5))?;
     languages::install(&[(Python, "verdicts.py")])?;
     build::run_command("checking the verdicts on known applications", Python.command("verdicts.py").arg(&program))?;
     if stock_runs == 0 {

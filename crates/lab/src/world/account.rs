@@ -185,6 +185,7 @@ impl ClientAccounting {
             awaited_first_fact: Some(world.fact_count),
             audit: Audit::begin(world),
             leaders: Leaders::begin(world),
+            holes: Holes::begin(world),
             outside: world.outside_clients().map(|(node, _)| *node).collect(),
             lost_before: world.ledger.all_losses(world).map(|(partition, losses)| (partition.clone(), losses)).collect(),
             ..ClientAccounting::default()

@@ -172,9 +172,9 @@ impl Audit {
     }
 
     /// Handles an operator's reset that has taken effect.
-    pub(super) fn on_reset(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
+    pub(super) fn on_reset(&mut self, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
         let progress = self.group(group, partition);
-        progress.resets.push((at, offset));
+        progress.resets.push((offset, progress.read.clone()));
         progress.position = progress.position.min(offset);
     }
 

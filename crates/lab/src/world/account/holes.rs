@@ -8,12 +8,12 @@ use super::finding::WorstCase;
 use super::history::FactAt;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
-use crate::sim::NodeId;
+use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::overwrite::Overwrite;
 use crate::world::trace::TraceEntry;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// A record without an ack.
@@ -26,6 +26,8 @@ struct Unacknowledged {
     given_up: Option<FactAt>,
     /// The offset of the first acknowledged record that has the same key and was sent after this one.
     successor: Option<i64>,
+    /// The time at which the topic was deleted.
+    deleted_at: Option<Micros>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -33,15 +35,27 @@ pub(super) struct Holes {
     records: BTreeMap<RecordId, Unacknowledged>,
     /// The holes that later acks need not look at, because a record that was sent after the failure has been acknowledged.
     settled: BTreeMap<RecordId, Unacknowledged>,
+    /// The running producers that use transactions. A transaction with a failed record can only be aborted, which also discards the later
+    /// records.
+    transactional: BTreeSet<NodeId>,
 }
 
 impl Holes {
+    pub(super) fn begin(world: &World) -> Holes {
+        let transactional = world.producers().filter(|(node, of)| world.is_up(**node) && of.client.config().transactional_id.is_some());
+        Holes { transactional: transactional.map(|(node, _)| *node).collect(), ..Holes::default() }
+    }
+
     /// Processes the next fact of the run. `number` is the fact's sequence number.
     pub(super) fn on_fact(&mut self, number: u64, entry: &TraceEntry) {
         match &entry.fact {
-            Fact::RecordSent { record, partition, key, .. } => {
+            Fact::TransactionBegun { .. } => _ = self.transactional.insert(entry.node),
+            Fact::RecordSent { record, partition, key, .. } if !self.transactional.contains(&entry.node) => {
                 let (partition, key) = (partition.clone(), key.clone());
-                self.records.insert(*record, Unacknowledged { partition, key, appended: Vec::new(), given_up: None, successor: None });
+                self.records.insert(
+                    *record,
+                    Unacknowledged { partition, key, appended: Vec::new(), given_up: None, successor: None, deleted_at: None },
+                );
             }
             Fact::Appended { base_offset, leader_epoch, records, .. } => {
                 for (offset, record) in (*base_offset..).zip(records.iter()) {
@@ -72,7 +86,16 @@ impl Holes {
                 let settled = settled.iter().filter_map(|id| self.records.remove_entry(id));
                 self.settled.extend(settled.filter(|(_, earlier)| earlier.successor.is_some()));
             }
-            Fact::Killed | Fact::Stopped => self.records.retain(|record, of| record.producer != entry.node.0 || of.given_up.is_some()),
+            Fact::Killed | Fact::Stopped => {
+                self.transactional.remove(&entry.node);
+                self.records.retain(|record, of| record.producer != entry.node.0 || of.given_up.is_some());
+            }
+            Fact::TopicDeleted { topic } => {
+                let all = self.records.values_mut().chain(self.settled.values_mut());
+                for of in all.filter(|of| of.partition.topic == *topic && of.successor.is_some()) {
+                    of.deleted_at.get_or_insert(entry.at);
+                }
+            }
             _ => {}
         }
     }
@@ -84,13 +107,13 @@ impl Holes {
 
     /// Returns a `WorstCase` for each hole. Each case points to the first record after its hole.
     pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = WorstCase> {
-        self.records.iter().chain(&self.settled).filter_map(|(record, of)| {
+        self.records.values().chain(self.settled.values()).filter_map(|of| {
             let (given_up, offset) = of.given_up.zip(of.successor)?;
-            let is_stored = of.appended.iter().any(|position| !world.ledger.fate(&of.partition, *position).lost);
-            // A transaction with a failed record can only be aborted, which also discards the later records.
-            let aborts =
-                world.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.config().transactional_id.is_some());
-            (!is_stored && !aborts).then(|| WorstCase::of_record(&of.partition, offset, Some(given_up), world.now))
+            let is_lost = |position: &OffsetAndEpoch| match of.deleted_at {
+                Some(at) => world.ledger.losses_at_deletion(&of.partition, at).gone.has(*position),
+                None => world.ledger.fate(&of.partition, *position).lost,
+            };
+            of.appended.iter().all(is_lost).then(|| WorstCase::of_record(&of.partition, offset, Some(given_up), world.now))
         })
     }
 }

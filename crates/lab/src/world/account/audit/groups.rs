@@ -2,9 +2,9 @@
 
 use super::prefetch::{Interruption, Prefetch};
 use crate::kafka::record::OffsetRange;
-use crate::sim::{Micros, NodeId};
+use crate::sim::NodeId;
 use crate::world::account::history::FactAt;
-use crate::world::record_set::RecordSet;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;
@@ -114,8 +114,8 @@ pub(super) struct GroupProgress {
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
     /// The fact numbers of the reads that began below the end of the previous one.
     pub(super) rewinds: Vec<u64>,
-    /// An operator's resets, each as its time and its offset.
-    pub(super) resets: Vec<(Micros, i64)>,
+    /// An operator's resets, each as its offset and what the group had read by then.
+    pub(super) resets: Vec<(i64, RecordSet)>,
     /// Whether two consumers may have read the same record.
     pub(super) has_overlapping_readers: bool,
     /// The last offset that an external member had fetched when the group began anew without a commit, unless it was read again.
@@ -154,9 +154,9 @@ impl GroupProgress {
         !self.rewinds.is_empty()
     }
 
-    /// Whether an operator has reset the group to `offset` or below it, after the time `since`.
-    pub(super) fn was_reset(&self, since: Micros, offset: i64) -> bool {
-        self.resets.iter().any(|(at, to)| *at > since && *to <= offset)
+    /// Whether an operator has reset the group to `second` or below it, between its reads of `first` and `second`.
+    pub(super) fn was_reset(&self, first: OffsetAndEpoch, second: OffsetAndEpoch) -> bool {
+        self.resets.iter().any(|(to, read)| *to <= second.offset && read.has(first) && !read.has(second))
     }
 
     /// Whether the group has a consumer for the partition. A coordinator is not told when a consumer with `assign` closes.

@@ -192,7 +192,7 @@ impl TopicAudit {
                     |first: &&StoredCopy| !is_stored(first, fates) && (is_stored(copy, fates) || !is_before_in_log(first, copy));
                 for (group, progress) in readers(*copy) {
                     let has_read = |first: &StoredCopy| {
-                        readers(*first).any(|(other, _)| other == group) && !progress.was_reset(first.appended.at, copy.position.offset)
+                        readers(*first).any(|(other, _)| other == group) && !progress.was_reset(first.position, copy.position)
                     };
                     if copies[..index].iter().filter(is_replaced).any(has_read) {
                         let (partition, client) = (&fates[&copy.partition].partition, Some(ReportedClient::Group(group.clone())));
