@@ -229,7 +229,7 @@ fn a_shorter_timeout_leaves_those_alone_that_are_shorter_still() {
 }
 
 #[test]
-fn a_higher_minimum_isr_also_spares_a_topic_without_a_line_of_its_own() {
+fn a_higher_minimum_isr_also_spares_reconfigured_and_auto_created_topics() {
     // Why: the remedy raised the topic's `config` line or the brokers' default, so the topic refused every write.
     for logs in ["topic logs replicas=1\nconfig logs min.insync.replicas=1\nproduce q logs", "produce q logs", "after 9s send q logs"] {
         let scenario = format!(

@@ -637,7 +637,7 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
         ),
         of_topics(
             spared_topics,
-            "Keep the old minimum ISR for %0, with too few replicas.",
+            "Keep the old minimum ISR where there are too few replicas: %0.",
             "복제본이 부족한 %0의 최소 ISR은 그대로 두세요.",
         ),
     ];

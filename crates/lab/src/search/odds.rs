@@ -289,7 +289,7 @@ impl Trial {
         }
         self.world.idle_to(self.next_at);
         match self.plan.next_command(&self.world) {
-            // The routine doubles its wait for as long as a replica is out of sync.
+            // The routine doubles its wait while a replica is out of sync. A wait this long means that the restart has stalled.
             Some(Command::Wait { duration }) if duration > HEALING_DURATION => false,
             Some(command) => {
                 let when = self.world.when();

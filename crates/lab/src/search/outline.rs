@@ -39,7 +39,7 @@ pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
                 continue;
             }
             log.map(|log| (log.start_offset(), log.end_offset(), log.flushed_to, &log.epochs)).hash(&mut state);
-            // Compaction changes none of these when it removes a tombstone or a marker.
+            // Removing a tombstone or a marker changes no offset or epoch, so count the records that compaction has left.
             log.map(|log| log.batches(log.start_offset(), log.clean_to()).flat_map(|batch| batch.iter()).count()).hash(&mut state);
             replica.map(|replica| (replica.leader_epoch, replica.high_watermark, replica.waiting_produces.len())).hash(&mut state);
             let followers = replica.and_then(|replica| replica.leader_state()).into_iter().flat_map(|leader| leader.followers.iter());

@@ -95,8 +95,8 @@ pub(super) struct PartitionClass {
     transaction_coordinator: Option<usize>,
     /// Whether a leader accepts any sequence number from the producer, because it has none of its records. Only `class_for` sets it.
     is_new_to_producer: bool,
-    /// Whether the leader in the producer's metadata is the current one, if it has any. Only `class_for` sets it.
-    is_known_leader: Option<bool>,
+    /// Whether the producer's metadata names the current leader, or `None` if it names no leader. Only `class_for` sets it.
+    has_current_leader: Option<bool>,
 }
 
 impl PartitionClass {
@@ -287,7 +287,7 @@ impl<'a> Classifier<'a> {
                 .collect(),
             transaction_coordinator: None,
             is_new_to_producer: false,
-            is_known_leader: None,
+            has_current_leader: None,
         })
     }
 
@@ -301,8 +301,8 @@ impl<'a> Classifier<'a> {
         let is_new_to_producer = *promise == Promise::KeyOrder && config.idempotence && id.is_none() && state().is_none();
         let replicas = replicas_of(self.world, partition);
         let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, "__transaction_state", id, replicas));
-        let is_known_leader = client.metadata().leader(partition).map(|(leader, _)| self.world.leader(partition) == Some(leader.0));
-        Some(PartitionClass { transaction_coordinator, is_new_to_producer, is_known_leader, ..self.class_of(partition)? })
+        let has_current_leader = client.metadata().leader(partition).map(|(leader, _)| self.world.leader(partition) == Some(leader.0));
+        Some(PartitionClass { transaction_coordinator, is_new_to_producer, has_current_leader, ..self.class_of(partition)? })
     }
 
     /// Whether a topic configuration can change the result of a search. The class has the minimum ISR already.

@@ -55,7 +55,7 @@ impl Remedy {
     }
 
     /// The topics that have fewer replicas than the remedy's minimum ISR.
-    pub(super) fn small_topics<'a>(&self, world: &'a World) -> impl Iterator<Item = &'a Rc<str>> + use<'a> {
+    pub(super) fn topics_with_too_few_replicas<'a>(&self, world: &'a World) -> impl Iterator<Item = &'a Rc<str>> + use<'a> {
         let min_isr = self.setting.split(' ').find_map(|setting| setting.strip_prefix(MIN_ISR)?.strip_prefix('=')?.parse().ok());
         user_topics(world).filter(move |topic| min_isr.is_some() && replication_factor(world, topic) < min_isr)
     }
@@ -251,7 +251,7 @@ fn shorter_group_timeouts(world: &World, ms: i64) -> Vec<String> {
 /// Gives the topics that have fewer replicas than a remedy's minimum ISR their old minimum back. Before Kafka 3.7, they would refuse all
 /// writes with acks=all.
 fn with_small_topics_spared(remedy: Remedy, world: &World) -> Remedy {
-    let small = Vec::from_iter(remedy.small_topics(world));
+    let small = Vec::from_iter(remedy.topics_with_too_few_replicas(world));
     let Some(script) = Script::parse(&remedy.scenario).ok().filter(|_| !small.is_empty()) else { return remedy };
     let scenario = rewrite(&script, |command| {
         let spared = match &command {

@@ -48,7 +48,7 @@ impl Rollout {
                 && changed.iter().any(|command| matches!(command, Command::Consumer { .. } | Command::Share { .. })),
             configured_topics: changed.iter().filter_map(internal_topic).collect(),
             reassigned_topics: [internal, others].concat(),
-            spared_topics: remedy.small_topics(&scope.trial.world).map(ToString::to_string).collect(),
+            spared_topics: remedy.topics_with_too_few_replicas(&scope.trial.world).map(ToString::to_string).collect(),
         }
     }
 }

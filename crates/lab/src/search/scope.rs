@@ -264,7 +264,7 @@ fn followed_partitions(classifier: &Classifier, base: &World, trial: &SearchRun,
     }
     chosen.extend(traffic::writes(meanwhile).into_iter().flat_map(|(_, partitions)| partitions));
     let all = || user_topics(world).flat_map(|topic| world.partitions(topic));
-    // A partition can't stand for one that a producer with other settings writes to.
+    // Producers can differ in their settings, so each needs one partition of every class that it writes to.
     for (node, _) in world.producers() {
         let is_written =
             |partition: &TopicPartition| world.ledger.latest_record_of(partition, *node) != base.ledger.latest_record_of(partition, *node);

@@ -36,7 +36,7 @@ impl CompactionHistory {
         self.account.report(world).findings.count(Finding::LostInCompaction) > self.lost_before
     }
 
-    /// Adds the losses since the history was taken that `tallies` lack.
+    /// Adds the records that compaction has lost since the history was taken, unless `tallies` counts them already.
     pub(super) fn add_new_losses(&self, world: &World, tallies: &mut Tallies) {
         let (findings, finding) = (self.account.report(world).findings, Finding::LostInCompaction);
         let count = findings.count(finding).saturating_sub(self.lost_before + tallies.findings.count(finding));

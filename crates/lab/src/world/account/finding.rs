@@ -14,7 +14,7 @@ pub enum Finding {
     Lost,
     /// Records were acknowledged and never stored, because they had the sequence numbers of other records.
     Discarded,
-    /// A leader has lacked the latest acknowledged record of a key after compaction: it has kept a deleted value, or an aborted one instead.
+    /// After compaction, a current or former leader lacks the latest acknowledged record of a key. It has a deleted or aborted value instead.
     LostInCompaction,
     /// Records were lost after a consumer had read them.
     LostAfterRead,

@@ -73,9 +73,9 @@ impl Compaction {
         missing.filter(|position| with_wrong_value.has(*position) || has_value(*position)).map(Into::into).collect()
     }
 
-    /// The records that `log` lacks although it has an earlier value of their key, and that were the latest of that key when its broker
-    /// became the leader in one of these `epochs`.
-    pub(super) fn missed_in(&self, log: &Log, epochs: &[i32]) -> RecordSet {
+    /// The records that a broker lacked when it became the leader in one of these `epochs`. Each was the latest record of its key at that
+    /// time, and the broker's `log` still has an older value of the key.
+    pub(super) fn missed_by_leader(&self, log: &Log, epochs: &[i32]) -> RecordSet {
         let mut missed = RecordSet::default();
         for versions in &self.versions {
             let Some(oldest) = versions.iter().position(|version| batch_with(log, *version).is_some()) else { continue };

@@ -435,7 +435,7 @@ impl<'a> Fates<'a> {
         let mut lost = of_leader.clone().unwrap_or_default();
         for (leader, epochs) in &self.audit.leaders {
             let Some(log) = world.brokers.get(&leader.0).and_then(|broker| broker.log(partition)) else { continue };
-            lost.add_all(&self.compaction.missed_in(log, epochs).intersection(&self.acknowledged));
+            lost.add_all(&self.compaction.missed_by_leader(log, epochs).intersection(&self.acknowledged));
             // A deposed leader may rightly have compacted a record in favour of one that was lost afterwards.
             if self.losses.gone.is_empty() {
                 lost_in(log).iter().filter(|position| Some(&position.epoch) < epochs.last()).for_each(|position| lost.add(position));
