@@ -141,7 +141,7 @@ pub fn build_share_group_view(lab: &Lab, group: &Rc<str>, picked: Option<(&Topic
     let is_picked = |one: &SharePartitionView| picked.is_some_and(|(partition, _)| one.partition == *partition);
     partitions.sort_by_cached_key(|one| (!is_picked(one), one.cells.is_empty()));
     partitions.truncate(MAX_PARTITIONS);
-    partitions.sort_by(|a, b| a.partition.cmp(&b.partition));
+    partitions.sort_by_cached_key(|one| all.iter().position(|partition| *partition == one.partition));
     let limits = world.brokers.values().find(|broker| world.is_up(NodeId(broker.id)))?.share_limits(group);
     let resource = crate::kafka::metadata::ConfigResource::Group(group.clone());
     let configs = world.metadata().and_then(|image| image.configs.get(&resource));

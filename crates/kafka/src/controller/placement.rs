@@ -222,7 +222,7 @@ pub(crate) fn check_manual_replicas(replicas: &[i32], size: Option<usize>, regis
         return Err(invalid("The manual partition assignment includes an empty replica list.".to_string()));
     }
     let mut replicas = replicas.to_vec();
-    replicas.sort_unstable();
+    replicas.sort();
     for (i, broker) in replicas.iter().enumerate() {
         if !registered(*broker) {
             return Err(invalid(format!("The manual partition assignment includes broker {broker}, but no such broker is registered.")));

@@ -52,9 +52,7 @@ impl<E: Copy> Queue<E> {
 
     /// The pending events, in the order in which they will be popped.
     pub fn events(&self) -> impl Iterator<Item = (Micros, E)> {
-        let mut keys: Vec<u128> = self.heap.iter().map(|Reverse(key)| *key).collect();
-        keys.sort();
-        keys.into_iter().map(|key| self.event(key))
+        self.heap.clone().into_sorted_vec().into_iter().rev().map(|Reverse(key)| self.event(key))
     }
 
     fn event(&self, key: u128) -> (Micros, E) {

@@ -284,7 +284,7 @@ fn failed_racks(incident: &Incident, absences: &[Absence]) -> Vec<(Rc<str>, Vec<
 fn total_outages(incident: &Incident) -> Vec<IncidentPeriod> {
     let mut changes: Vec<(usize, i32, bool)> =
         incident.brokers.iter().flat_map(|(id, past)| past.iter().map(|(moment, state)| (moment, *id, is_active(state)))).collect();
-    changes.sort();
+    changes.sort_by_cached_key(|(moment, ..)| *moment);
     let (mut active, mut any) = (std::collections::BTreeSet::new(), false);
     let states = changes.into_iter().map(|(moment, id, is_active)| {
         if is_active {

@@ -33,8 +33,9 @@ struct Exposure {
     replicas: Vec<usize>,
     /// The other end of a link, if that is not a broker.
     peer: Option<NodeId>,
-    /// The controllers that fail too, each with whether it is the active one.
-    controllers: Vec<bool>,
+    /// How many controllers fail too.
+    controllers: usize,
+    has_active_controller: bool,
 }
 
 /// A consumer of a partition. Even members of one group may differ in settings and state.
@@ -52,6 +53,24 @@ struct Reader {
     near_replicas: Vec<usize>,
 }
 
+/// Everything about a replica that decides what the faults do to its partition.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct ReplicaState {
+    is_leader: bool,
+    is_in_isr: bool,
+    /// Whether another replica has a longer log.
+    is_behind: bool,
+    has_unflushed_records: bool,
+    is_in_elr: bool,
+    is_last_known_leader: bool,
+    is_being_added: bool,
+    is_being_removed: bool,
+    /// Whether its log has an acknowledged record, and whether it lacks one. `None` if it has no log.
+    acknowledged: Option<[bool; 2]>,
+    /// A hash of its broker's own settings and of the faults that are already in force there.
+    condition: u64,
+}
+
 /// Everything about a partition that decides what the faults do to it. Partitions that are more easily hurt sort first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PartitionClass {
@@ -62,19 +81,11 @@ pub(super) struct PartitionClass {
     min_in_sync: i32,
     /// The size of the ISR below which the controller keeps an ELR. It depends on the topic's partition 0.
     elr_threshold: usize,
-    /// For each replica: whether it leads, whether it is in the ISR, whether it lacks records that another replica has, and whether it has
-    /// records that are not flushed.
-    replicas: Vec<[bool; 4]>,
-    /// For each replica: whether it is in the ELR, whether it is the last known leader, and whether a reassignment adds or removes it.
-    roles: Vec<[bool; 4]>,
-    /// For each replica that has a log: whether it has an acknowledged record, and whether it lacks one.
-    acknowledged: Vec<Option<[bool; 2]>>,
+    replicas: Vec<ReplicaState>,
     /// Whether the log is compacted and has a tombstone, which a follower can miss.
     has_tombstone: bool,
     /// The partition itself, if compaction has left its replicas with different records. No other partition can stand for it then.
     diverged: Option<TopicPartition>,
-    /// For each replica, a hash of its broker's own settings and of the faults that are already in force there.
-    conditions: Vec<u64>,
     /// For each word of the scenario's waiting `after` and `on` lines that can be a name: whether it names the partition, and which replicas
     /// it names by their broker or by their log directory.
     mentions: Vec<(bool, Vec<usize>)>,
@@ -241,7 +252,6 @@ impl<'a> Classifier<'a> {
         let state = image.partition(partition)?;
         let log = |id: &i32| self.world.brokers.get(id).and_then(|broker| broker.log(partition));
         let log_end = |id: &i32| log(id).map(|log| log.end_offset());
-        let is_dirty = |id: &i32| log(id).is_some_and(|log| log.flushed_to < log.end_offset());
         let longest = state.replicas.iter().map(log_end).max().flatten();
         let is_in_log = |offset: &i64| log(&state.leader).is_none_or(|log| (log.start_offset()..=log.end_offset()).contains(offset));
         let later_readers = self.later_readers.get(partition).into_iter().flatten();
@@ -255,23 +265,27 @@ impl<'a> Classifier<'a> {
         let leader = self.world.brokers.get(&state.leader).and_then(|broker| broker.replicas.get(partition));
         let min_in_sync = self.world.min_insync_replicas(&partition.topic);
         let configs = image.configs.get(&ConfigResource::Topic(partition.topic.clone())).into_iter().flatten();
-        let roles = [&state.elr, &state.last_known_elr, &state.adding_replicas, &state.removing_replicas];
+        let replica = |id: &i32| ReplicaState {
+            is_leader: *id == state.leader,
+            is_in_isr: state.isr.contains(id),
+            is_behind: log_end(id) < longest,
+            has_unflushed_records: log(id).is_some_and(|log| log.flushed_to < log.end_offset()),
+            is_in_elr: state.elr.contains(id),
+            is_last_known_leader: state.last_known_elr.contains(id),
+            is_being_added: state.adding_replicas.contains(id),
+            is_being_removed: state.removing_replicas.contains(id),
+            acknowledged: log(id).map(|log| self.world.ledger.acknowledged_in(partition, log)),
+            condition: self.condition(partition, *id, &state.replicas),
+        };
         Some(PartitionClass {
             is_offline: state.leader == NO_LEADER,
             is_blocked: leader.is_some_and(|replica| replica.last_stable_offset() < replica.high_watermark),
             in_sync: state.isr.len(),
             min_in_sync,
             elr_threshold: replicas_of(self.world, &TopicPartition::new(&partition.topic, 0)).len().min(min_in_sync as usize),
-            replicas: state
-                .replicas
-                .iter()
-                .map(|id| [*id == state.leader, state.isr.contains(id), log_end(id) < longest, is_dirty(id)])
-                .collect(),
-            roles: state.replicas.iter().map(|id| roles.map(|role| role.contains(id))).collect(),
-            acknowledged: Vec::from_iter(state.replicas.iter().map(|id| Some(self.world.ledger.acknowledged_in(partition, log(id)?)))),
+            replicas: state.replicas.iter().map(replica).collect(),
             has_tombstone: self.world.is_compacted(&partition.topic) && log(&state.leader).is_some_and(has_tombstone),
             diverged: differ_after_compaction(&Vec::from_iter(state.replicas.iter().filter_map(log))).then(|| partition.clone()),
-            conditions: state.replicas.iter().map(|id| self.condition(partition, *id, &state.replicas)).collect(),
             mentions: self.deferred_words.iter().map(mention).collect(),
             configs: configs
                 .filter(|(name, value)| self.can_matter(name, value))
@@ -344,12 +358,11 @@ impl<'a> Classifier<'a> {
             return None;
         }
         let mut replicas: Vec<usize> = fault.nodes.iter().filter_map(|node| replicas.iter().position(|id| *id == node.0)).collect();
-        let mut controllers: Vec<bool> = fault.nodes.iter().filter_map(|node| controller_role(self.world, *node)).collect();
-        controllers.sort_unstable();
+        let roles: Vec<bool> = fault.nodes.iter().filter_map(|node| controller_role(self.world, *node)).collect();
         if fault.kind != FaultKind::CutOneWay {
-            replicas.sort_unstable();
+            replicas.sort();
         }
-        Some(Exposure { kind: fault.kind, replicas, peer, controllers })
+        Some(Exposure { kind: fault.kind, replicas, peer, controllers: roles.len(), has_active_controller: roles.contains(&true) })
     }
 
     /// Adds to `chosen` one of `candidates` for each class that `chosen` lacks. Prefers partitions on the brokers of those already chosen.

@@ -52,7 +52,8 @@ impl Schedule {
     /// Returns the kinds of the schedule's faults, most severe first.
     fn kinds(&self) -> Vec<FaultKind> {
         let mut kinds: Vec<FaultKind> = self.injections.iter().map(|injection| injection.fault.kind).collect();
-        kinds.sort_by(|a, b| b.cmp(a));
+        kinds.sort();
+        kinds.reverse();
         kinds
     }
 

@@ -90,7 +90,7 @@ impl Assignor {
 }
 
 /// Orders static members by instance id, followed by dynamic members by member id (AbstractPartitionAssignor.MemberInfo).
-fn member_order(a: &Subscriber, b: &Subscriber) -> Ordering {
+fn member_order(a: &&Subscriber, b: &&Subscriber) -> Ordering {
     match (&a.instance_id, &b.instance_id) {
         (Some(a), Some(b)) => java::compare(a, b),
         (Some(_), None) => Ordering::Less,

@@ -26,7 +26,7 @@ struct TopicState<'a> {
 impl<'a> TopicState<'a> {
     fn new(topic: &'a Topic, racks: &'a [BTreeSet<Rc<str>>], all_members: &'a [Subscriber]) -> Self {
         let mut members: Vec<&Subscriber> = all_members.iter().filter(|m| m.subscription.topics.contains(topic)).collect();
-        members.sort_by(|a, b| member_order(a, b));
+        members.sort_by(member_order);
         let member_racks: BTreeSet<&Rc<str>> = members.iter().filter_map(|m| rack_of(m)).collect();
         TopicState {
             topic,

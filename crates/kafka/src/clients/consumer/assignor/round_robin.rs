@@ -8,7 +8,7 @@ use crate::record::TopicPartition;
 pub(crate) fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
     let mut assignment = empty_assignment(members);
     let mut circle: Vec<&Subscriber> = members.iter().collect();
-    circle.sort_by(|a, b| member_order(a, b));
+    circle.sort_by(member_order);
     let mut sorted: Vec<_> = topics.iter().collect();
     sorted.sort_by(|(a, _), (b, _)| java::compare(a, b));
     let mut next = 0;
