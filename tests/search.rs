@@ -4,7 +4,6 @@
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::counting::LossCount;
-use kafka_playground::search::evidence::NotTestedReason;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use kafka_playground::search::job::{Job, JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, OddsSampler};
@@ -534,5 +533,24 @@ fn an_invalid_search_spec_is_rejected_with_a_reason() {
 fn a_rolling_restart_that_cannot_finish_has_no_odds() {
     // Why: the first run waited for ever for a broker that a waiting line had killed.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 1/s\non Stopped from=1 kill 2\nwait 1s\n";
-    assert_eq!(OddsPlan::RESTART.obstacle(scenario), Some(NotTestedReason::Unhealthy));
+    let count = count_restarts(scenario, 2);
+    assert!(!count.is_tested());
+    assert!(describe_result(Lang::En, &count).starts_with("Not tested: 2 of 2 runs stalled"));
+}
+
+#[test]
+fn the_odds_count_a_loss_in_a_topic_that_is_deleted_later() {
+    // Why: the world forgets the records of a deleted topic, so every run ended without a loss.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\nrate p t 200/s\nwait 1s\n";
+    let kept = count_restarts(scenario, 5).lost_at;
+    assert!(!kept.is_empty());
+    assert_eq!(count_restarts(&format!("{scenario}on Stopped from=3 delete t\n"), 5).lost_at.first(), kept.first());
+}
+
+fn count_restarts(scenario: &str, runs: usize) -> LossCount {
+    let mut odds = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL).expect("a valid scenario");
+    while odds.outcomes().len() < runs {
+        odds.advance(100_000);
+    }
+    LossCount::new("", odds.outcomes())
 }

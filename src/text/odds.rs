@@ -74,6 +74,9 @@ pub fn outcome_label(lang: Lang, loses: bool, runs: usize) -> &'static str {
 
 /// Says how many of the finished runs lost a record, without generalizing to other runs.
 pub fn describe_result(lang: Lang, count: &LossCount) -> String {
+    if count.lost_at.is_empty() && count.stalled > 0 {
+        return describe_stalled_runs(lang, count);
+    }
     if !count.is_tested() {
         return lang.pick("Not tested: no record was acknowledged", "시험되지 않음: ack를 받은 레코드가 없음").to_owned();
     }
@@ -84,6 +87,15 @@ pub fn describe_result(lang: Lang, count: &LossCount) -> String {
         _ => ("%0 of %1 run|s lost a record", "%1번 실행 중 %0에서 레코드 유실"),
     };
     say(lang, en, ko, &args).text()
+}
+
+/// Says how many runs ended early without a loss.
+pub fn describe_stalled_runs(lang: Lang, count: &LossCount) -> String {
+    let (en, ko) = (
+        "Not tested: %0 of %1 run|s stalled, because a node stayed down or a replica did not catch up",
+        "시험되지 않음: 노드가 복구되지 않거나 복제본이 따라잡지 못해 %1번 중 %0번의 실행이 멈춤",
+    );
+    say(lang, en, ko, &[Arg::Text(&count.stalled), Arg::Text(&count.runs)]).text()
 }
 
 /// Says how many records were at risk in each run. Two results are comparable only if these numbers are similar.

@@ -14,7 +14,9 @@ use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::search::{self, FaultSearch, SearchError};
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::text::odds::{confidence_interval_label, describe_loss_in_compaction, describe_records_per_run};
+use kafka_playground::text::odds::{
+    confidence_interval_label, describe_loss_in_compaction, describe_records_per_run, describe_stalled_runs,
+};
 use kafka_playground::text::report::{describe_note, format_cause_step};
 use kafka_playground::text::search::{
     describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost,
@@ -296,11 +298,15 @@ impl Pace {
 
 fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Write) -> io::Result<u8> {
     let count = LossCount::new("", outcomes);
-    if !count.is_tested() {
+    if count.stalled > 0 {
+        writeln!(out, "{}.", describe_stalled_runs(Lang::En, &count))?;
+    } else if !count.is_tested() {
         writeln!(
             out,
             "Not tested: no record was acknowledged during the restarts. The scenario needs `rate`, and a producer that waits for acks."
         )?;
+    }
+    if !count.is_tested() {
         return Ok(EXIT_CHECK_FAILED);
     }
     let mut lost: Vec<(Micros, &TrialOutcome)> = outcomes.iter().filter_map(|of| Some((of.lost_at?, of))).collect();

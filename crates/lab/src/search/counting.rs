@@ -20,6 +20,8 @@ pub struct LossCount {
     pub runs: usize,
     /// The number of records that were acknowledged in all runs together.
     pub acknowledged: u64,
+    /// The number of runs that ended early without a loss. See [`TrialOutcome::is_stalled`].
+    pub stalled: usize,
     /// The time of the first loss of an acknowledged record, with one entry per run that had a loss. The times are relative to the start of
     /// the run, and sorted.
     pub lost_at: Vec<Micros>,
@@ -110,11 +112,12 @@ impl LossCount {
         let mut lost_at: Vec<Micros> = outcomes.iter().filter_map(|outcome| outcome.lost_at).collect();
         lost_at.sort_unstable();
         let acknowledged = outcomes.iter().map(|outcome| outcome.acknowledged).sum();
-        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, lost_at }
+        let stalled = outcomes.iter().filter(|outcome| outcome.is_stalled && outcome.lost_at.is_none()).count();
+        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, lost_at }
     }
 
-    /// Whether the runs say anything about loss. They do not if no record was acknowledged, unless an earlier record was lost.
+    /// Whether the runs say anything about loss. Unless one has lost a record, they do not if none was acknowledged, or if a run stalled.
     pub fn is_tested(&self) -> bool {
-        self.acknowledged > 0 || !self.lost_at.is_empty()
+        (self.acknowledged > 0 && self.stalled == 0) || !self.lost_at.is_empty()
     }
 }

@@ -5,6 +5,7 @@ use super::SearchError;
 use super::evidence::{Evidence, NotTestedReason, refused_line};
 use super::report::Shard;
 use super::traffic::{stream_commands, streaming_producers, user_topics};
+use crate::kafka::fact::Fact;
 use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::lab::runner;
 use crate::sim::rng::Rng;
@@ -62,7 +63,6 @@ impl OddsPlan {
         let result = runner::run(scenario);
         let refused = Evidence::of_scenario(&result).refused;
         let mut world = result.into_world().ok()?;
-        let mut trial = Trial::new(&world, &self.routine(&world), 0);
         let deadline = world.now + HEALING_DURATION;
         // Kafka answers a delayed command a moment after it is due, and a cut or slow link shrinks an ISR only later.
         let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
@@ -71,12 +71,7 @@ impl OddsPlan {
             world.facts.clear();
         }
         let refused = refused.or_else(|| refused_line(&world)).map(NotTestedReason::Refused);
-        // An `on` line may take a broker down only during the restarts.
-        let mut stalls = || {
-            while trial.step(&Vec::new()) {}
-            !trial.is_done
-        };
-        refused.or((self.event == Disruption::RollingRestart && (!world.has_healed(0) || stalls())).then_some(NotTestedReason::Unhealthy))
+        refused.or((self.event == Disruption::RollingRestart && !world.has_healed(0)).then_some(NotTestedReason::Unhealthy))
     }
 
     fn routine(&self, world: &World) -> Routine {
@@ -100,6 +95,8 @@ pub struct TrialOutcome {
     pub is_lost_in_compaction: bool,
     /// The number of records that were acknowledged during the run. Without any, the run has tested nothing.
     pub acknowledged: u64,
+    /// Whether the run ended early, because a node stayed down or a replica did not catch up.
+    pub is_stalled: bool,
     /// A scenario that reproduces the whole run.
     pub scenario: String,
 }
@@ -118,6 +115,10 @@ struct Trial {
     next_at: Micros,
     /// Whether all commands have been applied.
     is_done: bool,
+    /// The records that the run has lost and not recovered.
+    lost: LostRecords,
+    /// Whether a topic with such a record was deleted. The world forgets the loss then.
+    is_loss_final: bool,
     lost_at: Option<Micros>,
     history: Option<CompactionHistory>,
 }
@@ -175,7 +176,8 @@ impl OddsSampler {
             let is_lost_in_compaction =
                 attempt.lost_at.is_none() && attempt.history.as_ref().is_some_and(|history| history.has_new_loss(&attempt.world));
             let lost_at = attempt.lost_at.or(is_lost_in_compaction.then_some(attempt.world.now)).map(|at| at - EPOCH);
-            self.outcomes.push(TrialOutcome { number, lost_at, is_lost_in_compaction, acknowledged, scenario });
+            let is_stalled = !attempt.is_done;
+            self.outcomes.push(TrialOutcome { number, lost_at, is_lost_in_compaction, acknowledged, is_stalled, scenario });
             self.trial = None;
             return;
         }
@@ -197,7 +199,7 @@ impl OddsSampler {
         while run.world.now < lost_at || run.lost_at.is_none() {
             run.step(&self.lost).then(|| steps += 1)?;
         }
-        let record = run.world.lost_records().into_iter().find(|record| !self.lost.contains(record))?;
+        let record = run.lost.first()?.clone();
         let turn =
             PointOfNoReturn { number: outcome.number, lost_at, record, savable_step: 0, inevitable_step: steps, at: run.world.now - EPOCH };
         self.time_if_inevitable(&turn, steps).map(|at| PointOfNoReturn { at, ..turn })
@@ -224,7 +226,7 @@ impl OddsSampler {
         (0..after).for_each(|_| _ = run.step(&self.lost));
         let loses = |number| {
             let mut fork = run.fork(number);
-            let is_lost = |fork: &Trial| fork.lost_at.is_some() && fork.world.lost_records().contains(&turn.record);
+            let is_lost = |fork: &Trial| fork.lost.contains(&turn.record);
             // Allow extra time, because a fork with longer operator delays loses the record later.
             while fork.world.now < turn.lost_at + 2 * MAX_OPERATOR_DELAY && !is_lost(&fork) && fork.step(&self.lost) {}
             is_lost(&fork)
@@ -255,7 +257,19 @@ impl Trial {
         let mut rng = Rng::stream(number, "odds");
         let next_at = base.now + rng.up_to(MAX_OPERATOR_DELAY);
         let (world, plan) = (base.clone(), plan.clone());
-        Trial { world, plan, rng, applied: Vec::new(), waits_for: None, next_at, is_done: false, lost_at: None, history: None }
+        Trial {
+            world,
+            plan,
+            rng,
+            applied: Vec::new(),
+            waits_for: None,
+            next_at,
+            is_done: false,
+            lost: Vec::new(),
+            is_loss_final: false,
+            lost_at: None,
+            history: None,
+        }
     }
 
     /// Copies the run and reseeds its randomness with `number`, so that the copy continues differently.
@@ -312,10 +326,14 @@ impl Trial {
     fn update_lost_at(&mut self, lost_before: &LostRecords) -> bool {
         if !self.world.facts.is_empty() {
             self.history.iter_mut().for_each(|history| history.on_facts(&self.world, &self.world.facts));
-            self.world.facts.clear();
-            let is_lost = self.world.ledger.lost_after_ack().next().is_some()
-                && self.world.lost_records().iter().any(|record| !lost_before.contains(record));
-            self.lost_at = if is_lost { self.lost_at.or(Some(self.world.now)) } else { None };
+            for entry in self.world.facts.drain(..) {
+                if let Fact::TopicDeleted { topic } = entry.fact {
+                    self.is_loss_final |= self.lost.iter().any(|(partition, _)| partition.topic == topic);
+                }
+            }
+            self.lost = if self.world.ledger.lost_after_ack().next().is_some() { self.world.lost_records() } else { Vec::new() };
+            self.lost.retain(|record| !lost_before.contains(record));
+            self.lost_at = if self.is_loss_final || !self.lost.is_empty() { self.lost_at.or(Some(self.world.now)) } else { None };
         }
         true
     }

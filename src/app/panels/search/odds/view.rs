@@ -10,7 +10,7 @@ use kafka_playground::text::Word;
 use kafka_playground::text::describe_untested_transactions;
 use kafka_playground::text::odds::{
     confidence_interval_label, describe_conditions, describe_loss_in_compaction, describe_point_of_no_return, describe_records_per_run,
-    describe_result, disruption_label, outcome_label, progress_label, send_rate_label,
+    describe_result, describe_stalled_runs, disruption_label, outcome_label, progress_label, send_rate_label,
 };
 use kafka_playground::text::search::{format_thousands, time_left_label};
 use std::rc::Rc;
@@ -197,6 +197,9 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
                     if count.is_tested() {
                         <br /><span class="dim num">{ confidence_interval_label(ui.lang, [lost, count.runs]) }</span>
                         <br /><span class="dim num">{ describe_records_per_run(ui.lang, count) }</span>
+                        if count.stalled > 0 {
+                            <br /><span class="bad">{ describe_stalled_runs(ui.lang, count) }</span>
+                        }
                     }
                 </p>
             }
