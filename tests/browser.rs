@@ -370,7 +370,8 @@ fn the_lab_works_by_keyboard_alone() -> TestResult {
         "two presses of the right arrow are not two steps forward".into()
     })?;
     browser.press(&[key::LEFT, key::LEFT])?;
-    ensure(number(&state(&browser)?, "/steps") == number(&before, "/steps"), || "two presses of the left arrow don't undo them".into())?;
+    let [first, last] = [&before, &state(&browser)?].map(|state| number(state, "/steps"));
+    ensure(first == last, || format!("two presses of the left arrow lead to step {last}, and not back to {first}"))?;
     ensure(time(&browser)? > at, || "no time has passed".into())?;
     // B selects a broker, and K kills or starts it.
     browser.press(&["b", "k"])?;

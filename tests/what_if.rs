@@ -364,8 +364,8 @@ fn a_row_waits_for_a_group_without_a_coordinator() {
     assert!(tally_of(&row.report, "g").skipped > 0 && !row.is_unfinished, "{row:?}");
     // If the coordinator never comes back, the measurement cannot tell what the group will do. Another broker is not missed.
     let for_good = BrokerFailure { mode: FailureMode::Crash, duration: None };
-    let doubts = [3, 2].map(|broker| describe_loss_doubt(Lang::En, &outcome(&lab, for_good, &[broker])));
-    assert_eq!(doubts.map(|doubt| doubt.is_some_and(|doubt| doubt.text().starts_with("Not tested"))), [true, false]);
+    let rows = [3, 2].map(|broker| outcome(&lab, for_good, &[broker]));
+    assert_eq!(rows.map(|row| (row.is_unfinished, describe_loss_doubt(Lang::En, &row).is_some())), [(true, true), (false, false)]);
 }
 
 #[test]
@@ -477,4 +477,22 @@ fn a_crash_between_two_sends_with_acks_1_is_no_all_clear() {
     };
     assert!(doubt("1", 1).is_some_and(|text| text.contains("But t is written with acks=1")));
     assert_eq!((doubt("1", 2), doubt("all", 1)), (None, None));
+}
+
+#[test]
+fn a_row_is_marked_if_it_harms_the_offsets_of_a_stopped_group() {
+    // Why: no client waited and no record was lost, so the row looked harmless. The group then read everything again, or never resumed.
+    let doubt = |replicas: i32, mode, duration| {
+        let lab = run_scenario(&format!(
+            "cluster brokers=3 offsets.topic.replication.factor={replicas}\ntopic t replicas=1,2,3\nproducer p\n\
+             consumer c topics=t group=g auto.offset.reset=earliest\nproduce p t count=5\nwait 15s\nclose c\nwait 2s\n"
+        ));
+        let coordinator = lab.world().coordinator("g").expect("a coordinator");
+        describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure { mode, duration }, &[coordinator])).map(|doubt| doubt.text())
+    };
+    let briefly = Some(10 * SECOND);
+    assert!(doubt(1, FailureMode::PowerLoss, briefly).is_some_and(|text| text.starts_with("__consumer_offsets-3 lost committed records")));
+    assert!(doubt(1, FailureMode::Crash, None).is_some_and(|text| text.contains("__consumer_offsets-3 had no running leader")));
+    assert_eq!(doubt(1, FailureMode::Crash, briefly), None);
+    assert_eq!([briefly, None].map(|duration| doubt(3, FailureMode::DiskLoss, duration)), [None, None]);
 }

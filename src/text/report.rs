@@ -144,6 +144,18 @@ pub fn describe_note(lang: Lang, note: &Note) -> Rich {
             "실행이 끝날 때 클라이언트가 %0의 리더에 접근할 수 없었습니다. 멈춘 브로커의 디스크에 남은 레코드는 저장된 것으로 보지만 읽을 수는 없습니다.",
             &[Arg::Code(&first_few(partitions))],
         ),
+        Note::CoordinatorStateLost(partitions) => say(
+            lang,
+            "%0 lost committed records. Offsets or transactions may be gone, which a stopped client notices only when it returns.",
+            "%0에서 커밋된 레코드가 유실됐습니다. 오프셋이나 트랜잭션이 사라졌을 수 있으며, 멈춰 있는 클라이언트는 다시 시작해야 알게 됩니다.",
+            &[Arg::Code(&first_few(partitions))],
+        ),
+        Note::CoordinatorStateOffline(partitions) => say(
+            lang,
+            "At the end, %0 had no running leader. A client whose offsets or transactions are kept there can't resume.",
+            "실행이 끝날 때 %0에 실행 중인 리더가 없었습니다. 여기에 오프셋이나 트랜잭션을 보관하는 클라이언트는 재개할 수 없습니다.",
+            &[Arg::Code(&first_few(partitions))],
+        ),
         Note::Reassigning(partitions) => {
             say(lang, "The reassignment of %0 had not finished.", "%0의 재할당이 끝나지 않았습니다.", &[Arg::Code(&first_few(partitions))])
         }

@@ -1,12 +1,13 @@
 //! The sentences of "What if": which brokers could fail, and how each failure affects the clients in a fork of the run.
 
 use super::account::{PartitionImpact, partition_line, partition_suffix, significant_wait};
+use super::report::describe_note;
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
 use crate::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
-use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
+use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait, Note};
 
 /// The label for the simulated time to which the "What if" table applies, such as "at 0:04.209".
 pub fn table_time_label(lang: Lang, clock: &str) -> String {
@@ -56,6 +57,7 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
 pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> {
     let is_unwritten = |tally: &ClientStats| tally.longest_ack_wait.is_none();
     let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr);
+    let is_about_coordinator = |note: &&Note| matches!(note, Note::CoordinatorStateLost(_) | Note::CoordinatorStateOffline(_));
     if outcome.has_election_race {
         Some(say(
             lang,
@@ -84,6 +86,8 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "이 시점에는 유실된 레코드가 없습니다. 하지만 %0에는 `acks=1`로 쓰므로, ack 직후에 장애가 나면 유실될 수 있습니다.",
             &[Arg::Code(topic)],
         ))
+    } else if let Some(note) = outcome.report.notes.iter().find(is_about_coordinator) {
+        Some(describe_note(lang, note))
     } else if let Some(idle) = unwritable.find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten)) {
         let (en, ko) = ("Not tested: writes to %0, which has no traffic here.", "확인하지 못함: 여기서는 트래픽이 없는 %0에 쓰기.");
         Some(say(lang, en, ko, &[Arg::Code(idle)]))

@@ -6,6 +6,7 @@
 
 mod audit;
 mod compaction_history;
+mod coordinator_state;
 mod finding;
 mod history;
 mod holes;
@@ -36,6 +37,7 @@ use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SortedMap};
 use audit::Audit;
+use coordinator_state::CoordinatorState;
 use history::{FactAt, History};
 use holes::Holes;
 use leaders::Leaders;
@@ -106,6 +108,7 @@ pub struct ClientAccounting {
     tallies: Tallies,
     audit: Audit,
     leaders: Leaders,
+    coordinator_state: CoordinatorState,
     holes: Holes,
     topic_ids: TopicIds,
     partitions: SortedMap<TopicPartition, PartitionAccount>,
@@ -185,6 +188,7 @@ impl ClientAccounting {
             awaited_first_fact: Some(world.fact_count),
             audit: Audit::begin(world),
             leaders: Leaders::begin(world),
+            coordinator_state: CoordinatorState::begin(world),
             holes: Holes::begin(world),
             outside: world.outside_clients().map(|(node, _)| *node).collect(),
             lost_before: world.ledger.all_losses(world).map(|(partition, losses)| (partition.clone(), losses)).collect(),
@@ -341,6 +345,7 @@ impl ClientAccounting {
         }
         self.holes.on_fact(number, entry);
         self.leaders.on_fact(when, entry);
+        self.coordinator_state.on_fact(&entry.fact);
         let first_sent = self.audit.on_fact(when, entry);
         self.on_write_fact(when, entry, first_sent);
         self.count_fault(when, entry);

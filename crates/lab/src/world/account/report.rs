@@ -185,6 +185,10 @@ pub enum Note {
     RepeatedRequest { client: Rc<str>, api: Api, count: u64 },
     /// Clients could not reach a leader of these partitions at the end.
     Offline(Vec<TopicPartition>),
+    /// These partitions of internal topics have lost committed records.
+    CoordinatorStateLost(Vec<TopicPartition>),
+    /// These partitions of internal topics have records, and had no leader or no running in-sync replica at the end.
+    CoordinatorStateOffline(Vec<TopicPartition>),
     /// The reassignment of these partitions had not finished.
     Reassigning(Vec<TopicPartition>),
     /// These configurations were set, and the simulation ignores them.

@@ -290,6 +290,7 @@ impl ClientAccounting {
             notes.extend(repeats.map(|of| Note::RepeatedRequest { client: client.name.clone(), api: of.api, count: of.max_count }));
         }
         notes.extend((!offline.is_empty()).then(|| Note::Offline(offline.to_vec())));
+        notes.extend(self.coordinator_state.notes(world));
         let moving: Vec<_> = world.reassigning_partitions().collect();
         notes.extend((!moving.is_empty()).then_some(Note::Reassigning(moving)));
         notes.extend((!self.unsimulated.is_empty()).then(|| Note::NotSimulated(self.unsimulated_configs())));
