@@ -2,6 +2,8 @@
 
 use crate::stock_clients::{TestServer, produce};
 use crate::verdicts::{assert_says, assert_verdict, run};
+use kafka_playground::kafka::protocol::Request;
+use kafka_playground::kafka::protocol::group::GroupRequest;
 use kafka_playground::sim::SECOND;
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
@@ -205,4 +207,64 @@ fn a_transaction_that_the_next_producer_aborts_has_failed() {
     let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=x · begin p · produce p t · commit p \
         · begin p · produce p t · kill p · wait 5s · start p · wait 10s";
     assert_verdict(scenario, "write-within 20s", (Broken, Some(Finding::TransactionFailed)));
+}
+
+/// The recording of a run in which another client writes and reads normally, and `late` sends a request every second for ten seconds.
+fn with_retrying_client(fault: &str, request: &Request, then: &[&str]) -> String {
+    let mut server = TestServer::with("cluster brokers=3 seed=5 offsets.topic.num.partitions=1 auto.create.topics.enable=false");
+    ["producer p enable.idempotence=false", "consumer c topics=orders group=g"].into_iter().for_each(|line| server.apply_line(line));
+    server.run(8 * SECOND);
+    server.apply_line("send p orders value=a");
+    server.run(SECOND);
+    server.apply_line(fault);
+    server.connect(1, "late", 1);
+    for call in 0..10 {
+        server.request(1, call, request.clone());
+        server.run(SECOND);
+    }
+    for (call, line) in (10..).zip(then) {
+        server.apply_line(line);
+        server.run(2 * SECOND);
+        server.request(1, call, request.clone());
+        server.run(SECOND);
+    }
+    server.close(1);
+    server.recording
+}
+
+#[test]
+fn a_producer_that_cannot_begin_leaves_write_within_open() {
+    // Why: its records timed out inside the client, and the writes of another producer gave "kept".
+    let stuck = (NotTested, Some(Finding::DelayedStart));
+    let metadata = |topic: &str| Request::Metadata { topics: vec![topic.into()], allow_auto_topic_creation: true };
+    assert_verdict(&with_retrying_client("kill 3001", &Request::InitProducerId, &[]), "write-within 5s", stuck);
+    assert_verdict(&with_retrying_client("kill 3001", &metadata("missing"), &[]), "write-within 5s", stuck);
+    assert_verdict(&with_retrying_client("cut 1 late", &metadata("orders"), &[]), "write-within 5s", stuck);
+    assert_verdict(&with_retrying_client("kill 3001", &metadata("orders"), &[]), "write-within 5s", (Kept, None));
+    let late = with_retrying_client("cut 1 late", &metadata("orders"), &["heal"]);
+    assert_verdict(&late, "write-within 5s", (NotTested, Some(Finding::HeldBack)));
+    assert_verdict(&late, "write-within 30s", (Kept, None));
+}
+
+#[test]
+fn a_consumer_that_cannot_reach_its_coordinator_has_not_read_everything() {
+    // Why: it never sent a JoinGroup, so the reads of another group gave "kept".
+    let lookup = Request::Group(GroupRequest::FindCoordinator { group: "billing".into() });
+    let fault = "on FindCoordinator from=late times=10 error COORDINATOR_NOT_AVAILABLE";
+    assert_verdict(&with_retrying_client(fault, &lookup, &[]), "read-all", (NotTested, Some(Finding::NeverStarted)));
+    let late = with_retrying_client(fault, &lookup, &["heal"]);
+    assert_verdict(&late, "read-all", (Kept, None));
+    assert_verdict(&late, "read-within 5s", (NotTested, Some(Finding::DelayedJoin)));
+}
+
+#[test]
+fn a_group_has_not_read_a_topic_that_was_missing_when_it_subscribed() {
+    // Why: librdkafka joined with its other topic alone, and read none of the new topic's 15 records.
+    assert_verdict(include_str!("runs/missing-topic.txt"), "read-all", (NotTested, Some(Finding::NeverStarted)));
+}
+
+#[test]
+fn an_application_that_joins_late_with_latest_has_not_read_everything() {
+    // Why: its group passed 20 of 30 records while the coordinator was away, and the report said "none skipped".
+    assert_verdict(include_str!("runs/late-join.txt"), "read-all", (NotTested, Some(Finding::LateStart)));
 }

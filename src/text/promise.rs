@@ -304,8 +304,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|이 `enable.auto.commit`처럼 트랜잭션 밖에서 %1 다음으로 커밋했습니다. 그 입력은 반영되지 않았을 수 있습니다.",
         ),
         Finding::DelayedStart => (
-            "A fault struck a request that a producer needs before it writes. The cluster can't see records that waited for it.",
-            "프로듀서가 쓰기 전에 필요한 요청에 장애가 일어났습니다. 그동안 기다린 레코드는 클러스터가 볼 수 없습니다.",
+            "A request that a producer needs before it writes failed or was delayed. The cluster can't see records that waited for it.",
+            "프로듀서가 쓰기 전에 필요한 요청이 실패하거나 지연됐습니다. 그동안 기다린 레코드는 클러스터가 볼 수 없습니다.",
         ),
         Finding::UncertainEffect => (
             "Group %3 may have processed %1 twice or not at all. Its output doesn't show which.",
@@ -330,6 +330,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::StillOffline => {
             ("%1 still had no leader when the run ended, after %2.", "실행이 끝날 때까지 %2 동안 %1에 리더가 없었습니다.")
         }
+        Finding::DelayedJoin => ("%3 could not begin to read for %2.", "%3|은 %2 동안 읽기를 시작하지 못했습니다."),
         Finding::HeldBack => (
             "A write or a commit of %3 may have taken %2. The cluster can't see how long it waited inside the client.",
             "%3의 쓰기나 커밋이 %2 걸렸을 수 있습니다. 클라이언트 안에서 기다린 시간은 클러스터가 볼 수 없습니다.",

@@ -14,6 +14,7 @@ mod lane;
 mod leaders;
 mod reads;
 mod report;
+mod starts;
 mod subscriptions;
 mod summary;
 mod writes;
@@ -125,6 +126,8 @@ pub struct ClientAccounting {
     offset_groups: SortedMap<NodeId, Rc<str>>,
     /// The start of each simulated consumer that has not been assigned a partition yet. Records wait for it from then on.
     starting: SortedMap<NodeId, Micros>,
+    /// The time at which each external client connected. It stays if the client disconnects before it has written or joined a group.
+    connected_at: SortedMap<NodeId, Micros>,
     /// The groups without members. Only the offsets of such a group can be reset.
     empty_groups: BTreeSet<Rc<str>>,
     /// The partitions that each external client was reading when it disconnected, while its group was unknown.
@@ -353,7 +356,12 @@ impl ClientAccounting {
         match &entry.fact {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.
             Fact::RequestFailed { error: Some(error), .. } if *error != ErrorCode::NetworkException => self.count_error(node, error.name()),
-            Fact::Connected => _ = self.outside.insert(node),
+            Fact::Connected => {
+                self.outside.insert(node);
+                self.connected_at.entry(node).or_insert(at);
+            }
+            // A producer may share its client id with a consumer that starts later.
+            Fact::BatchSent { .. } => _ = self.connected_at.remove(&node),
             // The new process may have another group than the previous one with this name, or none.
             Fact::ConsumerStarted => {
                 self.starting.insert(node, at);
@@ -434,6 +442,9 @@ impl ClientAccounting {
                 }
                 if self.outside.contains(&node) {
                     self.last_disconnect_at = at;
+                    if self.tallies.clients.contains_key(&ReportedClient::Consumer(node)) {
+                        self.connected_at.remove(&node);
+                    }
                 }
                 if entry.fact == Fact::Killed {
                     self.killed.insert(node, at);

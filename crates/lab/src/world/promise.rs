@@ -105,9 +105,10 @@ impl Promise {
         let findings = &report.findings;
         match (self.wait_limit(), finding) {
             (Some((wait, limit)), _) if wait == finding => findings.longest(wait) > limit,
-            (Some((_, limit)), Finding::CommitDelay | Finding::HeldBack | Finding::PartlyOffline | Finding::PossibleRestart) => {
-                findings.longest(finding) > limit
-            }
+            (
+                Some((_, limit)),
+                Finding::CommitDelay | Finding::HeldBack | Finding::DelayedJoin | Finding::PartlyOffline | Finding::PossibleRestart,
+            ) => findings.longest(finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
             // Without a pipeline, `nothing-lost` alone reports a missing marker.
             (_, Finding::HangingTransaction) if *self == Promise::EffectOnce && self.checked_count(report) == 0 => false,
@@ -177,6 +178,7 @@ impl Promise {
                     F::RestartedBeforeCommit,
                     F::PossibleSkipAtRestart,
                     F::PossibleRestart,
+                    F::DelayedJoin,
                     F::Undelivered,
                     F::PendingReads,
                     F::ReadOfFormerTopic,

@@ -141,8 +141,10 @@ pub enum Finding {
     AbortedInput,
     /// A pipeline committed offsets outside of its transactions.
     PlainCommit,
-    /// A fault struck a request that an external producer must complete before it writes.
+    /// A request that an external producer must complete before it writes was struck by a fault, or never succeeded.
     DelayedStart,
+    /// The longest time that an external consumer waited for a first response or for its group's coordinator, after a fault.
+    DelayedJoin,
     /// The longest time in which the metadata named no leader of a partition, while the previous one still acknowledged records.
     PartlyOffline,
     /// Partitions have no leader at the end.

@@ -620,9 +620,11 @@ impl ClientAccounting {
     /// while the reader was reading other partitions and did not have this one yet.
     fn late_start(&self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
         let of = self.partitions.get(partition).filter(|_| to > 0)?;
-        let assigned_at = of.readers.get(client).filter(|reader| reader.next.is_none())?.since;
+        let ReaderProgress { since: assigned_at, owner, .. } = *of.readers.get(client).filter(|reader| reader.next.is_none())?;
+        // An external consumer may have waited long for its assignment.
+        let connected_at = owner.and_then(|owner| self.connected_at.get(&owner)).copied();
         let readers = || self.partitions.values().filter_map(|of| of.readers.get(client));
-        let (offset, stored) = of.history.first_stored_after(readers().map(|reader| reader.since).min()?)?;
+        let (offset, stored) = of.history.first_stored_after(readers().map(|reader| reader.since).chain(connected_at).min()?)?;
         let was_reading = readers().filter_map(|reader| reader.first).any(|first| first.at < stored.at.min(assigned_at));
         let case = WorstCase::of_wait(partition, offset, client, stored.at..at, None);
         (offset < to && (was_reading || case.duration() > MAX_START_DURATION)).then_some(case)

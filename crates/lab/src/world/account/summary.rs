@@ -3,7 +3,6 @@
 use super::finding::{Finding, WorstCase};
 use super::reads::{ReaderProgress, is_independent};
 use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWait, Coverage, Note, ReportedClient};
-use super::writes::no_partition;
 use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::library::Library;
@@ -49,20 +48,9 @@ impl ClientAccounting {
         self.add_ongoing_read_waits(world, now, &mut tallies);
         for (client, partition) in self.unstarted_consumers(world) {
             tallies.clients.entry(client.clone()).or_default().unstarted += 1;
-            let case = WorstCase { client: Some(client), ..WorstCase::of_record(&partition, -1, None, now) };
-            tallies.findings.add(Finding::NeverStarted, 1, Some(case));
+            tallies.add_never_started(client, &partition, now);
         }
-        // The cluster does not learn the topics of a consumer that it never admits. Other members, such as Connect workers, read nothing.
-        let is_consumer = |node: &&NodeId| world.outside_client(**node).is_some_and(|client| client.group.is_some());
-        for node in self
-            .refused_members
-            .iter()
-            .filter(is_consumer)
-            .filter(|node| !self.has_had_group(**node) && self.partitions.values().any(|of| of.end > 0))
-        {
-            let case = WorstCase { client: Some(ReportedClient::Consumer(*node)), ..WorstCase::of_record(&no_partition(), -1, None, now) };
-            tallies.findings.add(Finding::NeverStarted, 1, Some(case));
-        }
+        self.add_delayed_starts(world, now, &mut tallies);
         self.holes.cases(world).for_each(|hole| tallies.findings.add(Finding::Gap, 1, Some(hole)));
         let coverage = Coverage {
             partitions: self.leaders.report(now, &mut tallies.findings),

@@ -45,6 +45,7 @@ pub use fault::MessageFaultCommands;
 use metadata_loss::CommittedMetadata;
 use node::NodeKind;
 pub use outside::{OutsideFailure, OutsideNode, OutsideReply, OutsideWrite, OutsideWriteResult};
+pub(crate) use outside::{Prerequisite, SetupWait};
 pub(crate) use process::ZK_BROKER_LOAD_DELAY;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

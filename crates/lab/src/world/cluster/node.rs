@@ -124,7 +124,7 @@ impl Node<'_> {
         match self {
             Node::Admin(admin) => admin.on_reply(now, reply, out),
             Node::ZooKeeper(_) => {}
-            Node::Outside(outside) => outside.on_reply(&reply, out),
+            Node::Outside(outside) => outside.on_reply(now, &reply, out),
             Node::Broker(broker) => broker.on_reply(now, reply, out),
             Node::Controller(controller) => controller.on_reply(now, reply, out),
             Node::Producer(producer) => producer.client.on_reply(now, reply, out),

@@ -1,6 +1,7 @@
 //! External clients, such as stock Kafka clients: their connections, their requests and the replies to them.
 
 mod node;
+mod setup;
 
 use super::{ClientNode, Cluster, DeferredInput};
 use crate::kafka::errors::ErrorCode;
@@ -15,6 +16,7 @@ use crate::sim::{EPOCH, MILLISECOND, NodeId};
 use crate::world::command::{Command, Library, Outside};
 use crate::world::grammar::client_name;
 pub use node::{OutsideFailure, OutsideNode, OutsideWrite, OutsideWriteResult};
+pub(crate) use setup::{Prerequisite, SetupWait};
 use std::rc::Rc;
 
 /// How many disconnected external clients are kept. Some clients use a new name each time they start.
@@ -55,8 +57,10 @@ impl Cluster {
             (Outside::Close { .. }, Some((client, broker))) => {
                 let unanswered: Vec<Rc<Request>> = self.network.pending_requests(client, broker, connection).cloned().collect();
                 for request in unanswered {
-                    let told =
-                        self.outside_mut(client).map(|node| node.on_request_failed(&request, OutsideFailure::GivenUp)).unwrap_or_default();
+                    let told = self
+                        .outside_mut(client)
+                        .map(|node| node.on_request_failed(now, &request, OutsideFailure::GivenUp))
+                        .unwrap_or_default();
                     told.into_iter().for_each(|fact| self.add_fact(client, fact));
                 }
                 self.network.disconnect(now, &mut self.network_rng, client, broker, connection);
@@ -147,6 +151,8 @@ impl Cluster {
             }
             self.connections.insert(connection, (node, broker));
         } else {
+            let now = self.now;
+            self.outside_mut(node).into_iter().for_each(|outside| outside.setup.on_refused_connection(now));
             self.replies.push(OutsideReply::Closed { connection });
         }
     }
@@ -180,6 +186,13 @@ impl Cluster {
     /// Forwards a broker's response to the external client that sent the request.
     pub(super) fn answer_outside(&mut self, ends: (NodeId, NodeId), connection: u64, call: u64, request: &Request, response: Response) {
         let (client, now) = (ends.0, self.now);
+        let reaches_coordinator = setup::named_coordinator(&response).map(NodeId).is_some_and(|broker| {
+            self.is_up(broker)
+                && !self.is_paused(broker)
+                && !self.network.link(client, broker).cut
+                && !self.network.link(broker, client).cut
+        });
+        self.outside_mut(client).into_iter().for_each(|node| node.setup.on_response(now, request, &response, reaches_coordinator));
         if let Some(fact) = self.outside_mut(client).and_then(|node| node.on_response(now, request, &response)) {
             self.add_fact(client, fact);
         }

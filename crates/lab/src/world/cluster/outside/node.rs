@@ -1,5 +1,6 @@
 //! The state of an external client, inferred from its requests and responses. Its internal buffers are not visible.
 
+use super::setup::Setup;
 use crate::kafka::effect::{Effects, Reply};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
@@ -49,6 +50,7 @@ pub struct OutsideNode {
     transactions: SortedMap<Rc<str>, TransactionState>,
     /// How often the client has repeated its latest request of each API. Requests that clients repeat by design are left out.
     pub(crate) repeats: Vec<RepeatedRequest>,
+    pub(crate) setup: Setup,
 }
 
 /// What the requests of a client show about its latest transaction.
@@ -144,6 +146,7 @@ impl OutsideNode {
             failed: before.map(|before| before.failed.clone()).unwrap_or_default(),
             transactions: before.map(|before| before.transactions.clone()).unwrap_or_default(),
             repeats: before.map(|before| before.repeats.clone()).unwrap_or_default(),
+            setup: before.map(|before| before.setup.reconnected()).unwrap_or_default(),
         }
     }
 
@@ -167,6 +170,7 @@ impl OutsideNode {
     pub(super) fn on_request(&mut self, now: Micros, connection: u64, request: &Request) -> Vec<Fact> {
         self.last_request_at = now;
         self.count_repeat(request);
+        self.setup.on_request(now, request, !self.reads.is_empty() || !self.members.is_empty() || !self.transactions.is_empty());
         match request {
             Request::Produce { acks, batches, transactional_id, .. } => {
                 let open = TransactionState::Open;
@@ -316,7 +320,7 @@ impl OutsideNode {
     pub(super) fn on_response(&mut self, now: Micros, request: &Request, response: &Response) -> Option<Fact> {
         match (request, response) {
             (Request::Produce { batches, .. }, Response::Produce(produced)) => self.on_produce_response(now, batches, produced),
-            (Request::Produce { .. }, Response::Error(error)) => _ = self.on_request_failed(request, OutsideFailure::Refused(*error)),
+            (Request::Produce { .. }, Response::Error(error)) => _ = self.on_request_failed(now, request, OutsideFailure::Refused(*error)),
             (Request::Fetch(_), Response::Fetch(fetched)) => self.on_fetch_response(now, fetched),
             (
                 Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }),
@@ -344,14 +348,15 @@ impl OutsideNode {
     }
 
     /// Handles the outcome of one of the client's requests: a response or a failure.
-    pub(in crate::world::cluster) fn on_reply(&mut self, reply: &Reply, out: &mut Effects) {
+    pub(in crate::world::cluster) fn on_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         if reply.result.is_err() {
-            self.on_request_failed(&reply.request, OutsideFailure::Disconnected).into_iter().for_each(|fact| out.fact(fact));
+            self.on_request_failed(now, &reply.request, OutsideFailure::Disconnected).into_iter().for_each(|fact| out.fact(fact));
         }
     }
 
     /// Records that a request failed. Returns a `RequestFailed` fact for each batch of a produce request.
-    pub(super) fn on_request_failed(&mut self, request: &Request, trouble: OutsideFailure) -> Vec<Fact> {
+    pub(super) fn on_request_failed(&mut self, now: Micros, request: &Request, trouble: OutsideFailure) -> Vec<Fact> {
+        self.setup.on_unanswered(now, request);
         match request {
             Request::Produce { batches, .. } => {
                 batches.iter().for_each(|(partition, batch)| self.on_write_failed(partition, batch, trouble));

@@ -1,0 +1,72 @@
+//! Finds the external clients that could not begin to write or read, or began late. What they meant to do meanwhile is not known.
+
+use super::finding::{Finding, WorstCase};
+use super::report::ReportedClient;
+use super::writes::no_partition;
+use super::{ClientAccounting, Tallies};
+use crate::kafka::record::TopicPartition;
+use crate::sim::{Micros, NodeId, SECOND};
+use crate::world::World;
+use crate::world::cluster::{OutsideNode, Prerequisite, SetupWait};
+
+impl ClientAccounting {
+    pub(super) fn add_delayed_starts(&self, world: &World, now: Micros, tallies: &mut Tallies) {
+        for (node, client) in world.outside_clients() {
+            // The cluster does not learn the topics of a consumer that it never admits. Other members, such as Connect workers, read nothing.
+            let is_unadmitted = client.group.as_ref().is_some_and(|group| {
+                let has_group_begun = self.tallies.clients.contains_key(&ReportedClient::Group(group.clone()));
+                !self.has_had_group(*node) && (self.refused_members.contains(node) || !has_group_begun)
+            });
+            if is_unadmitted && self.partitions.values().any(|of| of.end > 0) {
+                tallies.add_never_started(ReportedClient::Consumer(*node), &no_partition(), now);
+            }
+            for wait in &client.setup.waits {
+                self.add_setup_wait((*node, client), wait, now, tallies);
+            }
+        }
+    }
+
+    fn add_setup_wait(&self, (node, client): (NodeId, &OutsideNode), wait: &SetupWait, now: Micros, tallies: &mut Tallies) {
+        let (time, setup) = (wait.since.max(self.since)..wait.until.unwrap_or(now), &client.setup);
+        // A client that has shown neither role may have either.
+        let (may_write, may_read) = match wait.prerequisite {
+            Prerequisite::ProducerId => (true, false),
+            Prerequisite::GroupCoordinator => (false, true),
+            Prerequisite::Contact => (setup.is_producer || !setup.is_consumer, setup.is_consumer || !setup.is_producer),
+            Prerequisite::Topic(_) => (setup.is_producer || !setup.is_consumer, false),
+        };
+        if wait.is_over {
+            // Without a fault, the client has only waited for a new cluster to create its internal topics.
+            if self.faults.first().is_some_and(|fault| fault.at < time.end) {
+                let findings = [(may_write, Finding::HeldBack), (may_read, Finding::DelayedJoin)];
+                for (_, finding) in findings.into_iter().filter(|(applies, _)| *applies) {
+                    let case = WorstCase::of_wait(&no_partition(), -1, &ReportedClient::Consumer(node), time.clone(), None);
+                    tallies.findings.add_wait(finding, case);
+                }
+            }
+            return;
+        }
+        let is_stuck = time.end - time.start > SECOND;
+        tallies.findings.add(Finding::DelayedStart, u64::from(is_stuck && may_write), None);
+        let mut written = self.partitions.iter().filter(|(_, of)| of.end > 0);
+        let unread = match (&wait.prerequisite, &client.group) {
+            // librdkafka leaves a missing topic out of its subscription, and looks for it again only after five minutes.
+            (Prerequisite::Topic(topic), group) if setup.is_consumer => {
+                let reader = group.clone().map_or(ReportedClient::Consumer(node), ReportedClient::Group);
+                written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
+            }
+            _ => written.next().filter(|_| is_stuck && may_read).map(|_| no_partition()),
+        };
+        unread.into_iter().for_each(|partition| tallies.add_never_started(ReportedClient::Consumer(node), &partition, now));
+    }
+}
+
+impl Tallies {
+    pub(super) fn add_never_started(&mut self, client: ReportedClient, partition: &TopicPartition, now: Micros) {
+        self.findings.add(
+            Finding::NeverStarted,
+            1,
+            Some(WorstCase { client: Some(client), ..WorstCase::of_record(partition, -1, None, now) }),
+        );
+    }
+}
