@@ -268,3 +268,26 @@ fn an_application_that_joins_late_with_latest_has_not_read_everything() {
     // Why: its group passed 20 of 30 records while the coordinator was away, and the report said "none skipped".
     assert_verdict(include_str!("runs/late-join.txt"), "read-all", (NotTested, Some(Finding::LateStart)));
 }
+
+#[test]
+fn a_client_that_is_cut_off_from_one_leader_leaves_its_promise_open() {
+    // Why: another broker had answered it, so its wait seemed over. 22 of the producer's 28 records timed out, and the consumer read none.
+    assert_verdict(include_str!("runs/unreached-leader.txt"), "write-within 5s", (NotTested, Some(Finding::DelayedStart)));
+    assert_verdict(include_str!("runs/unreached-leader-assign.txt"), "read-all", (NotTested, Some(Finding::NeverStarted)));
+}
+
+#[test]
+fn a_consumer_without_its_first_position_has_not_begun_to_read() {
+    // Why: it had found its coordinator, and needed no assignment.
+    let fetch =
+        Request::Group(GroupRequest::OffsetFetch { group: "billing".into(), member: None, partitions: None, require_stable: false });
+    let fault = "on OffsetFetch from=late times=always error COORDINATOR_LOAD_IN_PROGRESS";
+    assert_verdict(&with_retrying_client(fault, &fetch, &[]), "read-all", (NotTested, Some(Finding::NeverStarted)));
+}
+
+#[test]
+fn an_admin_client_that_asks_for_a_missing_topic_is_no_stuck_producer() {
+    // Why: a test that checked that a topic is absent left `write-within` open.
+    let check = Request::Metadata { topics: vec!["missing".into()], allow_auto_topic_creation: false };
+    assert_verdict(&with_retrying_client("heal", &check, &[]), "write-within 5s", (Kept, None));
+}

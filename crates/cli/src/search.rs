@@ -234,7 +234,7 @@ fn odds_obstacle(scenario: &str) -> Option<String> {
         Some("no producer keeps sending during the restarts".to_owned())
     } else {
         (has_lost_record || !world.lost_records().is_empty())
-            .then(|| "the scenario has already lost a record; see `kafka-playground lost`".to_owned())
+            .then(|| "the scenario loses a record even without a restart; add a `wait`, and see `kafka-playground lost`".to_owned())
     }
 }
 

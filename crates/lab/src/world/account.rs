@@ -34,7 +34,6 @@ use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::log::Log;
-use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SortedMap};
 use audit::Audit;
@@ -157,8 +156,6 @@ pub struct ClientAccounting {
     adding_offsets: BTreeSet<(NodeId, Rc<str>)>,
     /// The longest of each producer's commits that have ended.
     longest_commits: SortedMap<NodeId, Micros>,
-    /// The external clients whose request to join a group has failed.
-    refused_members: BTreeSet<NodeId>,
     /// The time until which a fault delays a request.
     delayed_until: Micros,
     unsimulated: BTreeSet<Rc<str>>,
@@ -352,7 +349,6 @@ impl ClientAccounting {
         let first_sent = self.audit.on_fact(when, entry);
         self.on_write_fact(when, entry, first_sent);
         self.count_fault(when, entry);
-        self.on_disturbed_request(entry);
         match &entry.fact {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.
             Fact::RequestFailed { error: Some(error), .. } if *error != ErrorCode::NetworkException => self.count_error(node, error.name()),
@@ -362,6 +358,9 @@ impl ClientAccounting {
             }
             // A producer may share its client id with a consumer that starts later.
             Fact::BatchSent { .. } => _ = self.connected_at.remove(&node),
+            Fact::FaultInjected { fault: RequestFault::Delay(CallPart::Request, by), .. } => {
+                self.delayed_until = self.delayed_until.max(at + by)
+            }
             // The new process may have another group than the previous one with this name, or none.
             Fact::ConsumerStarted => {
                 self.starting.insert(node, at);
@@ -504,20 +503,6 @@ impl ClientAccounting {
         let of = self.partitions.entry(partition.clone()).or_default();
         of.history.on_overwrite(overwrite);
         of.readers.iter_mut().for_each(|(_, reader)| overwrite.rename_all(&mut reader.records));
-    }
-
-    fn on_disturbed_request(&mut self, TraceEntry { at, node, fact, .. }: &TraceEntry) {
-        let (client, api) = match fact {
-            Fact::RequestFailed { request, .. } => (*node, request),
-            Fact::FaultInjected { client, api, .. } => (*client, api),
-            _ => return,
-        };
-        if matches!(api, Api::JoinGroup | Api::ConsumerGroupHeartbeat | Api::ShareGroupHeartbeat) && self.outside.contains(&client) {
-            self.refused_members.insert(client);
-        }
-        if let Fact::FaultInjected { fault: RequestFault::Delay(CallPart::Request, by), .. } = fact {
-            self.delayed_until = self.delayed_until.max(at + by);
-        }
     }
 
     /// Notes the first fact of a fault. One command, such as `isolate`, can cause several facts.

@@ -584,6 +584,10 @@ impl ClientAccounting {
             if reset && is_independent(&self.groups, &client) && !self.is_unassigned_external(&client) {
                 self.check_first_position(at, &client, partition, to);
             }
+            if reset && is_independent(&self.groups, &client) && !(self.is_unassigned_external(&client) && self.faults.is_empty()) {
+                let late_start = self.late_start(at, node, &client, partition, to);
+                self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
+            }
             let Some((end, reader)) = self.partitions.get_mut(partition).and_then(|of| Some((of.end, of.readers.get_mut(&client)?))) else {
                 continue;
             };
@@ -612,17 +616,15 @@ impl ClientAccounting {
         if let Some((offset, stored)) = of.history.first_stored_after(reader.since).filter(|(offset, _)| *offset < to) {
             self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, client, stored.at..at, None));
         }
-        let late_start = self.late_start(at, client, partition, to);
-        self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
     }
 
     /// The first record that a reader passes over with a first position at `to`, if it was written for the running reader: long ago, or
     /// while the reader was reading other partitions and did not have this one yet.
-    fn late_start(&self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
+    fn late_start(&self, at: Micros, node: NodeId, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
         let of = self.partitions.get(partition).filter(|_| to > 0)?;
-        let ReaderProgress { since: assigned_at, owner, .. } = *of.readers.get(client).filter(|reader| reader.next.is_none())?;
-        // An external consumer may have waited long for its assignment.
-        let connected_at = owner.and_then(|owner| self.connected_at.get(&owner)).copied();
+        let assigned_at = of.readers.get(client).filter(|reader| reader.next.is_none())?.since;
+        // A fault may have kept an external consumer from its assignment or from the leader.
+        let connected_at = self.connected_at.get(&node).copied().filter(|_| !self.faults.is_empty());
         let readers = || self.partitions.values().filter_map(|of| of.readers.get(client));
         let (offset, stored) = of.history.first_stored_after(readers().map(|reader| reader.since).chain(connected_at).min()?)?;
         let was_reading = readers().filter_map(|reader| reader.first).any(|first| first.at < stored.at.min(assigned_at));

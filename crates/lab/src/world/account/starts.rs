@@ -12,30 +12,25 @@ use crate::world::cluster::{OutsideNode, Prerequisite, SetupWait};
 impl ClientAccounting {
     pub(super) fn add_delayed_starts(&self, world: &World, now: Micros, tallies: &mut Tallies) {
         for (node, client) in world.outside_clients() {
-            // The cluster does not learn the topics of a consumer that it never admits. Other members, such as Connect workers, read nothing.
-            let is_unadmitted = client.group.as_ref().is_some_and(|group| {
-                let has_group_begun = self.tallies.clients.contains_key(&ReportedClient::Group(group.clone()));
-                !self.has_had_group(*node) && (self.refused_members.contains(node) || !has_group_begun)
-            });
-            if is_unadmitted && self.partitions.values().any(|of| of.end > 0) {
-                tallies.add_never_started(ReportedClient::Consumer(*node), &no_partition(), now);
-            }
             for wait in &client.setup.waits {
-                self.add_setup_wait((*node, client), wait, now, tallies);
+                self.add_setup_wait(world, (*node, client), wait, now, tallies);
             }
         }
     }
 
-    fn add_setup_wait(&self, (node, client): (NodeId, &OutsideNode), wait: &SetupWait, now: Micros, tallies: &mut Tallies) {
+    fn add_setup_wait(&self, world: &World, (node, client): (NodeId, &OutsideNode), wait: &SetupWait, now: Micros, tallies: &mut Tallies) {
         let (time, setup) = (wait.since.max(self.since)..wait.until.unwrap_or(now), &client.setup);
         // A client that has shown neither role may have either.
+        let (is_writer, is_reader) = (setup.is_producer || !setup.is_consumer, setup.is_consumer || !setup.is_producer);
         let (may_write, may_read) = match wait.prerequisite {
+            Prerequisite::Contact => (is_writer, is_reader),
+            // The records of a group member's partitions wait for it from their assignment on.
+            Prerequisite::Leader(_) => (is_writer, is_reader && !self.is_member(node)),
+            Prerequisite::Topic { may_create, .. } => (is_writer && may_create, false),
             Prerequisite::ProducerId => (true, false),
-            Prerequisite::GroupCoordinator => (false, true),
-            Prerequisite::Contact => (setup.is_producer || !setup.is_consumer, setup.is_consumer || !setup.is_producer),
-            Prerequisite::Topic(_) => (setup.is_producer || !setup.is_consumer, false),
+            Prerequisite::GroupCoordinator | Prerequisite::Membership(_) | Prerequisite::Position => (false, true),
         };
-        if wait.is_over {
+        if wait.is_over || matches!(wait.prerequisite, Prerequisite::Leader(broker) if !world.leads_user_partition(broker)) {
             // Without a fault, the client has only waited for a new cluster to create its internal topics.
             if self.faults.first().is_some_and(|fault| fault.at < time.end) {
                 let findings = [(may_write, Finding::HeldBack), (may_read, Finding::DelayedJoin)];
@@ -51,9 +46,13 @@ impl ClientAccounting {
         let mut written = self.partitions.iter().filter(|(_, of)| of.end > 0);
         let unread = match (&wait.prerequisite, &client.group) {
             // librdkafka leaves a missing topic out of its subscription, and looks for it again only after five minutes.
-            (Prerequisite::Topic(topic), group) if setup.is_consumer => {
+            (Prerequisite::Topic { topic, .. }, group) if setup.is_consumer => {
                 let reader = group.clone().map_or(ReportedClient::Consumer(node), ReportedClient::Group);
                 written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
+            }
+            // The cluster does not learn the topics of a group that it never admits.
+            (Prerequisite::Membership(group), _) if !self.tallies.clients.contains_key(&ReportedClient::Group(group.clone())) => {
+                written.next().map(|_| no_partition())
             }
             _ => written.next().filter(|_| is_stuck && may_read).map(|_| no_partition()),
         };

@@ -48,6 +48,7 @@ impl Cluster {
                 self.defer(client, DeferredInput::Outside(self.origin, input.clone()))
             }
             (Outside::Request { call, request, .. }, Some((client, broker))) => {
+                self.attempt_contact(client, broker);
                 let told = self.outside_mut(client).map(|node| node.on_request(now, connection, request)).unwrap_or_default();
                 told.into_iter().for_each(|fact| self.add_fact(client, fact));
                 // Real clients enforce their own timeouts, and close the connection when one expires.
@@ -56,6 +57,7 @@ impl Cluster {
             }
             (Outside::Close { .. }, Some((client, broker))) => {
                 let unanswered: Vec<Rc<Request>> = self.network.pending_requests(client, broker, connection).cloned().collect();
+                self.outside_mut(client).into_iter().for_each(|node| node.setup.on_contact_result(now, broker, false));
                 for request in unanswered {
                     let told = self
                         .outside_mut(client)
@@ -152,8 +154,16 @@ impl Cluster {
             self.connections.insert(connection, (node, broker));
         } else {
             let now = self.now;
-            self.outside_mut(node).into_iter().for_each(|outside| outside.setup.on_refused_connection(now));
+            self.attempt_contact(node, broker);
+            self.outside_mut(node).into_iter().for_each(|outside| outside.setup.on_contact_result(now, broker, false));
             self.replies.push(OutsideReply::Closed { connection });
+        }
+    }
+
+    fn attempt_contact(&mut self, client: NodeId, broker: NodeId) {
+        if self.outside_client(client).is_some_and(|node| !node.setup.has_contact(broker)) {
+            let (now, is_leader) = (self.now, self.leads_user_partition(broker));
+            self.outside_mut(client).into_iter().for_each(|node| node.setup.on_contact_attempt(now, broker, is_leader));
         }
     }
 
@@ -186,13 +196,12 @@ impl Cluster {
     /// Forwards a broker's response to the external client that sent the request.
     pub(super) fn answer_outside(&mut self, ends: (NodeId, NodeId), connection: u64, call: u64, request: &Request, response: Response) {
         let (client, now) = (ends.0, self.now);
-        let reaches_coordinator = setup::named_coordinator(&response).map(NodeId).is_some_and(|broker| {
-            self.is_up(broker)
-                && !self.is_paused(broker)
-                && !self.network.link(client, broker).cut
-                && !self.network.link(broker, client).cut
-        });
-        self.outside_mut(client).into_iter().for_each(|node| node.setup.on_response(now, request, &response, reaches_coordinator));
+        let errors = errors(request, &response);
+        let has_succeeded = errors.is_empty() && self.completes_setup(client, &response);
+        if let Some(node) = self.outside_mut(client) {
+            node.setup.on_contact_result(now, ends.1, true);
+            node.setup.on_response(now, request, &response, has_succeeded);
+        }
         if let Some(fact) = self.outside_mut(client).and_then(|node| node.on_response(now, request, &response)) {
             self.add_fact(client, fact);
         }
@@ -202,7 +211,7 @@ impl Cluster {
             Response::Share(response) => self.emit_share_reads(client, response),
             _ => {}
         }
-        for (partition, error) in errors(request, &response) {
+        for (partition, error) in errors {
             self.add_fact(client, Fact::RequestFailed { request: request.api(), partition, error: Some(error) });
         }
         self.replies.push(OutsideReply::Response { connection, call: call as i32, response });

@@ -350,6 +350,7 @@ impl OutsideNode {
     /// Handles the outcome of one of the client's requests: a response or a failure.
     pub(in crate::world::cluster) fn on_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         if reply.result.is_err() {
+            self.setup.on_contact_result(now, reply.from, false);
             self.on_request_failed(now, &reply.request, OutsideFailure::Disconnected).into_iter().for_each(|fact| out.fact(fact));
         }
     }

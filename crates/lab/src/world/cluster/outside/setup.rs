@@ -2,27 +2,40 @@
 //! so no other request shows the delay.
 
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
+use crate::kafka::protocol::share::{ShareRequest, ShareResponse};
+use crate::kafka::protocol::subscription::CONSUMER_PROTOCOL_TYPE;
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
-use crate::kafka::protocol::{Request, Response};
-use crate::kafka::record::Topic;
-use crate::sim::{Micros, SECOND};
+use crate::kafka::protocol::{Api, Request, Response};
+use crate::kafka::record::{Topic, is_internal};
+use crate::sim::{Micros, NodeId, SECOND};
+use crate::world::cluster::Cluster;
 use serde::{Deserialize, Serialize};
+use std::rc::Rc;
 
 /// A client that does not repeat a failed request within this time has given up.
 const MAX_RETRY_DELAY: Micros = 5 * SECOND;
 /// The maximum number of waits that are kept per client.
-const MAX_WAITS: usize = 100;
+const MAX_WAITS: usize = 1_000;
 
 /// Something that a client needs before it can write or read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Prerequisite {
     /// A response from any broker.
     Contact,
-    /// The metadata of a topic.
-    Topic(Topic),
+    /// A response from a broker that leads a partition of the user's topics.
+    Leader(NodeId),
+    /// The metadata of a topic. By default, producers let the broker create the topic, and admin clients do not.
+    Topic {
+        topic: Topic,
+        may_create: bool,
+    },
     ProducerId,
     /// A group coordinator that the client can reach.
     GroupCoordinator,
+    /// The first admission to a group.
+    Membership(Rc<str>),
+    /// The offset at which a consumer with `assign` begins.
+    Position,
 }
 
 /// A series of attempts to get a prerequisite.
@@ -45,71 +58,85 @@ pub(crate) struct Setup {
     pub(crate) is_producer: bool,
     /// Whether the client has fetched or looked for the coordinator of a group that it has not joined yet.
     pub(crate) is_consumer: bool,
-    has_contact: bool,
-    has_producer_id: bool,
+    /// What the client has got and does not need to get again.
+    met: Vec<Prerequisite>,
 }
 
 impl Setup {
-    /// The state after the client has connected anew.
+    /// The state after the client has connected anew. Records wait for a group that it has joined, so a later join is measured by its reads.
     pub(super) fn reconnected(&self) -> Setup {
-        Setup { has_contact: false, has_producer_id: false, ..self.clone() }
+        let mut setup = self.clone();
+        setup.met.retain(|met| matches!(met, Prerequisite::Membership(_)));
+        setup
     }
 
-    pub(super) fn on_refused_connection(&mut self, now: Micros) {
-        if !self.has_contact {
-            self.begin_attempt(now, Prerequisite::Contact);
-            self.end_attempt(now, &Prerequisite::Contact, false);
+    pub(super) fn has_contact(&self, broker: NodeId) -> bool {
+        self.met.contains(&Prerequisite::Leader(broker))
+    }
+
+    /// Handles a connection to a broker, or a request to it.
+    pub(super) fn on_contact_attempt(&mut self, now: Micros, broker: NodeId, is_leader: bool) {
+        self.begin_attempt(now, Prerequisite::Contact);
+        if is_leader {
+            self.begin_attempt(now, Prerequisite::Leader(broker));
         }
     }
 
-    /// `is_active` says whether the client already reads or makes transactions. Its reads and commits then show a missing group coordinator.
+    /// Handles a response from a broker, or the end of a connection without one.
+    pub(super) fn on_contact_result(&mut self, now: Micros, broker: NodeId, has_responded: bool) {
+        [Prerequisite::Contact, Prerequisite::Leader(broker)].into_iter().for_each(|wanted| self.on_result(now, wanted, has_responded));
+    }
+
+    /// `is_active` says whether the client already reads or makes transactions. Its reads and commits then show a missing coordinator or offset.
     pub(super) fn on_request(&mut self, now: Micros, request: &Request, is_active: bool) {
-        if !self.has_contact {
-            self.begin_attempt(now, Prerequisite::Contact);
+        if request.api() == Api::InitProducerId {
+            self.met.retain(|met| *met != Prerequisite::ProducerId);
         }
-        let wanted = prerequisite_of(request).filter(|wanted| !is_active || *wanted != Prerequisite::GroupCoordinator);
-        self.is_producer |= wanted == Some(Prerequisite::ProducerId) || matches!(request, Request::Produce { .. });
-        self.is_consumer |= wanted == Some(Prerequisite::GroupCoordinator) || matches!(request, Request::Fetch(_));
+        let wanted =
+            prerequisite_of(request).filter(|of| !is_active || !matches!(of, Prerequisite::GroupCoordinator | Prerequisite::Position));
+        self.is_producer |= wanted == Some(Prerequisite::ProducerId) || request.api() == Api::Produce;
+        self.is_consumer |= wanted == Some(Prerequisite::GroupCoordinator) || matches!(request.api(), Api::Fetch | Api::ListOffsets);
         wanted.into_iter().for_each(|wanted| self.begin_attempt(now, wanted));
     }
 
     /// Handles a request whose connection has ended.
     pub(super) fn on_unanswered(&mut self, now: Micros, request: &Request) {
-        prerequisite_of(request).into_iter().chain([Prerequisite::Contact]).for_each(|wanted| self.end_attempt(now, &wanted, false));
+        prerequisite_of(request).into_iter().for_each(|wanted| self.on_result(now, wanted, false));
     }
 
-    /// `reaches_coordinator` says whether the response names a group coordinator that the client can reach.
-    pub(super) fn on_response(&mut self, now: Micros, request: &Request, response: &Response, reaches_coordinator: bool) {
-        self.has_contact = true;
-        self.end_attempt(now, &Prerequisite::Contact, true);
-        let has_succeeded = match response {
-            Response::Metadata(metadata) => {
-                for topic in &metadata.topics {
-                    let wanted = Prerequisite::Topic(topic.topic.clone());
-                    if !topic.error.is_none() {
-                        self.begin_attempt(now, wanted.clone());
-                    }
-                    self.end_attempt(now, &wanted, topic.error.is_none());
+    /// `has_succeeded` is the result of [`Cluster::completes_setup`].
+    pub(super) fn on_response(&mut self, now: Micros, request: &Request, response: &Response, has_succeeded: bool) {
+        if let (Request::Metadata { allow_auto_topic_creation: may_create, .. }, Response::Metadata(metadata)) = (request, response) {
+            for of in &metadata.topics {
+                let wanted = |may_create| Prerequisite::Topic { topic: of.topic.clone(), may_create };
+                if of.error.is_none() {
+                    [true, false].into_iter().for_each(|may_create| self.end_attempt(now, &wanted(may_create), true));
+                } else {
+                    self.begin_attempt(now, wanted(*may_create));
+                    self.end_attempt(now, &wanted(*may_create), false);
                 }
-                return;
             }
-            Response::InitProducerId { error, .. } | Response::Transaction(TransactionResponse::Producer { error, .. }) => {
-                self.has_producer_id |= error.is_none();
-                error.is_none()
-            }
-            // A producer that has its id looks for its coordinator again after a failover. Its commits show that wait.
-            Response::Transaction(TransactionResponse::FindCoordinator { error, .. }) => error.is_none() && self.has_producer_id,
-            _ => reaches_coordinator,
-        };
-        prerequisite_of(request).into_iter().for_each(|wanted| self.end_attempt(now, &wanted, has_succeeded));
+        }
+        prerequisite_of(request).into_iter().for_each(|wanted| self.on_result(now, wanted, has_succeeded));
+    }
+
+    fn on_result(&mut self, now: Micros, wanted: Prerequisite, has_succeeded: bool) {
+        self.end_attempt(now, &wanted, has_succeeded);
+        let is_lasting = !matches!(wanted, Prerequisite::GroupCoordinator | Prerequisite::Position);
+        if has_succeeded && is_lasting && !self.met.contains(&wanted) && self.met.len() < MAX_WAITS {
+            self.met.push(wanted);
+        }
     }
 
     fn begin_attempt(&mut self, now: Micros, wanted: Prerequisite) {
+        if self.met.contains(&wanted) {
+            return;
+        }
         let given_up_at = self.current(&wanted).and_then(|wait| wait.until).filter(|until| now - until > MAX_RETRY_DELAY);
         given_up_at.into_iter().for_each(|at| self.end_attempt(at, &wanted, true));
         if let Some(wait) = self.current(&wanted) {
             wait.until = None;
-        } else if self.waits.len() < MAX_WAITS || !matches!(wanted, Prerequisite::Topic(_)) {
+        } else if self.waits.len() < MAX_WAITS {
             self.waits.push(SetupWait { prerequisite: wanted, since: now, until: None, is_over: false });
         }
     }
@@ -137,13 +164,39 @@ fn prerequisite_of(request: &Request) -> Option<Prerequisite> {
             Some(Prerequisite::ProducerId)
         }
         Request::Group(GroupRequest::FindCoordinator { .. }) => Some(Prerequisite::GroupCoordinator),
-        _ => None,
+        Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type != *CONSUMER_PROTOCOL_TYPE => None,
+        Request::Group(
+            request @ (GroupRequest::JoinGroup(_) | GroupRequest::SyncGroup { .. } | GroupRequest::ConsumerGroupHeartbeat(_)),
+        ) => request.group().cloned().map(Prerequisite::Membership),
+        Request::Share(ShareRequest::Heartbeat { group, .. }) => Some(Prerequisite::Membership(group.clone())),
+        _ => matches!(request.api(), Api::OffsetFetch | Api::ListOffsets).then_some(Prerequisite::Position),
     }
 }
 
-/// The group coordinator that a response names.
-pub(super) fn named_coordinator(response: &Response) -> Option<i32> {
-    let Response::Group(response) = response else { return None };
-    let GroupResponse::FindCoordinator { error, broker } = &**response else { return None };
-    error.is_none().then_some(*broker)
+impl Cluster {
+    /// Whether a broker leads a partition of the user's topics.
+    pub(crate) fn leads_user_partition(&self, broker: NodeId) -> bool {
+        let mut topics = self.metadata().into_iter().flat_map(|image| &image.topics);
+        topics.any(|(name, topic)| !is_internal(name) && topic.partitions.iter().any(|partition| partition.leader == broker.0))
+    }
+
+    /// Whether a response gives a client its prerequisite, and not only a step towards it. The caller checks the errors that are
+    /// reported as failed requests.
+    pub(super) fn completes_setup(&self, client: NodeId, response: &Response) -> bool {
+        let is_reachable = |broker| {
+            self.is_up(broker)
+                && !self.is_paused(broker)
+                && !self.network.link(client, broker).cut
+                && !self.network.link(broker, client).cut
+        };
+        match response {
+            Response::Group(response) => match &**response {
+                GroupResponse::FindCoordinator { error, broker } => error.is_none() && is_reachable(NodeId(*broker)),
+                response => !matches!(response, GroupResponse::JoinGroup { .. }),
+            },
+            Response::Share(response) => matches!(**response, ShareResponse::Heartbeat { .. }),
+            Response::Error(_) | Response::Transaction(TransactionResponse::FindCoordinator { .. }) => false,
+            _ => true,
+        }
+    }
 }
