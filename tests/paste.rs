@@ -631,3 +631,12 @@ fn the_import_names_what_it_leaves_out_and_what_it_does_not_know() {
     // With ELR, every topic lists a minimum ISR.
     assert!(assert_builds(&paste).contains("elr=off"));
 }
+
+// Why: the ISR of a neighbour became the replica list, so a topic with three replicas seemed to lose records to one fault.
+#[test]
+fn a_partition_without_a_line_keeps_the_replication_factor() {
+    let text = "Topic: orders PartitionCount: 3 ReplicationFactor: 3 Configs:\n\
+        Topic: orders Partition: 0 Leader: 1 Replicas: 1,2,3 Isr: 1,2,3\nTopic: orders Partition: 1 Leader: 2 Replicas: 2,3,1 Isr: 2\n";
+    let scenario = parse_tool_output(text).scenario().expect("a cluster");
+    assert!(scenario.contains("replicas=1,2,3/2,3,1/2,3,1"), "{scenario}");
+}

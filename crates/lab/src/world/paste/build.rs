@@ -29,23 +29,28 @@ impl PastedCluster {
         Some(whole.commands().iter().map(|command| format!("{command}\n")).collect())
     }
 
-    /// Adds the partitions that are missing from the text or could not be parsed. Each is placed on the brokers of the nearest described
-    /// partition. They are assumed to be in sync, because `--under-replicated-partitions` omits healthy partitions.
+    /// Adds the partitions that are missing from the text or could not be parsed. Each gets as many replicas as the nearest described
+    /// partition, on its brokers if they run. They are assumed to be in sync, because `--under-replicated-partitions` omits healthy partitions.
     fn add_missing_partitions(&mut self) {
         let down = self.down_brokers();
-        let running = self.brokers.iter().map(|broker| broker.id).find(|id| !down.contains(id));
+        let running = Vec::from_iter(self.brokers.iter().map(|broker| broker.id).filter(|id| !down.contains(id)));
         for topic in &mut self.topics {
             let known: Vec<(i32, PartitionRegistration)> = topic.partitions.drain(..).filter_map(|p| Some((p.number, p.state?))).collect();
             let assumed = |number: i32| {
                 let (_, nearest) = known.iter().min_by_key(|(other, p)| (p.leader == NO_LEADER, other.abs_diff(number)))?;
                 // If all described partitions are offline, use any running broker.
-                let (leader, mut replicas) = match (nearest.leader, running) {
+                let leader = match (nearest.leader, running.first()) {
                     (NO_LEADER, None) => return Some(nearest.clone()),
-                    (NO_LEADER, Some(running)) => (running, vec![running]),
-                    (leader, _) => (leader, nearest.isr.clone()),
+                    (NO_LEADER, Some(running)) => *running,
+                    (leader, _) => leader,
                 };
-                replicas.sort_by_cached_key(|id| *id != leader);
-                Some(PartitionRegistration { leader, isr: replicas.clone(), replicas, ..PartitionRegistration::default() })
+                // A replica is on a stopped broker only if too few are running.
+                let mut replicas = nearest.replicas.clone();
+                replicas.extend(running.iter().filter(|id| !nearest.replicas.contains(id)));
+                replicas.sort_by_cached_key(|id| (*id != leader, down.contains(id)));
+                replicas.truncate(nearest.replicas.len().saturating_sub(nearest.adding_replicas.len()).max(1));
+                let isr = replicas.iter().copied().filter(|id| *id == leader || !down.contains(id)).collect();
+                Some(PartitionRegistration { leader, isr, replicas, ..PartitionRegistration::default() })
             };
             let state = |number: i32| match known.binary_search_by_key(&number, |(number, _)| *number) {
                 Ok(at) => Some(known[at].1.clone()),
