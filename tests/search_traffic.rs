@@ -405,3 +405,11 @@ fn acks_1_can_break_read_within_by_losing_a_record() {
     assert!(headline.contains("With acks=1") && headline.contains("The longest wait"), "{headline}");
     assert_eq!(remedy(&remedies(&with(FaultKind::Stop)), "acks=all").helps(), Some(true));
 }
+
+#[test]
+fn a_partition_whose_consumer_is_past_the_end_gets_traffic() {
+    // Why: it passed for one of its healthy neighbours, although the consumer resets its position and skips the next records.
+    let scenario = "cluster brokers=3\ntopic orders partitions=12 replication=3 min.insync.replicas=2\nproducer p1\n\
+        consumer c1 topics=orders group=g\nwait 8s\nseek c1 orders-11 100\n";
+    assert_eq!(outcome(scenario, Promise::ReadAll, FaultKind::Kill, "brokers"), SearchOutcome::Broken);
+}

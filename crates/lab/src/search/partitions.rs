@@ -45,6 +45,8 @@ struct Reader {
     can_fail: bool,
     /// Whether its group has committed an offset, and whether that is the consumer's position. This decides where a restart resumes.
     committed: Option<bool>,
+    /// Whether its position lies outside the leader's log, so that its next fetch resets it.
+    is_out_of_range: bool,
     /// Whether it only subscribes to the topic, and no member of its group has been assigned the partition yet.
     is_unassigned: bool,
     /// The position, in the list of replicas, of the broker that coordinates its group.
@@ -174,7 +176,11 @@ impl<'a> Classifier<'a> {
                 let rack = world.consumer(*node).and_then(|consumer| consumer.client.config().rack.as_ref());
                 let is_near = |id: &i32| rack.is_some() && world.brokers.get(id).is_some_and(|broker| broker.rack.as_ref() == rack);
                 let near_replicas = (0..replicas.len()).filter(|at| is_near(&replicas[*at])).collect();
-                let reader = Reader { node: *node, can_fail, committed, is_unassigned, coordinator, near_replicas };
+                let position =
+                    world.consumer(*node).and_then(|of| of.client.positions().find(|(at, _)| **at == partition)?.1.valid_offset());
+                let log = world.leader(&partition).and_then(|id| world.brokers.get(&id)?.log(&partition));
+                let is_out_of_range = position.zip(log).is_some_and(|(at, log)| !(log.start_offset()..=log.end_offset()).contains(&at));
+                let reader = Reader { node: *node, can_fail, committed, is_out_of_range, is_unassigned, coordinator, near_replicas };
                 readers.entry(partition).or_default().insert(reader);
             }
         };
