@@ -540,7 +540,7 @@ fn a_rolling_restart_that_cannot_finish_has_no_odds() {
 
 #[test]
 fn the_odds_count_a_loss_in_a_topic_that_is_deleted_later() {
-    // Why: the world forgets the records of a deleted topic, so every run ended without a loss.
+    // Why: the world forgets the records of a deleted topic, so a loss before the deletion was not counted.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\nrate p t 200/s\nwait 1s\n";
     let kept = count_restarts(scenario, 5).lost_at;
     assert!(!kept.is_empty());

@@ -146,8 +146,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ),
         ImportNote::Undescribed { topic, partitions } => say(
             lang,
-            "%0: %1 partition|s without a readable line; simulated as in sync, on the brokers of the other partitions",
-            "%0: 인식한 행이 없는 파티션 %1개. 여기서는 다른 파티션의 브로커에 모두 동기화된 상태로 재현",
+            "%0: %1 partition|s without a readable line; simulated with as many replicas as the nearest partition, in sync where the broker runs",
+            "%0: 인식한 행이 없는 파티션 %1개. 여기서는 가장 가까운 파티션과 같은 수의 복제본으로, 실행 중인 브로커에서는 동기화된 상태로 재현",
             &[Arg::Code(topic), Arg::Text(partitions)],
         ),
         ImportNote::Observers { partition, brokers } => say(

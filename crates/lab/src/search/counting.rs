@@ -116,7 +116,7 @@ impl LossCount {
         LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, lost_at }
     }
 
-    /// Whether the runs say anything about loss. Unless one has lost a record, they do not if none was acknowledged, or if a run stalled.
+    /// Whether the runs say anything about loss. They do if one has lost a record, or if records were acknowledged and no run stalled.
     pub fn is_tested(&self) -> bool {
         (self.acknowledged > 0 && self.stalled == 0) || !self.lost_at.is_empty()
     }

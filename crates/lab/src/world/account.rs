@@ -125,7 +125,7 @@ pub struct ClientAccounting {
     offset_groups: SortedMap<NodeId, Rc<str>>,
     /// The start of each simulated consumer that has not been assigned a partition yet. Records wait for it from then on.
     starting: SortedMap<NodeId, Micros>,
-    /// The time at which each external client connected. It stays if the client disconnects before it has written or joined a group.
+    /// The time at which each external client connected. Its first write removes the entry, and so does its disconnect as a consumer.
     connected_at: SortedMap<NodeId, Micros>,
     /// The groups without members. Only the offsets of such a group can be reset.
     empty_groups: BTreeSet<Rc<str>>,

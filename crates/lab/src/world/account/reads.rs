@@ -581,12 +581,16 @@ impl ClientAccounting {
                 .readers
                 .entry(client.clone())
                 .or_insert_with(|| ReaderProgress::new(started_at));
-            if reset && is_independent(&self.groups, &client) && !self.is_unassigned_external(&client) {
-                self.check_first_position(at, &client, partition, to);
-            }
-            if reset && is_independent(&self.groups, &client) && !(self.is_unassigned_external(&client) && self.faults.is_empty()) {
-                let late_start = self.late_start(at, node, &client, partition, to);
-                self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
+            if reset && is_independent(&self.groups, &client) {
+                let may_choose_position = self.is_unassigned_external(&client);
+                if !may_choose_position {
+                    self.check_first_position(at, &client, partition, to);
+                }
+                // An external consumer with `assign` may pass records on purpose, but a fault may also have delayed its first position.
+                if !may_choose_position || !self.faults.is_empty() {
+                    let late_start = self.late_start(at, node, &client, partition, to);
+                    self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
+                }
             }
             let Some((end, reader)) = self.partitions.get_mut(partition).and_then(|of| Some((of.end, of.readers.get_mut(&client)?))) else {
                 continue;

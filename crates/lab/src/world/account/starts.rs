@@ -31,7 +31,7 @@ impl ClientAccounting {
             Prerequisite::GroupCoordinator | Prerequisite::Membership(_) | Prerequisite::Position => (false, true),
         };
         if wait.is_over || matches!(wait.prerequisite, Prerequisite::Leader(broker) if !world.leads_user_partition(broker)) {
-            // Without a fault, the client has only waited for a new cluster to create its internal topics.
+            // A new cluster makes its first clients wait for the internal topics, so a wait that has ended counts only after a fault.
             if self.faults.first().is_some_and(|fault| fault.at < time.end) {
                 let findings = [(may_write, Finding::HeldBack), (may_read, Finding::DelayedJoin)];
                 for (_, finding) in findings.into_iter().filter(|(applies, _)| *applies) {

@@ -14,7 +14,7 @@ use std::rc::Rc;
 
 /// A client that does not repeat a failed request within this time has given up.
 const MAX_RETRY_DELAY: Micros = 5 * SECOND;
-/// The maximum number of waits that are kept per client.
+/// The maximum number of waits, and of satisfied prerequisites, that are kept per client. Further ones are not measured.
 const MAX_WAITS: usize = 1_000;
 
 /// Something that a client needs before it can write or read.
@@ -24,7 +24,7 @@ pub(crate) enum Prerequisite {
     Contact,
     /// A response from a broker that leads a partition of the user's topics.
     Leader(NodeId),
-    /// The metadata of a topic. By default, producers let the broker create the topic, and admin clients do not.
+    /// The metadata of a topic. `may_create` is the request's `allow_auto_topic_creation`, which producers set by default.
     Topic {
         topic: Topic,
         may_create: bool,
@@ -58,20 +58,20 @@ pub(crate) struct Setup {
     pub(crate) is_producer: bool,
     /// Whether the client has fetched or looked for the coordinator of a group that it has not joined yet.
     pub(crate) is_consumer: bool,
-    /// What the client has got and does not need to get again.
-    met: Vec<Prerequisite>,
+    /// The prerequisites that the client has obtained and does not need again.
+    satisfied: Vec<Prerequisite>,
 }
 
 impl Setup {
-    /// The state after the client has connected anew. Records wait for a group that it has joined, so a later join is measured by its reads.
+    /// The state after a reconnect. Memberships stay satisfied, because the delay of a later join shows in the group's reads.
     pub(super) fn reconnected(&self) -> Setup {
         let mut setup = self.clone();
-        setup.met.retain(|met| matches!(met, Prerequisite::Membership(_)));
+        setup.satisfied.retain(|of| matches!(of, Prerequisite::Membership(_)));
         setup
     }
 
     pub(super) fn has_contact(&self, broker: NodeId) -> bool {
-        self.met.contains(&Prerequisite::Leader(broker))
+        self.satisfied.contains(&Prerequisite::Leader(broker))
     }
 
     /// Handles a connection to a broker, or a request to it.
@@ -87,10 +87,11 @@ impl Setup {
         [Prerequisite::Contact, Prerequisite::Leader(broker)].into_iter().for_each(|wanted| self.on_result(now, wanted, has_responded));
     }
 
-    /// `is_active` says whether the client already reads or makes transactions. Its reads and commits then show a missing coordinator or offset.
+    /// Handles a request. `is_active` says whether the client already reads or makes transactions. If so, a missing coordinator or position
+    /// delays its reads and commits, which are measured themselves.
     pub(super) fn on_request(&mut self, now: Micros, request: &Request, is_active: bool) {
         if request.api() == Api::InitProducerId {
-            self.met.retain(|met| *met != Prerequisite::ProducerId);
+            self.satisfied.retain(|of| *of != Prerequisite::ProducerId);
         }
         let wanted =
             prerequisite_of(request).filter(|of| !is_active || !matches!(of, Prerequisite::GroupCoordinator | Prerequisite::Position));
@@ -104,7 +105,7 @@ impl Setup {
         prerequisite_of(request).into_iter().for_each(|wanted| self.on_result(now, wanted, false));
     }
 
-    /// `has_succeeded` is the result of [`Cluster::completes_setup`].
+    /// Handles a response. `has_succeeded` says whether it has no error and [gives the client its prerequisite](Cluster::completes_setup).
     pub(super) fn on_response(&mut self, now: Micros, request: &Request, response: &Response, has_succeeded: bool) {
         if let (Request::Metadata { allow_auto_topic_creation: may_create, .. }, Response::Metadata(metadata)) = (request, response) {
             for of in &metadata.topics {
@@ -123,13 +124,13 @@ impl Setup {
     fn on_result(&mut self, now: Micros, wanted: Prerequisite, has_succeeded: bool) {
         self.end_attempt(now, &wanted, has_succeeded);
         let is_lasting = !matches!(wanted, Prerequisite::GroupCoordinator | Prerequisite::Position);
-        if has_succeeded && is_lasting && !self.met.contains(&wanted) && self.met.len() < MAX_WAITS {
-            self.met.push(wanted);
+        if has_succeeded && is_lasting && !self.satisfied.contains(&wanted) && self.satisfied.len() < MAX_WAITS {
+            self.satisfied.push(wanted);
         }
     }
 
     fn begin_attempt(&mut self, now: Micros, wanted: Prerequisite) {
-        if self.met.contains(&wanted) {
+        if self.satisfied.contains(&wanted) {
             return;
         }
         let given_up_at = self.current(&wanted).and_then(|wait| wait.until).filter(|until| now - until > MAX_RETRY_DELAY);
