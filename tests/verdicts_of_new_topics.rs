@@ -112,3 +112,20 @@ fn no_record_of_a_new_topic_waits_for_a_consumer_with_assign_that_reads_another(
         assert_verdict(&scenario, "read-within 10s", (Kept, None));
     }
 }
+
+#[test]
+fn a_record_that_is_deleted_with_its_topic_is_not_lost() {
+    // Why: a leader acknowledges records until it learns of the deletion, and those were called lost.
+    let start = "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p acks=1 · produce p t value=first";
+    for end in ["wait 20s", "topic t replicas=2,3 · produce p t value=new count=3 · wait 20s"] {
+        let after_deletion = format!("{start} · cut 1 3001 · delete t · produce p t value=late · heal · wait 5s · {end}");
+        assert_verdict(&after_deletion, "nothing-lost", (Kept, None));
+    }
+    let with_late_ack = format!(
+        "{start} · on Produce t delay response 5s · after 1s delete t · after 2s topic t replicas=2 · produce p t value=late · wait 20s"
+    );
+    assert_verdict(&with_late_ack, "nothing-lost", (Kept, None));
+    // The new topic has taken the name, so the producer has every reason to expect its record there.
+    let after_creation = format!("{start} · cut 1 3001 · delete t · topic t replicas=2,3 · produce p t value=late · heal · wait 20s");
+    assert_eq!(assert_verdict(&after_creation, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+}

@@ -326,6 +326,9 @@ impl ClientAccounting {
         }
         self.compaction_history.iter_mut().for_each(|history| history.on_fact(number, entry));
         self.topic_ids.on_fact(&entry.fact);
+        if self.topic_ids.is_append_to_deleted_topic(&entry.fact) {
+            return;
+        }
         if let Fact::RecordsRead { partition, first_offset, records, .. } = &entry.fact
             && self.topic_ids.is_read_of_former_topic(&entry.fact)
         {

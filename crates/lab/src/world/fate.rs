@@ -202,6 +202,9 @@ impl RecordLedger {
             self.on_overwrite(partition, overwrite);
         }
         self.topic_ids.on_fact(&entry.fact);
+        if self.topic_ids.is_append_to_deleted_topic(&entry.fact) {
+            return;
+        }
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } => {
                 let sends = self.sends.entry(record.producer).or_default();
@@ -275,7 +278,7 @@ impl RecordLedger {
                     sent.appended = position.or(sent.appended);
                     sent.status = position.map_or(SendStatus::NoAckRequested, SendStatus::Acknowledged);
                 }
-                if let Some(position) = position {
+                if let Some(position) = position.filter(|position| !self.is_in_deleted_topic(partition, *position)) {
                     let records = records_of(&mut self.partitions, partition);
                     records.acknowledge(position.into(), log);
                     // An earlier producer with the same name may have had another transactional id.
@@ -288,6 +291,8 @@ impl RecordLedger {
                     }
                 }
             }
+            Fact::BatchAcknowledged { partition, last_offset, leader_epoch, .. }
+                if self.is_in_deleted_topic(partition, OffsetAndEpoch { epoch: *leader_epoch, offset: *last_offset }) => {}
             Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, .. } => {
                 let acknowledged = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
                 records_of(&mut self.partitions, partition).acknowledge(acknowledged, leader_log(cluster, partition));
@@ -351,6 +356,12 @@ impl RecordLedger {
             }
             _ => {}
         }
+    }
+
+    /// Whether an acknowledged position was written before the partition's topic was created again. An ack can outlive its topic.
+    fn is_in_deleted_topic(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> bool {
+        let is_known = |of: &PartitionLedger| of.written.has(position) || position.offset < of.deleted_to;
+        self.topic_ids.has_deleted(&partition.topic) && !self.partitions.get(partition).is_some_and(is_known)
     }
 
     fn on_overwrite(&mut self, partition: &TopicPartition, overwrite: Overwrite) {
