@@ -536,6 +536,8 @@ fn a_rolling_restart_that_cannot_finish_has_no_odds() {
     let count = count_restarts(scenario, 2);
     assert!(!count.is_tested());
     assert!(describe_result(Lang::En, &count).starts_with("Not tested: 2 of 2 runs stalled"));
+    let mixed = LossCount { runs: 10, stalled: 8, lost_at: vec![0], ..count };
+    assert_eq!(describe_result(Lang::En, &mixed), "50% of 2 runs lost a record");
 }
 
 #[test]

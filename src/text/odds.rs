@@ -80,7 +80,7 @@ pub fn describe_result(lang: Lang, count: &LossCount) -> String {
     if !count.is_tested() {
         return lang.pick("Not tested: no record was acknowledged", "시험되지 않음: ack를 받은 레코드가 없음").to_owned();
     }
-    let (lost, runs) = (count.lost_at.len(), count.runs);
+    let (lost, runs) = (count.lost_at.len(), count.decided());
     let args = [Arg::Text(&percent(lost as f64 / runs.max(1) as f64)), Arg::Text(&format_thousands(runs as u64))];
     let (en, ko) = match lost {
         0 => ("No loss in %1 run|s", "%1번 실행에서 유실 없음"),

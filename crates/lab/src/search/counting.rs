@@ -65,7 +65,8 @@ impl LossCountJob {
     /// Selects the next run to open. `of` is the index of the setting, and `loses` says whether the run must be one that lost a record.
     fn select_run(&mut self, of: usize, loses: bool) {
         let Some((_, odds)) = self.settings.get(of) else { return };
-        let kind: Vec<&TrialOutcome> = odds.outcomes().iter().filter(|outcome| outcome.lost_at.is_some() == loses).collect();
+        let is_of_kind = |outcome: &&TrialOutcome| outcome.lost_at.is_some() == loses && (loses || !outcome.is_stalled);
+        let kind: Vec<&TrialOutcome> = odds.outcomes().iter().filter(is_of_kind).collect();
         let Some(outcome) = kind.get(self.opened_runs % kind.len().max(1)) else { return };
         self.run_to_open = Some(TrialOutcome::clone(outcome));
         self.opened_runs += 1;
@@ -114,6 +115,11 @@ impl LossCount {
         let acknowledged = outcomes.iter().map(|outcome| outcome.acknowledged).sum();
         let stalled = outcomes.iter().filter(|outcome| outcome.is_stalled && outcome.lost_at.is_none()).count();
         LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, lost_at }
+    }
+
+    /// The number of runs that have lost a record or have reached their end. Shares are computed from these.
+    pub fn decided(&self) -> usize {
+        self.runs - self.stalled
     }
 
     /// Whether the runs say anything about loss. They do if one has lost a record, or if records were acknowledged and no run stalled.
