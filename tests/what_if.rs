@@ -496,3 +496,20 @@ fn a_row_is_marked_if_it_harms_the_offsets_of_a_stopped_group() {
     assert_eq!(doubt(1, FailureMode::Crash, briefly), None);
     assert_eq!([briefly, None].map(|duration| doubt(3, FailureMode::DiskLoss, duration)), [None, None]);
 }
+
+#[test]
+fn a_row_is_in_doubt_if_an_outdated_replica_can_be_back_first() {
+    // Why: both brokers start at once, and the row showed no loss although every second run has one.
+    let doubts = |cluster: &str, unclean: bool| {
+        let scenario = format!(
+            "cluster brokers=3 {cluster}\ntopic a replicas=1,2 unclean.leader.election.enable={unclean}\nproducer p\nrate p a 2/s\n\
+             wait 10s\nstop 2\nwait 10s\n"
+        );
+        let impact = outcome(&run_scenario(&scenario), BrokerFailure::default(), &[1]);
+        impact.report.lost_count() > 0 || describe_loss_doubt(Lang::En, &impact).is_some()
+    };
+    for cluster in ["", "seed=1", "seed=3", "seed=4", "profile=3.9-zk"] {
+        assert!(doubts(cluster, true), "{cluster}");
+    }
+    assert!(!doubts("", false));
+}

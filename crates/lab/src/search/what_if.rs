@@ -123,6 +123,8 @@ pub struct FailureImpact {
     pub has_election_race: bool,
     /// A topic that loses a leader, and that a producer writes to with acks=1. A failure at another instant can lose its records.
     pub early_acks: Option<Rc<str>>,
+    /// A partition that loses records if the wrong replica is back first when the failure ends.
+    pub restart_race: Option<TopicPartition>,
 }
 
 /// A row of the "What if" table: a set of nodes that fail together.
@@ -201,6 +203,22 @@ pub struct Fork {
     below_min_isr: BTreeSet<TopicPartition>,
     has_election_race: bool,
     early_acks: Option<Rc<str>>,
+    restart_race: Option<TopicPartition>,
+}
+
+/// Finds a partition with unclean elections whose whole ISR has just failed, and of which a stopped broker has an incomplete log.
+fn find_restart_race(world: &World, failed: &[i32]) -> Option<TopicPartition> {
+    let is_stopped = |id: &&i32| !world.is_up(NodeId(**id));
+    let mut partitions = user_topics(world).filter(|topic| world.allows_unclean_elections(topic)).flat_map(|topic| world.partitions(topic));
+    partitions.find(|partition| {
+        let Some(state) = world.metadata().and_then(|image| image.partition(partition)) else { return false };
+        let has_acks = world.ledger.acknowledged_count(partition) > 0;
+        let lacks_record = |id: &i32| {
+            let log = world.brokers.get(id).and_then(|broker| broker.log(partition));
+            log.map_or(has_acks, |log| world.ledger.acknowledged_in(partition, log)[1])
+        };
+        state.isr.iter().all(|id| failed.contains(id) || is_stopped(&id)) && state.replicas.iter().filter(is_stopped).any(lacks_record)
+    })
 }
 
 impl Fork {
@@ -231,6 +249,7 @@ impl Fork {
         let written: BTreeSet<&Rc<str>> = early_acks(base).filter(|(node, _)| base.is_up(*node)).map(|(_, of)| &of.topic).collect();
         let loses_leader = |topic: &&Rc<str>| base.partitions(topic).iter().any(|of| base.leader(of).is_some_and(|id| nodes.contains(&id)));
         let mut fork = Fork {
+            restart_race: failure.duration.and_then(|_| find_restart_race(&world, nodes)),
             world,
             account,
             settles_at,
@@ -275,10 +294,16 @@ impl Fork {
                 let healed = self.is_settled();
                 if healed || look_at == self.ends_at {
                     let is_unfinished = !healed && (self.settles_at.is_some() || self.has_removed_members());
-                    let report = self.account.report(&self.world);
-                    let (untested, has_election_race) = (self.untested.clone(), self.has_election_race);
-                    let (below_min_isr, early_acks) = (self.below_min_isr.clone(), self.early_acks.clone());
-                    return Some(FailureImpact { report, healed, is_unfinished, untested, below_min_isr, has_election_race, early_acks });
+                    return Some(FailureImpact {
+                        report: self.account.report(&self.world),
+                        healed,
+                        is_unfinished,
+                        untested: self.untested.clone(),
+                        below_min_isr: self.below_min_isr.clone(),
+                        has_election_race: self.has_election_race,
+                        early_acks: self.early_acks.clone(),
+                        restart_race: self.restart_race.clone(),
+                    });
                 }
                 continue;
             }

@@ -201,6 +201,15 @@ impl Cluster {
         set.unwrap_or_else(|| self.brokers.values().next().map_or(1, |b| b.settings.min_insync_replicas))
     }
 
+    /// A topic's `unclean.leader.election.enable`. Without a dynamic value, it is true if some controller has it set.
+    pub(crate) fn allows_unclean_elections(&self, topic: &Rc<str>) -> bool {
+        let name = "unclean.leader.election.enable";
+        let set = self.metadata().and_then(|image| image.topic_config(topic, name).or_else(|| image.broker_config(None, name)));
+        let of_zookeeper = self.brokers.values().filter_map(|broker| Some(&broker.zk.as_ref()?.settings.controller));
+        let mut controllers = self.controllers.values().map(|controller| &controller.settings).chain(of_zookeeper);
+        set.map_or_else(|| controllers.any(|of| of.unclean_leader_election_enable), |value| value.trim().eq_ignore_ascii_case("true"))
+    }
+
     /// The smallest ISR with which a partition accepts writes with `acks=all`. Since Kafka 3.7, it is at most the number of `replicas`.
     pub fn required_isr_size(&self, topic: &Rc<str>, replicas: usize) -> usize {
         let configured = usize::try_from(self.min_insync_replicas(topic)).unwrap_or(0);
