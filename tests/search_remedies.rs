@@ -1,6 +1,7 @@
 //! Tests that a remedy changes what it names, and that its cost is measured where the harm is.
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
+use kafka_playground::search::availability::Situation;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
@@ -204,7 +205,7 @@ fn the_cost_is_measured_first_for_the_topic_that_is_harmed() {
     let all =
         remedies(&search(SearchSpec { meanwhile, lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(scenario, &[FaultKind::Kill], 1) }));
     let cost = describe_remedy_cost(Lang::En, remedy(&all, "acks=all"));
-    assert!(cost.contains("if a follower is down") && cost.ends_with("Some producers or topics were not measured."), "{cost}");
+    assert!(cost.contains("if a follower is down") && cost.ends_with("Some producers or partitions were not measured."), "{cost}");
 }
 
 #[test]
@@ -238,5 +239,59 @@ fn a_higher_minimum_isr_also_spares_reconfigured_and_auto_created_topics() {
         let all = remedies_for(&scenario, Promise::NothingLost, FaultKind::Stop, 1);
         let both = remedy(&all, "acks=all min.insync.replicas=2");
         assert_eq!((both.helps(), &both.rollout.spared_topics[..]), (Some(true), &["logs".to_owned()][..]), "{logs}: {both:?}");
+    }
+}
+
+#[test]
+fn a_remedy_says_where_its_settings_and_replicas_go() {
+    // Why: the session timeout does nothing on a broker, and a fourth replica helped only in the right rack.
+    let rollout = |scenario, promise, setting| {
+        let lasts = vec![FaultDuration::For(50 * SECOND)];
+        let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
+        describe_remedy_rollout(Lang::En, remedy(&all, setting)).unwrap_or_default()
+    };
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nwait 2s\n";
+    let text = rollout(scenario, Promise::OnlineWithin(8 * SECOND), "broker.session.timeout.ms=4000 broker.heartbeat.interval.ms=1000");
+    assert!(text.contains("on the controllers"), "{text}");
+    let scenario = "cluster brokers=6 racks=a,a,a,b,b,b\ntopic t replicas=1,2,4 min.insync.replicas=2\nproducer p\nwait 2s\n";
+    let text = rollout(scenario, Promise::WriteWithin(30 * SECOND), "replication.factor=4");
+    assert!(text.contains("a rack that has the fewest"), "{text}");
+}
+
+#[test]
+fn more_replicas_leave_the_existing_ones_in_place_and_need_registered_brokers() {
+    // Why: the remedy got the credit for a new placement of all replicas, and counted on a broker that Kafka refuses.
+    let lasts = vec![FaultDuration::For(50 * SECOND)];
+    let scenario = "cluster brokers=3 racks=a,a,a\ntopic t replication=3 min.insync.replicas=2\nbroker 4 rack=b\nbroker 5 rack=c\nproducer p\nwait 2s\n";
+    let promise = Promise::WriteWithin(30 * SECOND);
+    let all = remedies(&search(SearchSpec { promise, lasts: lasts.clone(), ..spec(scenario, &[FaultKind::Kill], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=4").helps(), Some(false));
+    let scenario = "cluster brokers=3\ntopic t replicas=1\nstop 3\nunregister 3\nproducer p\nwait 2s\n";
+    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::LoseDisk], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=3 brokers=4").replay, SearchOutcome::Kept);
+}
+
+#[test]
+fn a_remedy_does_not_stop_the_consumers() {
+    // Why: before Kafka 3.7, a higher default for the minimum ISR blocks `__consumer_offsets`. A short timeout ends every waiting fetch.
+    let scenario = "cluster brokers=3 profile=3.4-kraft min.insync.replicas=1 offsets.topic.replication.factor=1\ntopic t replicas=1,2,3\n\
+        producer p acks=1\nconsumer c topics=t group=g\nwait 8s\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
+    assert_eq!(remedy(&all, "acks=all min.insync.replicas=2").rollout.spared_topics, ["__consumer_offsets"]);
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g fetch.max.wait.ms=15000\nwait 8s\n";
+    let (promise, lasts) = (Promise::WriteWithin(20 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut], 1) }));
+    remedy(&all, "request.timeout.ms=10000 fetch.max.wait.ms=500");
+}
+
+#[test]
+fn the_cost_of_a_remedy_is_that_of_the_worst_follower_and_partition() {
+    // Why: only the first follower and the harmed partition were measured, and the text still said "up to".
+    let combined = "cluster brokers=3 combined=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p acks=1\nwait 8s\n";
+    let uneven = "cluster brokers=4\ntopic t replicas=1,2,3/2,3,4 min.insync.replicas=2\nstop 4\nproducer p acks=1\nwait 8s\n";
+    for scenario in [combined, uneven] {
+        let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
+        let waits = &remedy(&all, "acks=all").waits;
+        assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.with > 50 * SECOND), "{waits:?}");
     }
 }

@@ -615,13 +615,13 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
     );
     let failed = tried.waits.iter().map(|waits| waits.more_failed).max().filter(|count| *count > 0);
     let failed = failed.map(|count| say(lang, en, ko, &[Arg::Text(&count)]));
-    let unmeasured = say(lang, "Some producers or topics were not measured.", "일부 프로듀서나 토픽은 측정하지 않았습니다.", &[]);
+    let unmeasured = say(lang, "Some producers or partitions were not measured.", "일부 프로듀서나 파티션은 측정하지 않았습니다.", &[]);
     Rich::join_sentences([waits].into_iter().chain(failed).chain(tried.has_unmeasured_writes.then_some(unmeasured))).text()
 }
 
 /// For a remedy that helps, names the clients and topics that also have to change. Returns `None` if there are none.
 pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<String> {
-    let Rollout { changes_all_clients, configured_topics, reassigned_topics, spared_topics } = &tried.rollout;
+    let Rollout { changes_all_clients, configured_topics, reassigned_topics, has_racks, spared_topics } = &tried.rollout;
     let list = |topics: &[String]| match topics.len() {
         ..=MAX_LISTED_TOPICS => format_list(topics),
         count => say(lang, "%0 topics (%1)", "토픽 %0개(%1)", &[Arg::Text(&count), Arg::Text(&first_few(topics))]).text(),
@@ -635,6 +635,20 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
             "A running cluster needs a reassignment of %0.",
             "실행 중인 클러스터에서는 %0의 파티션 재할당이 필요합니다.",
         ),
+        (*has_racks && !reassigned_topics.is_empty()).then(|| {
+            let (en, ko) = (
+                "Put each new replica in a rack that has the fewest of its partition.",
+                "새 복제본은 그 파티션의 복제본이 가장 적은 랙에 두세요.",
+            );
+            say(lang, en, ko, &[])
+        }),
+        tried.setting.contains("broker.session.timeout.ms").then(|| {
+            let (en, ko) = (
+                "Change the heartbeat interval on the brokers first, and then the session timeout on the controllers.",
+                "먼저 브로커의 하트비트 간격을 바꾸고, 그다음 컨트롤러의 세션 타임아웃을 바꾸세요.",
+            );
+            say(lang, en, ko, &[])
+        }),
         of_topics(
             spared_topics,
             "Keep the old minimum ISR where there are too few replicas: %0.",

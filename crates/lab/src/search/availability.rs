@@ -15,7 +15,7 @@ use std::rc::Rc;
 pub const OUTAGE_DURATION: Micros = 60 * SECOND;
 /// The time between two writes.
 const WRITE_INTERVAL: Micros = SECOND;
-/// How many pairs of a producer and a topic are measured.
+/// How many pairs of a producer and a partition are measured.
 const MAX_MEASURED_WRITERS: usize = 6;
 
 /// A situation in which the wait for acks is measured.
@@ -62,30 +62,36 @@ pub(super) struct Observation {
     failed: u64,
 }
 
-/// The observations of one producer that writes to one topic, in each situation that can occur.
+/// The observations of one producer that writes to one partition, in each situation that can occur.
 pub(super) type Measurement = Vec<Observation>;
 
-/// The first send of each producer to each topic.
+/// The first send of each producer to each partition. A send that names no partition stands for its topic.
 pub(super) fn writers(traffic: &[Command]) -> Vec<(&Rc<str>, &SendSpec)> {
     let mut known = BTreeSet::new();
-    traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic))).collect()
+    traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic, send.partition))).collect()
 }
 
-/// Measures a few [`writers`], first those of the harmed topic. `found` gives the faults, and `harmed` the partition that they harm.
+/// Measures a few [`writers`], first those of the harmed partition. `found` gives the faults, and `harmed` the partition that they harm.
 pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, harmed: Option<&TopicPartition>) -> Vec<Measurement> {
     let base = &base.with_new_account();
-    let (first, others): (Vec<_>, _) = writers(traffic).into_iter().partition(|(_, send)| harmed.is_some_and(|of| of.topic == send.topic));
-    let wait = |situation, producer: &Rc<str>, send: &SendSpec| {
-        let injections = match situation {
-            Situation::NoFault => Vec::new(),
-            Situation::FoundFaults => found.injections.clone(),
-            Situation::FollowerDown | Situation::LeaderDown => vec![outage(base, send, situation == Situation::LeaderDown, found.begin)?],
-        };
+    let harmed_by =
+        |send: &SendSpec| harmed.filter(|of| of.topic == send.topic && send.partition.is_none_or(|index| index == of.partition));
+    let (first, others): (Vec<_>, _) = writers(traffic).into_iter().partition(|(_, send)| harmed_by(send).is_some());
+    let observe = |situation, injections, producer: &Rc<str>, send: &SendSpec| {
         let report = Schedule { meanwhile: steady_writes(traffic, producer, send), injections, ..found.clone() }.run(base)?.report();
         let own = || report.clients.iter().filter(|client| client.name == *producer).map(|client| &client.tally);
         let longest = own().filter_map(|tally| tally.longest_ack_wait.as_ref()).map(|wait| (wait.duration(), wait.is_ongoing)).max();
         let (longest_wait, is_ongoing) = longest.unwrap_or_default();
         Some(Observation { situation, longest_wait, is_ongoing, failed: own().map(|tally| tally.given_up).sum() })
+    };
+    // Followers differ, for example if one of them is also the active controller.
+    let wait = |situation, producer: &Rc<str>, send: &SendSpec| {
+        let runs = match situation {
+            Situation::NoFault => vec![Vec::new()],
+            Situation::FoundFaults => vec![found.injections.clone()],
+            Situation::FollowerDown | Situation::LeaderDown => outages(base, send, situation == Situation::LeaderDown, found.begin),
+        };
+        runs.into_iter().filter_map(|faults| observe(situation, faults, producer, send)).max_by_key(|of| (of.longest_wait, of.failed))
     };
     // Only a run shows which partition the partitioner chooses.
     let chosen_partition = |producer: &str, send: &SendSpec| {
@@ -94,7 +100,7 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         Some(partitions.rfind(|partition| partition.topic == send.topic)?.partition)
     };
     let measure = |(producer, send): (&Rc<str>, &SendSpec)| {
-        let harmed = harmed.filter(|harmed| harmed.topic == send.topic).map(|harmed| harmed.partition);
+        let harmed = harmed_by(send).map(|harmed| harmed.partition);
         let send = SendSpec { partition: harmed.or(send.partition).or_else(|| chosen_partition(producer, send)), ..send.clone() };
         Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, &send)).collect()
     };
@@ -123,13 +129,13 @@ pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckW
     Situation::ALL.into_iter().filter_map(worst).collect()
 }
 
-/// Kills the leader or a follower of the partition that `send` writes to.
-fn outage(base: &SearchRun, send: &SendSpec, is_leader: bool, at: Micros) -> Option<Injection> {
-    let partitions = &base.world.metadata()?.topics.get(&send.topic)?.partitions;
-    let state = partitions.get(usize::try_from(send.partition.unwrap_or(0)).ok()?)?;
-    let broker = state.isr.iter().find(|id| (**id == state.leader) == is_leader)?;
-    let fault = Rc::new(CandidateFault::of_node(&base.world, FaultKind::Kill, NodeId(*broker))?);
-    Some(Injection::new(When { at, steps: None }, fault, FaultDuration::For(OUTAGE_DURATION)))
+/// The faults of one run for the leader, or for each follower, of the partition that `send` writes to. That broker is killed.
+fn outages(base: &SearchRun, send: &SendSpec, is_leader: bool, at: Micros) -> Vec<Vec<Injection>> {
+    let partition = TopicPartition::new(&send.topic, send.partition.unwrap_or(0));
+    let Some(state) = base.world.metadata().and_then(|image| image.partition(&partition)) else { return Vec::new() };
+    let brokers = state.isr.iter().filter(|id| (**id == state.leader) == is_leader);
+    let faults = brokers.filter_map(|id| CandidateFault::of_node(&base.world, FaultKind::Kill, NodeId(*id)));
+    faults.map(|fault| vec![Injection::new(When { at, steps: None }, Rc::new(fault), FaultDuration::For(OUTAGE_DURATION))]).collect()
 }
 
 /// Returns the traffic, followed by commands that repeat one of its writes once per `WRITE_INTERVAL`.

@@ -31,9 +31,10 @@ const MIN_ZOOKEEPER_SESSION: Micros = 6 * SECOND;
 /// The highest value that Kafka accepts for `group.share.min.record.lock.duration.ms`.
 const MAX_MIN_LOCK_DURATION_MS: i64 = 30_000;
 const HEARTBEATS_PER_SESSION: Micros = 4;
+const OFFSETS_TOPIC: &str = "__consumer_offsets";
 /// The internal topics, each with the configuration of its replication factor.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
-    ("__consumer_offsets", "offsets.topic.replication.factor"),
+    (OFFSETS_TOPIC, "offsets.topic.replication.factor"),
     ("__transaction_state", "transaction.state.log.replication.factor"),
     ("__share_group_state", "share.coordinator.state.topic.replication.factor"),
 ];
@@ -54,10 +55,16 @@ impl Remedy {
         change_command(command.clone(), &|command| apply_settings(command, &self.setting))
     }
 
-    /// The topics that have fewer replicas than the remedy's minimum ISR.
+    /// The topics that have fewer replicas than the remedy's minimum ISR. Of the internal ones, only `__consumer_offsets` inherits it.
     pub(super) fn topics_with_too_few_replicas<'a>(&self, world: &'a World) -> impl Iterator<Item = &'a Rc<str>> + use<'a> {
         let min_isr = self.setting.split(' ').find_map(|setting| setting.strip_prefix(MIN_ISR)?.strip_prefix('=')?.parse().ok());
-        user_topics(world).filter(move |topic| min_isr.is_some() && replication_factor(world, topic) < min_isr)
+        let has_no_cap = world.brokers.values().any(|broker| !broker.settings.min_isr_gates_high_watermark);
+        let offsets = world
+            .metadata()
+            .into_iter()
+            .flat_map(|image| image.topics.keys())
+            .filter(move |topic| has_no_cap && ***topic == *OFFSETS_TOPIC);
+        user_topics(world).chain(offsets).filter(move |topic| min_isr.is_some() && replication_factor(world, topic) < min_isr)
     }
 
     /// Whether `command` has one of the settings.
@@ -200,7 +207,9 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
         }
         let consumers = world.consumers().filter(|_| promise.needs_readers()).map(|(_, of)| of.client.config().client.request_timeout);
         if world.producers().map(|(_, of)| of.client.config().client.request_timeout).chain(consumers).any(|timeout| timeout > target) {
-            settings.push(format!("request.timeout.ms={ms}"));
+            // A fetch that waits for records must not time out.
+            let waits_longer = world.consumers().any(|(_, of)| of.client.config().fetch_max_wait > target / 2);
+            settings.push(format!("request.timeout.ms={ms}{}", if waits_longer { " fetch.max.wait.ms=500" } else { "" }));
         }
     }
     let member_ms = world.brokers.values().map(|broker| broker.settings.groups.min_session_timeout_ms.into()).fold(ms, i64::max);
@@ -323,9 +332,20 @@ fn replication_factor(world: &World, topic: &str) -> Option<usize> {
 
 /// Formats the setting of a replication factor, followed by the number of brokers and their racks if the cluster has too few.
 fn with_enough_brokers(script: &Script, world: &World, name: &str, count: usize) -> String {
-    let brokers = if world.brokers.len() < count { format!(" brokers={count}") } else { String::new() };
-    let racks = racks_of_more_brokers(script, world, count).map(|racks| format!(" racks={}", racks.join(","))).unwrap_or_default();
+    let needed = brokers_needed(world, count);
+    let brokers = if world.brokers.len() < needed { format!(" brokers={needed}") } else { String::new() };
+    let racks = racks_of_more_brokers(script, world, needed).map(|racks| format!(" racks={}", racks.join(","))).unwrap_or_default();
     format!("{name}={count}{brokers}{racks}")
+}
+
+/// The brokers that can be given a replica. The controller refuses one that is not registered, as a stopped one is in ZooKeeper mode.
+fn registered_brokers(world: &World) -> impl Iterator<Item = i32> {
+    world.brokers.keys().copied().filter(|id| world.metadata().is_none_or(|image| image.brokers.contains_key(id)))
+}
+
+/// How many brokers the cluster needs for `count` of them to be registered.
+fn brokers_needed(world: &World, count: usize) -> usize {
+    count + world.brokers.len() - registered_brokers(world).count()
 }
 
 /// The racks of all brokers once there are `count` of them. Returns `None` if none has to be added, or if some have no rack. A new broker
@@ -392,10 +412,10 @@ fn with_replicas_everywhere(script: &Script, world: &World) -> Option<Remedy> {
 /// Gives each of the chosen topics at least `count` replicas, which begin in sync.
 fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl Fn(&str) -> bool) -> Option<Remedy> {
     let script = &with_all_brokers_from_the_start(script);
-    let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
-    let first_new = brokers.last()? + 1;
+    let mut brokers: Vec<i32> = registered_brokers(world).collect();
+    let first_new = world.brokers.keys().last()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
-    let racks = racks_of_more_brokers(script, world, count);
+    let racks = racks_of_more_brokers(script, world, brokers_needed(world, count));
     brokers.extend(&added);
     // A new replica goes to a running broker, and to a rack that has none yet, if there is one.
     let is_down = |id: i32| !added.contains(&id) && !world.is_running(id);
@@ -414,6 +434,16 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
     let default = user_topics(world).any(is_created).then(|| format!("default.replication.factor={count}"));
     let scenario = rewrite(script, |command| {
         let mut command = default.iter().fold(command, |command, default| apply_settings(command, default));
+        // The existing replicas stay where they are. With a higher replication factor, the controller would place all of them anew.
+        if let Command::Topic { topic, placement, .. } = &mut command
+            && let Placement::Automatic { partitions, .. } = *placement
+            && let Some(existing) = world.metadata().and_then(|image| image.topics.get(topic))
+            && is_chosen(topic)
+            && replication_factor(world, topic) < Some(count)
+        {
+            let created = existing.partitions.iter().take(usize::try_from(partitions).unwrap_or(usize::MAX));
+            *placement = Placement::Manual(created.map(|of| of.replicas.clone()).collect());
+        }
         match &mut command {
             Command::Cluster(cluster) => {
                 cluster.brokers += added.len() as i32;
@@ -423,9 +453,6 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
                 }
             }
             Command::Topic { topic, .. } | Command::Reassign { partition: TopicPartition { topic, .. }, .. } if !is_chosen(topic) => {}
-            Command::Topic { topic, placement: Placement::Automatic { replication_factor: factor, .. }, .. } => {
-                *factor = replication_factor(world, topic).unwrap_or(0).max(count) as i16;
-            }
             Command::Reassign { replicas: Some(replicas), .. } => extend(replicas),
             Command::Topic { placement: Placement::Manual(lists), .. } => lists.iter_mut().for_each(extend),
             Command::Topic { placement: Placement::Existing(partitions), .. } => {

@@ -18,6 +18,8 @@ pub struct Rollout {
     pub configured_topics: Vec<String>,
     /// The existing topics that get more replicas or other brokers, internal ones first. No setting does that to an existing topic.
     pub reassigned_topics: Vec<String>,
+    /// Whether the new replicas were placed by rack.
+    pub has_racks: bool,
     /// The topics that keep their minimum ISR, because they have fewer replicas than the remedy asks for.
     pub spared_topics: Vec<String>,
 }
@@ -48,6 +50,7 @@ impl Rollout {
                 && changed.iter().any(|command| matches!(command, Command::Consumer { .. } | Command::Share { .. })),
             configured_topics: changed.iter().filter_map(internal_topic).collect(),
             reassigned_topics: [internal, others].concat(),
+            has_racks: before.racks().len() > 1,
             spared_topics: remedy.topics_with_too_few_replicas(&scope.trial.world).map(ToString::to_string).collect(),
         }
     }

@@ -55,7 +55,7 @@ pub struct RemedyResult {
     /// A `seed=` with which the found run breaks the promise in spite of the remedy. Only a remedy that seems to help is tried so.
     pub breaking_seed: Option<u64>,
     pub waits: Vec<AckWaits>,
-    /// Whether `waits` leaves out some of the producers or topics of the traffic.
+    /// Whether `waits` leaves out some of the producers or partitions of the traffic.
     pub has_unmeasured_writes: bool,
     pub rollout: Rollout,
 }
