@@ -883,3 +883,15 @@ fn a_first_read_below_the_highest_offset_is_no_repetition() {
     let backwards = format!("{scenario} · {} · seek c orders-0 0 · wait 700ms · poll c off · {}", process("NEW"), process("OLD"));
     assert_verdict(&backwards, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }
+
+#[test]
+fn a_leader_that_a_reassignment_removes_does_not_lead_any_more() {
+    // Why: it never becomes a follower, so it counted as the leader while its successor was dead or paused.
+    for profile in ["", "profile=3.9-zk"] {
+        let scenario = format!("cluster brokers=4 {profile} · topic t replicas=1,2,3 · wait 1s · kill 2 · reassign t-0 2,3 · wait 30s");
+        assert_verdict(&scenario, "online-within 5s", (Broken, Some(Finding::Offline)));
+    }
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p acks=1 · produce p t value=w · pause 2 \
+        · produce p t value=x count=3 · reassign t-0 2,3 · wait 3s";
+    assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+}

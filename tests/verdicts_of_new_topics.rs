@@ -129,3 +129,50 @@ fn a_record_that_is_deleted_with_its_topic_is_not_lost() {
     let after_creation = format!("{start} · cut 1 3001 · delete t · topic t replicas=2,3 · produce p t value=late · heal · wait 20s");
     assert_eq!(assert_verdict(&after_creation, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
 }
+
+#[test]
+fn a_late_leader_of_a_deleted_topic_does_not_lead_the_new_one() {
+    // Why: its higher epoch made all records of the new topic look lost, which also hid their duplicates.
+    let start = "cluster brokers=3 · topic t replicas=1,2,3 · producer p enable.idempotence=false · produce p t value=old count=3 \
+        · reassign t-0 2,1,3 · wait 2s · slow 3001 2 latency=50ms · elect preferred t-0 · delete t";
+    for pause in ["1ms", "5s"] {
+        let scenario = format!(
+            "{start} · wait {pause} · topic t replicas=1,2,3 · wait 1s · produce p t value=first · on Produce t-0 lose response \
+             · produce p t value=new · wait 30s"
+        );
+        assert_verdict(&scenario, "nothing-lost", (Kept, None));
+        assert_verdict(&scenario, "stored-once", (Broken, Some(Finding::StoredTwice)));
+    }
+}
+
+#[test]
+fn a_read_after_the_deletion_counts_for_the_deleted_topic() {
+    // Why: it counted for the next topic with that name, whose records then seemed to be read twice.
+    let scenario = "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest process=100ms · wait 8s · produce p t value=old count=10 · wait 300ms \
+        · delete t · wait 5s · topic t replicas=1,2,3 · wait 10s · produce p t value=new count=20 · wait 30s";
+    assert_eq!(assert_verdict(scenario, "read-once", (Kept, None)), 30);
+    assert_verdict(scenario, "read-all", (Kept, None));
+}
+
+#[test]
+fn a_transaction_can_outlive_one_of_its_topics() {
+    // Why: its record there was said to be committed without a request, and its abort hid the loss of a record in the new topic.
+    let start = format!(
+        "{CLUSTER} transactional.id=x · topic in replicas=1,2,3 · topic out replicas=1,2,3 · producer q acks=1 \
+         · consumer c topics=in group=g auto.offset.reset=earliest isolation.level=read_committed enable.auto.commit=false \
+         · produce q in value=1 · wait 8s · begin p · produce p out value=o · produce p t value=d · offsets p c · delete t"
+    );
+    assert_verdict(&format!("{start} · commit p · wait 30s"), "effect-once", (Kept, None));
+    let lost = format!("{start} · topic t replicas=2,3 · abort p · wait 1s · cut 2 3 · produce q t value=new · kill 2 · wait 30s");
+    assert_verdict(&lost, "nothing-lost", (Broken, Some(Finding::Lost)));
+}
+
+#[test]
+fn with_zookeeper_a_topic_ends_when_its_deletion_begins() {
+    // Why: a broker that is down holds up the deletion, and the topic then counted as offline.
+    let scenario = "cluster brokers=3 profile=3.9-zk auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p \
+        · produce p t value=a · stop 3 · produce p t value=b · delete t · wait 5s · stop 1 · stop 2 · wait 60s";
+    assert_verdict(scenario, "online-within 10s", (Kept, None));
+    assert_verdict(scenario, "nothing-lost", (Kept, None));
+}

@@ -393,3 +393,37 @@ fn input_that_an_automatic_commit_has_passed_can_still_take_effect() {
         assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::PlainCommit)));
     }
 }
+
+#[test]
+fn a_reset_counts_even_if_a_member_joins_while_it_is_replicated() {
+    // Why: the records that the reset replayed were reported as read twice.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g auto.offset.reset=earliest \
+        · produce p t value=v count=10 · wait 10s · close c · wait 2s · after 100ms reset g t-0@0 · after 90ms start c · wait 20s";
+    assert_eq!(assert_verdict(scenario, "read-once", (Kept, None)), 20);
+}
+
+#[test]
+fn a_share_group_has_received_the_records_from_before_its_reset() {
+    // Why: those that were deleted before the second pass were said never to have reached a member.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · config group=g share.auto.offset.reset=earliest \
+        · share c topics=t group=g · wait 12s · produce p t value=v count=10 · wait 2s · close c · wait 2s · reset g t-0@2 \
+        · delete-records t-0 5 · wait 2s · after 1ms start c · wait 30s";
+    assert_verdict(scenario, "read-all", (Kept, None));
+    assert_verdict(scenario, "read-within 10s", (Kept, None));
+}
+
+#[test]
+fn a_removed_member_reads_for_its_group_until_it_is_restarted() {
+    // Why: its late read did not count once the other member had left, but the reads of a new consumer with its name did.
+    let start = "cluster brokers=3 offsets.topic.num.partitions=2 · topic t replicas=3 · producer p · consumer c0 topics=t group=g";
+    let late = format!(
+        "{start} · consumer c1 topics=t group=g · wait 12s · produce p t value=a · wait 12s · freeze c0 · produce p t value=b · wait 43s \
+         · power-loss 3 · close c1 · thaw c0 · wait 5s · start 3 · wait 60s"
+    );
+    assert_eq!(assert_verdict(&late, "read-all", (Kept, None)), 2);
+    let replaced = format!(
+        "{start} · wait 8s · produce p t value=a · wait 6s · kill c0 · produce p t value=b count=3 · wait 60s \
+         · consumer c0 assign=t-0 auto.offset.reset=earliest · wait 10s"
+    );
+    assert_eq!(assert_verdict(&replaced, "read-all", (NotTested, Some(Finding::Unread))), 3);
+}

@@ -291,7 +291,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             "%0의 하이 워터마크 갱신 %1 → %2",
             &[Code(partition), Text(from), Text(to)],
         ),
-        Fact::BecameLeader { partition, leader_epoch, start_offset } => leader(
+        Fact::BecameLeader { partition, leader_epoch, start_offset, .. } => leader(
             "leads %0 in epoch %1, from offset %2",
             "%0의 리더가 됨 (에포크 %1, 오프셋 %2부터)",
             &[Code(partition), Text(leader_epoch), Text(start_offset)],
@@ -301,6 +301,9 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             "%0의 팔로워가 됨 (리더 %1, 에포크 %2)",
             &[Code(partition), Broker(*leader), Text(leader_epoch)],
         ),
+        Fact::LeaderReplicaDeleted { partition } => {
+            leader("stops leading %0 and deletes its replica", "%0의 리더에서 물러나고 복제본 삭제", &[Code(partition)])
+        }
         Fact::Truncated { partition, from, to } => follower(
             "truncates %0 to match its leader: log end %1 → %2",
             "리더에 맞춰 %0 로그를 잘라 냄: 로그 끝 %1 → %2",

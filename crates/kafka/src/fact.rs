@@ -236,9 +236,11 @@ pub enum Fact {
     /// A follower learned a newer high watermark.
     HighWatermarkLearned { partition: TopicPartition, from: i64, to: i64 },
     /// A replica became the leader.
-    BecameLeader { partition: TopicPartition, leader_epoch: i32, start_offset: i64 },
+    BecameLeader { partition: TopicPartition, topic_id: TopicId, leader_epoch: i32, start_offset: i64 },
     /// A replica became a follower.
     BecameFollower { partition: TopicPartition, leader: i32, leader_epoch: i32 },
+    /// A leader deleted its replica without becoming a follower first, after a reassignment or the deletion of its topic.
+    LeaderReplicaDeleted { partition: TopicPartition },
     /// Old records were removed from the start of a log.
     RecordsRemoved { partition: TopicPartition, from: i64, to: i64, by: RemovalReason },
     /// Compaction removed records that were superseded by later records with the same key. Each range is one record.
@@ -504,7 +506,9 @@ impl Fact {
             | Fact::PositionReset { partition, .. }
             | Fact::LogCompacted { partition, .. }
             | Fact::ReplicaFailed { partition } => (Some(FactSubject::Partition(partition)), FactKind::Cluster),
-            Fact::BecameFollower { partition, .. } => (Some(FactSubject::Partition(partition)), FactKind::Detail),
+            Fact::BecameFollower { partition, .. } | Fact::LeaderReplicaDeleted { partition } => {
+                (Some(FactSubject::Partition(partition)), FactKind::Detail)
+            }
             Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } | Fact::PartitionsAdded { topic, .. } => {
                 (Some(FactSubject::Topic(topic)), FactKind::Cluster)
             }

@@ -187,7 +187,7 @@ impl Broker {
             let is_new_epoch = replica.become_leader(now, me, &r.replicas, &r.isr, r.leader_epoch, r.partition_epoch);
             if is_new_epoch {
                 let start_offset = replica.log.end_offset();
-                out.fact(Fact::BecameLeader { partition: partition.clone(), leader_epoch: r.leader_epoch, start_offset });
+                out.fact(Fact::BecameLeader { partition: partition.clone(), topic_id, leader_epoch: r.leader_epoch, start_offset });
                 self.leader_epoch_began(now, partition, was_leader, out);
             }
             self.advance_high_watermark(now, partition, out);
@@ -244,6 +244,9 @@ impl Broker {
         let was_leader = self.replicas.get(partition).is_some_and(|r| r.leader_state().is_some());
         if let Some(replica) = self.replicas.get_mut(partition) {
             replica.role = ReplicaRole::Follower { leader: NO_LEADER };
+        }
+        if was_leader {
+            out.fact(Fact::LeaderReplicaDeleted { partition: partition.clone() });
         }
         self.on_leadership_lost(now, partition, was_leader, out);
         self.replicas.remove(partition);

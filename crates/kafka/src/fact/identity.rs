@@ -82,7 +82,9 @@ impl Fact {
             }
             Fact::HighWatermarkAdvanced { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::HighWatermarkLearned { partition: _, from, to } => (*from, *to) = (0, 0),
-            Fact::BecameLeader { partition: _, leader_epoch, start_offset } => (*leader_epoch, *start_offset) = (0, 0),
+            Fact::BecameLeader { partition: _, topic_id, leader_epoch, start_offset } => {
+                (topic_id.0, *leader_epoch, *start_offset) = (0, 0, 0)
+            }
             Fact::BecameFollower { partition: _, leader: _, leader_epoch } => *leader_epoch = 0,
             Fact::RecordsRemoved { partition: _, from, to, by: _ } => (*from, *to) = (0, 0),
             Fact::LogCompacted { partition: _, removed } => *removed = Rc::default(),
@@ -126,6 +128,7 @@ impl Fact {
             | Fact::TransactionCompleted { id: _, commit: _ }
             | Fact::ProduceRefused { partition: _, error: _, is_unverified: _ }
             | Fact::ReplicaFailed { partition: _ }
+            | Fact::LeaderReplicaDeleted { partition: _ }
             | Fact::IsrProposed { partition: _, from: _, to: _ }
             | Fact::BrokerRunning { broker: _ }
             | Fact::RegistrationTimedOut { broker: _ }

@@ -326,16 +326,23 @@ impl ClientAccounting {
         }
         self.compaction_history.iter_mut().for_each(|history| history.on_fact(number, entry));
         self.topic_ids.on_fact(&entry.fact);
-        if self.topic_ids.is_append_to_deleted_topic(&entry.fact) {
+        if self.topic_ids.is_about_deleted_log(&entry.fact) {
             return;
         }
         if let Fact::RecordsRead { partition, first_offset, records, .. } = &entry.fact
             && self.topic_ids.is_read_of_former_topic(&entry.fact)
         {
-            let case = WorstCase::of_record(partition, *first_offset, Some(when), at);
-            let case = WorstCase { client: Some(ReportedClient::Consumer(node)), ..case };
-            self.tallies.findings.add(Finding::ReadOfFormerTopic, *records as u64, Some(case));
-            return self.audit.on_read_of_former_topic(when, entry);
+            // Rereads are not tracked after the deletion, and the consumer may apply its new position to a new topic.
+            if self.audit.on_read_of_former_topic(when, entry) || !self.topic_ids.is_free(&partition.topic) {
+                let case = WorstCase::of_record(partition, *first_offset, Some(when), at);
+                let case = WorstCase { client: Some(ReportedClient::Consumer(node)), ..case };
+                self.tallies.findings.add(Finding::ReadOfFormerTopic, *records as u64, Some(case));
+            }
+            self.tallies.partition(partition).read += *records as u64;
+            for client in self.readers_of(node, partition, *first_offset) {
+                self.tallies.clients.entry(client).or_default().read += *records as u64;
+            }
+            return;
         }
         if let Fact::OffsetsCommitted { group, offsets, producer_id: Some(_) } = &entry.fact {
             self.find_readers_of_transaction(at, group, offsets);
@@ -401,7 +408,7 @@ impl ClientAccounting {
                     self.update_reader_waits(at, partition);
                 }
             }
-            Fact::BecameLeader { partition, leader_epoch, start_offset } if !is_internal(&partition.topic) => {
+            Fact::BecameLeader { partition, leader_epoch, start_offset, .. } if !is_internal(&partition.topic) => {
                 let of = self.partitions.entry(partition.clone()).or_default();
                 of.history.truncate_to(*start_offset, when);
                 of.leader = Some(node);
@@ -505,7 +512,9 @@ impl ClientAccounting {
         self.holes.on_overwrite(partition, overwrite);
         let of = self.partitions.entry(partition.clone()).or_default();
         of.history.on_overwrite(overwrite);
-        of.readers.iter_mut().for_each(|(_, reader)| overwrite.rename_all(&mut reader.records));
+        of.readers.iter_mut().for_each(|(_, reader)| {
+            [&mut reader.records, &mut reader.replayed].into_iter().for_each(|records| overwrite.rename_all(records));
+        });
     }
 
     /// Notes the first fact of a fault. One command, such as `isolate`, can cause several facts.

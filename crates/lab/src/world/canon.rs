@@ -201,7 +201,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         }
         Fact::HighWatermarkAdvanced { partition, from, to } => write!(f, "HighWatermarkAdvanced {partition} from={from} to={to}"),
         Fact::HighWatermarkLearned { partition, from, to } => write!(f, "HighWatermarkLearned {partition} from={from} to={to}"),
-        Fact::BecameLeader { partition, leader_epoch, start_offset } => {
+        Fact::BecameLeader { partition, leader_epoch, start_offset, .. } => {
             write!(f, "BecameLeader {partition} leaderEpoch={leader_epoch} startOffset={start_offset}")
         }
         Fact::BecameFollower { partition, leader, leader_epoch } => {
@@ -210,6 +210,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::Truncated { partition, from, to } => write!(f, "Truncated {partition} from={from} to={to}"),
         Fact::RecordsRemoved { partition, from, to, by } => write!(f, "RecordsRemoved {partition} from={from} to={to} by={by:?}"),
         Fact::LogCompacted { partition, removed } => write!(f, "LogCompacted {partition} records={}", removed.len()),
+        Fact::LeaderReplicaDeleted { partition } => write!(f, "LeaderReplicaDeleted {partition}"),
         Fact::ReplicaFailed { partition } => write!(f, "ReplicaFailed {partition}"),
         Fact::IsrProposed { partition, from, to } => {
             write!(f, "IsrProposed {partition} from={} to={}", describe::format_sorted_ids(from), describe::format_sorted_ids(to))

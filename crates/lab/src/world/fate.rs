@@ -14,7 +14,6 @@ use crate::kafka::errors::Exception;
 use crate::kafka::fact::{Fact, TransactionEndReason};
 use crate::kafka::log::Log;
 use crate::kafka::record::{OffsetRange, RecordId, TopicPartition};
-use crate::kafka::zookeeper::ZooKeeper;
 use crate::sim::{Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -202,7 +201,7 @@ impl RecordLedger {
             self.on_overwrite(partition, overwrite);
         }
         self.topic_ids.on_fact(&entry.fact);
-        if self.topic_ids.is_append_to_deleted_topic(&entry.fact) {
+        if self.topic_ids.is_about_deleted_log(&entry.fact) {
             return;
         }
         match &entry.fact {
@@ -353,6 +352,8 @@ impl RecordLedger {
                 let losses: Vec<_> = deleted.map(|partition| (entry.at, partition.clone(), self.losses(cluster, partition))).collect();
                 self.deleted.extend(losses.into_iter().filter(|(.., losses)| !losses.gone.is_empty()));
                 self.partitions.retain(|partition, _| partition.topic != *topic);
+                // An abort must not apply to the records that a new topic has at the same offsets.
+                self.transactions.iter_mut().for_each(|(_, of)| of.acknowledged.retain(|(partition, _)| partition.topic != *topic));
             }
             _ => {}
         }
@@ -441,8 +442,7 @@ impl RecordLedger {
         let mut gone = of.gone.clone();
         let is_led =
             cluster.leader(partition).is_some_and(|leader| cluster.is_up(NodeId(leader))) && leader_log(cluster, partition).is_some();
-        let is_deleted = |zookeeper: &ZooKeeper| zookeeper.is_deleting(&partition.topic) || cluster.partitions(&partition.topic).is_empty();
-        if !is_led && !cluster.zookeeper.as_ref().is_some_and(is_deleted) {
+        if !is_led {
             let logs = cluster.brokers.values().filter_map(|broker| broker.log(partition));
             gone.add_all(&logs.fold(of.written.clone(), |missing, log| of.missing_in(&missing, log)));
         }

@@ -1,32 +1,35 @@
-//! Tells the reads and writes of a topic from those of a deleted topic with the same name. A consumer can hold fetched records for a long
-//! time, and a leader goes on appending until it learns of the deletion.
+//! Tells the facts about a topic from those about a deleted topic with the same name. A broker goes on until it learns of the deletion,
+//! and a consumer can hold fetched records for a long time.
 
 use crate::kafka::fact::Fact;
-use crate::kafka::record::{Topic, TopicId, TopicPartition};
+use crate::kafka::record::{Topic, TopicId};
 use crate::sim::SortedMap;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct TopicIds {
-    /// The id of the latest topic that was created with each name.
+    /// The id of the latest topic that was created with each name. An id is an offset in the metadata log, so a later topic has a higher one.
     latest: SortedMap<Topic, TopicId>,
-    /// The names of the deleted topics, each with whether a new topic has taken it.
+    /// The names of the deleted topics, each with whether it is still free.
     deleted: SortedMap<Topic, bool>,
 }
 
 impl TopicIds {
     pub(super) fn on_fact(&mut self, fact: &Fact) {
-        if let Fact::TopicCreated { topic, id, .. } = fact {
-            self.latest.insert(topic.clone(), *id);
-        }
         match fact {
-            Fact::TopicDeleted { topic } => _ = self.deleted.insert(topic.clone(), false),
+            Fact::TopicDeleted { topic } => _ = self.deleted.insert(topic.clone(), true),
+            Fact::TopicCreated { topic, id, .. } => self.on_created(topic, *id),
             // A controller that fails at the wrong moment does not report the creation.
-            Fact::TopicCreated { topic, .. } | Fact::BecameLeader { partition: TopicPartition { topic, .. }, .. } => {
-                self.deleted.get_mut(topic).into_iter().for_each(|is_taken| *is_taken = true);
+            Fact::BecameLeader { partition, topic_id, .. } if self.is_free(&partition.topic) && !self.is_about_deleted_log(fact) => {
+                self.on_created(&partition.topic, *topic_id);
             }
             _ => {}
         }
+    }
+
+    fn on_created(&mut self, topic: &Topic, id: TopicId) {
+        self.latest.insert(topic.clone(), id);
+        self.deleted.get_mut(topic).into_iter().for_each(|is_free| *is_free = false);
     }
 
     /// Whether a topic with this name has ever been deleted.
@@ -34,16 +37,32 @@ impl TopicIds {
         self.deleted.contains_key(topic)
     }
 
-    /// Whether a fact reports an append to a deleted topic whose name no new topic has taken. Such records are deleted with the topic.
-    pub(super) fn is_append_to_deleted_topic(&self, fact: &Fact) -> bool {
-        let (Fact::Appended { partition, .. } | Fact::MarkerAppended { partition, .. }) = fact else { return false };
-        self.deleted.get(&partition.topic) == Some(&false)
+    /// Whether the topic with this name is deleted, and no new topic has taken the name.
+    pub(super) fn is_free(&self, topic: &Topic) -> bool {
+        self.deleted.get(topic) == Some(&true)
     }
 
-    /// Whether a fact reports the read of records whose topic has been replaced.
+    /// Whether a broker's fact is about a log that is going to be deleted with its topic. Once a new topic has the name, an append does not
+    /// count as such, because its producer expects the record in the new topic.
+    pub(super) fn is_about_deleted_log(&self, fact: &Fact) -> bool {
+        match fact {
+            Fact::BecameLeader { partition, topic_id, .. } => {
+                let is_deleted = |latest| topic_id < latest || (topic_id == latest && self.is_free(&partition.topic));
+                self.has_deleted(&partition.topic) && self.latest.get(&partition.topic).is_some_and(is_deleted)
+            }
+            Fact::Appended { partition, .. }
+            | Fact::MarkerAppended { partition, .. }
+            | Fact::HighWatermarkAdvanced { partition, .. }
+            | Fact::RecordsRemoved { partition, .. }
+            | Fact::LogCompacted { partition, .. }
+            | Fact::ShareRecordsDelivered { partition, .. } => self.is_free(&partition.topic),
+            _ => false,
+        }
+    }
+
+    /// Whether a fact reports the read of records whose topic has been deleted or replaced.
     pub(super) fn is_read_of_former_topic(&self, fact: &Fact) -> bool {
-        let Fact::RecordsRead { partition, topic_id: Some(id), .. } = fact else { return false };
-        // An id is an offset in the metadata log. A higher one belongs to a topic whose creation has not been reported.
-        self.latest.get(&partition.topic).is_some_and(|latest| id < latest)
+        let Fact::RecordsRead { partition, topic_id, .. } = fact else { return false };
+        self.is_free(&partition.topic) || topic_id.as_ref().zip(self.latest.get(&partition.topic)).is_some_and(|(id, latest)| id < latest)
     }
 }

@@ -49,6 +49,10 @@ impl ZkController {
 
     /// Takes the topic's live replicas offline and asks their brokers to delete them (`TopicDeletionManager.onTopicDeletion`).
     fn delete_replicas(&mut self, at: usize, topic: &Topic) {
+        // For clients the topic ends here, even if a dead broker holds up the rest of the deletion.
+        if self.deletions[at].done.is_empty() {
+            self.effects.facts.push(Fact::TopicDeleted { topic: topic.clone() });
+        }
         let partitions = self.partitions_where(|p, _| p.topic == *topic);
         self.offline.retain(|p| p.topic != *topic);
         for partition in &partitions {
@@ -102,7 +106,6 @@ impl ZkController {
             let replicas = self.image.topics.get(topic).map_or(0, |t| t.partitions.iter().map(|r| r.replicas.len()).sum());
             if deletion.started.is_empty() && deletion.done.len() >= replicas {
                 self.write(ZkWrite::RemoveTopic { topic: topic.clone() });
-                self.effects.facts.push(Fact::TopicDeleted { topic: topic.clone() });
             } else {
                 self.deletions.push(deletion);
             }

@@ -67,7 +67,7 @@ impl RecordIndex {
                     self.appends.entry((partition.clone(), NodeId(record.producer))).or_default().push(append);
                 }
             }
-            Fact::BecameLeader { partition, leader_epoch: epoch, start_offset: offset } => {
+            Fact::BecameLeader { partition, leader_epoch: epoch, start_offset: offset, .. } => {
                 let began = OffsetAndEpoch { epoch: *epoch, offset: *offset };
                 self.leaders.entry(partition.clone()).or_default().push((began, entry.clone()));
             }

@@ -36,7 +36,7 @@ impl CoordinatorState {
                 known.high_watermark = known.high_watermark.max(*to);
             }
             // A broker can learn of its election after the next one.
-            Fact::BecameLeader { partition, leader_epoch, start_offset } => {
+            Fact::BecameLeader { partition, leader_epoch, start_offset, .. } => {
                 if let Some(known) = self.0.get_mut(partition).filter(|known| known.leader_epoch < *leader_epoch) {
                     known.has_lost_records |= *start_offset < known.high_watermark;
                     known.leader_epoch = *leader_epoch;

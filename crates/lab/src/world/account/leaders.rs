@@ -160,7 +160,7 @@ impl Leaders {
                 return;
             }
             Fact::ControllerActivated { .. } | Fact::ControllerElected { .. } => *controller = Some(*node),
-            Fact::BecameFollower { partition, .. } => {
+            Fact::BecameFollower { partition, .. } | Fact::LeaderReplicaDeleted { partition } => {
                 let led = self.partitions.get(partition).filter(|leader| leader.broker == Some(*node)).map(|leader| leader.epoch);
                 return led.into_iter().for_each(|epoch| self.set_leader(now, partition, epoch, None));
             }

@@ -47,6 +47,8 @@ pub(super) struct ReaderProgress {
     passed: RecordSet,
     /// The records that were read. One that an unclean election has hidden can come back with the next election.
     pub(super) records: RecordSet,
+    /// The records that were read before an operator's reset. They are not in `records`, because they are meant to be read again.
+    pub(super) replayed: RecordSet,
     /// The time at which the reader started waiting, or `None` if it is not waiting. A reader waits while records are available but it
     /// reads none.
     pub(super) waits_since: Option<Micros>,
@@ -131,8 +133,9 @@ impl ClientAccounting {
 
     /// Handles the last member leaving a group voluntarily. The group is done with each partition that it has fully read.
     pub(super) fn on_group_left(&mut self, at: Micros, group: &Rc<str>) {
-        // An external consumer with `assign` is recognized again at its next commit.
-        self.audit.on_group_left(group, |node| self.offset_groups.get(node) == Some(group) && !self.outside.contains(node));
+        // An external consumer with `assign` is recognized again at its next commit. A member that was removed may still be reading.
+        let may_read = |node: &NodeId| self.offset_groups.get(node) == Some(group) || self.groups_with_expiry.contains(group);
+        self.audit.on_group_left(group, |node| may_read(node) && !self.outside.contains(node));
         let client = ReportedClient::Group(group.clone());
         for (_, of) in self.partitions.iter_mut() {
             if let Some(reader) = of.readers.get_mut(&client) {
@@ -302,7 +305,9 @@ impl ClientAccounting {
         let is_memberless = self.empty_groups.contains(group) || self.offset_groups.values().any(|other| other == group);
         for (partition, offset) in offsets {
             let Some(reader) = self.group_reader(group, partition) else { continue };
-            let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && is_memberless && !is_transactional;
+            // A member can join while the reset is being replicated, but it gets its assignment only afterwards.
+            let may_be_reset = (is_memberless || reader.released_at.is_some()) && !is_transactional;
+            let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && may_be_reset;
             reader.committed = reader.committed.max(*offset);
             if is_reset {
                 self.reset_group(at, group, partition, *offset);
@@ -316,6 +321,7 @@ impl ClientAccounting {
         let Some(reader) = self.group_reader(group, partition).filter(|reader| offset < reader.read_to) else { return };
         reader.before_reset.get_or_insert((reader.read_to, reader.since));
         (reader.committed, reader.read_to, reader.since) = (offset, offset, at);
+        reader.replayed.add_all(&reader.records.within(offset..i64::MAX));
         reader.records = reader.records.within(0..offset);
         // The records that it has never read have waited until now.
         if let Some((since, next)) = reader.waits_since.zip(reader.next) {

@@ -228,8 +228,14 @@ impl Audit {
             }
             Fact::ConnectionLost { .. } if self.senders.contains(&node) => self.last_trouble = when.fact,
             Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,
-            // A new consumer with this name may read other partitions.
-            Fact::Stopped | Fact::ConsumerStarted => self.all_partitions().for_each(|of| _ = of.departed.insert(node)),
+            Fact::Stopped => self.all_partitions().for_each(|of| _ = of.departed.insert(node)),
+            // A new consumer with this name may read other partitions, or for another group.
+            Fact::ConsumerStarted => {
+                for of in self.all_partitions() {
+                    of.departed.insert(node);
+                    of.groups.iter_mut().for_each(|(_, progress)| progress.members.retain(|member| *member != node));
+                }
+            }
             fact if fact.kind() == FactKind::Fault => self.last_trouble = when.fact,
             _ => {}
         }
@@ -254,13 +260,14 @@ impl Audit {
         }
     }
 
-    /// Credits a read to the deleted topic from which the records were fetched.
-    pub(in crate::world::account) fn on_read_of_former_topic(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) {
-        let Some(partition) = fact.partition() else { return };
+    /// Credits a read to the deleted topic from which the records were fetched. Returns whether some of them had been read before.
+    pub(in crate::world::account) fn on_read_of_former_topic(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
+        let Fact::RecordsRead { partition, ranges, .. } = fact else { return false };
         let former = self.deleted.iter_mut().rfind(|(name, ..)| *name == partition.topic);
-        if let Some(of) = former.and_then(|(.., topic)| topic.partitions.get_mut(&partition.partition)) {
-            of.on_read(*node, when, fact);
-        }
+        let Some(of) = former.and_then(|(.., topic)| topic.partitions.get_mut(&partition.partition)) else { return false };
+        let is_reread = of.is_reread(*node, ranges);
+        of.on_read(*node, when, fact);
+        is_reread
     }
 
     /// Handles an acknowledgement. `id` is the transactional id under which the records were sent.

@@ -36,6 +36,8 @@ struct Fates<'a> {
     unrequested: RecordSet,
     /// The stored records of committed transactions that have no marker.
     unmarked: RecordSet,
+    /// The records that had no marker when their topic was deleted.
+    open_at_deletion: RecordSet,
     /// The records that are neither lost nor aborted.
     stored: RecordSet,
     /// The records that were acknowledged, and those that were read, outside of transactions that have not committed.
@@ -65,7 +67,9 @@ impl Audit {
             for copy in topic.records.unrequested_copies() {
                 fates.get_mut(&copy.partition).into_iter().for_each(|of| of.unrequested.add(copy.position));
             }
-            fates.iter_mut().for_each(|(_, of)| of.revived.add_all(&of.unrequested.intersection(&of.stored).without(&of.open)));
+            for (_, of) in fates.iter_mut() {
+                of.revived.add_all(&of.unrequested.intersection(&of.stored).without(&of.open).without(&of.open_at_deletion));
+            }
             topic.summarize_records(name, &fates, summary);
             let counts = |copy: &StoredCopy| is_stored(copy, &fates);
             refused_outputs.extend(
@@ -329,6 +333,7 @@ impl<'a> Fates<'a> {
         // A transaction is committed once its coordinator has decided so, even if the marker never arrives.
         let committed = audit.acknowledged.without(&world.ledger.uncommitted(&partition));
         let unmarked = if deleted_at.is_none() { open.intersection(&committed).without(&losses.gone) } else { RecordSet::default() };
+        let open_at_deletion = if deleted_at.is_some() { open.clone() } else { RecordSet::default() };
         open = open.without(&committed);
         losses.acknowledged = losses.acknowledged.without(&aborted);
         losses.acknowledged.add_all(&undone.intersection(&audit.acknowledged));
@@ -345,6 +350,7 @@ impl<'a> Fates<'a> {
             open,
             unrequested: audit.transactions.unrequested.clone(),
             unmarked,
+            open_at_deletion,
             stored,
             acknowledged,
             read,

@@ -36,7 +36,7 @@ impl Fates<'_> {
     fn summarize_undelivered(&self, group: &ReportedClient, acquired: &RecordSet, summary: &mut Summary) -> Option<RecordSet> {
         let of = summary.partition_account(&self.partition, self.deleted_at)?;
         let reader = of.readers.get(group)?;
-        let undelivered = acquired.without(&self.aborted).without(&self.open).without(&reader.records);
+        let undelivered = acquired.without(&self.aborted).without(&self.open).without(&reader.records).without(&reader.replayed);
         let first = undelivered.lowest()?;
         let to = summary.application_end().into_iter().chain(self.deleted_at).fold(summary.now, Micros::min);
         let from = of.history.stored_by(first.offset).map_or(to, |stored| stored.at.max(reader.since)).min(to);
