@@ -513,3 +513,14 @@ fn a_row_is_in_doubt_if_an_outdated_replica_can_be_back_first() {
     }
     assert!(!doubts("", false));
 }
+
+#[test]
+fn an_unclean_election_in_a_partition_without_records_is_not_tested() {
+    // Why: a pasted topic has no records, so the one broker that must not fail showed a plain 0.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic busy replicas=1,2,3\ntopic pay replicas=1,2 unclean.leader.election.enable=true\nproducer p\n\
+         rate p busy 2/s\ncut 1 2\nwait 60s\n",
+    );
+    let doubt = describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[1])).expect("a doubt").text();
+    assert!(doubt.contains("pay-0"), "{doubt}");
+}

@@ -115,7 +115,7 @@ pub struct FailureImpact {
     pub healed: bool,
     /// Whether the fork timed out although the failure had ended, or while a consumer was not in its group. More harm may then follow.
     pub is_unfinished: bool,
-    /// The partitions that the failure would have damaged in every in-sync replica, but that had no acknowledged record.
+    /// The partitions that had no acknowledged record, and that were damaged in every in-sync replica or had an unclean election.
     pub untested: Vec<TopicPartition>,
     /// The partitions whose ISR became too small for writes with `acks=all`.
     pub below_min_isr: BTreeSet<TopicPartition>,
@@ -272,6 +272,13 @@ impl Fork {
         let facts = self.world.drain_facts();
         self.account.on_facts(&self.world, &facts);
         for entry in facts {
+            if let Fact::LeaderElected { partition, unclean: true, .. } = &entry.fact
+                && !is_internal(&partition.topic)
+                && self.world.ledger.acknowledged_count(partition) == 0
+                && !self.untested.contains(partition)
+            {
+                self.untested.push(partition.clone());
+            }
             if let Fact::IsrChanged { partition, from, to } = entry.fact
                 && !is_internal(&partition.topic)
                 && let Some(state) = self.world.metadata().and_then(|image| image.partition(&partition))
