@@ -125,7 +125,7 @@ fn a_remedy_that_only_changes_the_random_numbers_does_not_help() {
         remedies(&search(SearchSpec { promise: Promise::KeyOrder, nodes, lasts, meanwhile, ..spec(scenario, &[FaultKind::Pause], 1) }));
     let tried = remedy(&all, "replication.factor=4 brokers=4");
     assert_eq!(tried.helps(), Some(false));
-    assert!(describe_remedy_result(Lang::En, tried).starts_with("Saves this run only by chance"), "{tried:?}");
+    assert!(describe_remedy_result(Lang::En, tried).starts_with("Helps only by chance"), "{tried:?}");
 }
 
 #[test]
@@ -294,4 +294,13 @@ fn the_cost_of_a_remedy_is_that_of_the_worst_follower_and_partition() {
         let waits = &remedy(&all, "acks=all").waits;
         assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.with > 50 * SECOND), "{waits:?}");
     }
+}
+
+#[test]
+fn a_remedy_for_a_time_is_searched_with_other_seeds() {
+    // Why: with the default seed, the producer happened to be connected to the leader. Otherwise, two connection timeouts break the promise.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 3s\n";
+    let (promise, lasts) = (Promise::WriteWithin(25 * SECOND), vec![FaultDuration::For(32 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut, FaultKind::Isolate], 1) }));
+    assert!(remedy(&all, "replica.lag.time.max.ms=12500 request.timeout.ms=12500").breaking_seed.is_some());
 }

@@ -540,8 +540,8 @@ pub fn describe_interim_violation(lang: Lang, promised: &Promise) -> &'static st
 pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
     if let Some(seed) = tried.breaking_seed {
         let (en, ko) = (
-            "Saves this run only by chance: with seed=%0 in the cluster line, the same faults break the promise.",
-            "이 실행은 우연히 막을 뿐입니다. cluster 줄에 seed=%0 설정을 넣으면 같은 장애로 조건이 깨집니다.",
+            "Helps only by chance: with seed=%0 in the cluster line, the promise can still be broken.",
+            "우연히 도움이 될 뿐입니다. cluster 줄에 seed=%0 설정을 넣으면 여전히 조건이 깨질 수 있습니다.",
         );
         return say(lang, en, ko, &[Arg::Text(&seed)]).text();
     }

@@ -28,6 +28,9 @@ const MAX_RANDOM_RUNS: usize = 10_000;
 const OTHER_SEEDS: u64 = 30;
 /// Each seed needs a run of the whole scenario, which is slow in a large cluster.
 const OTHER_SEEDS_OF_LARGE_CLUSTER: u64 = 3;
+/// With how many of those seeds the single faults are searched again, for a promise about a time in a small cluster. Another fault than the
+/// one that was found may break it, depending on the brokers to which a client happens to be connected.
+const SEARCHED_SEEDS: u64 = 3;
 
 /// What is known about one remedy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,7 +55,7 @@ pub struct RemedyResult {
     pub depends_on_timing: bool,
     /// For a promise about a time, the longest wait in the runs of the repeated search that kept it.
     pub longest_wait: Micros,
-    /// A `seed=` with which the found run breaks the promise in spite of the remedy. Only a remedy that seems to help is tried so.
+    /// A `seed=` with which the promise is broken in spite of the remedy. Only a remedy that seems to help is tried so.
     pub breaking_seed: Option<u64>,
     pub waits: Vec<AckWaits>,
     /// Whether `waits` leaves out some of the producers or partitions of the traffic.
@@ -78,11 +81,19 @@ struct Trial {
     search: FaultSearch,
     /// The seeds that the found run has yet to be repeated with.
     seeds: RangeInclusive<u64>,
+    /// The search with another seed that is in progress.
+    reseeded: Option<(u64, FaultSearch)>,
 }
 
 impl Trial {
     /// Runs at most `steps` steps of the repeated search. Once that has ended, repeats the `found` run with the next seed.
     fn advance(&mut self, found: &Schedule, steps: usize) {
+        if let Some((seed, search)) = &mut self.reseeded {
+            let goes_on = search.advance(steps);
+            self.result.breaking_seed = (search.level().tally.broken > 0).then_some(*seed);
+            self.reseeded.take_if(|_| !goes_on || self.result.breaking_seed.is_some());
+            return;
+        }
         let goes_on = self.search.advance(steps);
         let (result, report, level) = (&mut self.result, self.search.report(), self.search.level());
         let is_broken = level.tally.broken + report.random.broken > 0;
@@ -97,18 +108,22 @@ impl Trial {
         if result.helps() == Some(true)
             && let Some(seed) = self.seeds.next()
         {
-            match self.breaks_with(found, seed) {
-                true => self.result.breaking_seed = Some(seed),
-                false => self.result.search = None,
-            }
+            self.try_seed(found, seed);
         }
     }
 
-    fn breaks_with(&self, found: &Schedule, seed: u64) -> bool {
+    /// Repeats the `found` run with another seed, and may begin a search with that seed.
+    fn try_seed(&mut self, found: &Schedule, seed: u64) {
         let spec = &self.search.report().question;
-        let search =
-            with_seed(&spec.scenario, seed).and_then(|scenario| FaultSearch::new(SearchSpec { scenario, ..spec.clone() }, Shard::ALL).ok());
-        search.is_some_and(|search| found.for_scope(&search.scope, |command| self.remedy.apply_to(command)).breaks(&search.scope))
+        let reseeded = |scenario| FaultSearch::new(SearchSpec { scenario, faults: 1, random: 0, ..spec.clone() }, Shard::ALL).ok();
+        let search = with_seed(&spec.scenario, seed).and_then(reseeded);
+        let breaks = |search: &FaultSearch| found.for_scope(&search.scope, |command| self.remedy.apply_to(command)).breaks(&search.scope);
+        if search.as_ref().is_some_and(breaks) {
+            self.result.breaking_seed = Some(seed);
+            return;
+        }
+        let is_searched = seed <= SEARCHED_SEEDS && spec.promise.time_limit().is_some() && *self.seeds.end() == OTHER_SEEDS;
+        (self.result.search, self.reseeded) = (None, search.filter(|_| is_searched).map(|search| (seed, search)));
     }
 }
 
@@ -248,7 +263,7 @@ impl RemedyTrials {
             ),
         };
         let seeds = 1..=if base.world.brokers.len() < LARGE_CLUSTER_BROKERS { OTHER_SEEDS } else { OTHER_SEEDS_OF_LARGE_CLUSTER };
-        Some(Trial { remedy, result, search, seeds })
+        Some(Trial { remedy, result, search, seeds, reseeded: None })
     }
 }
 
