@@ -427,3 +427,48 @@ fn a_removed_member_reads_for_its_group_until_it_is_restarted() {
     );
     assert_eq!(assert_verdict(&replaced, "read-all", (NotTested, Some(Finding::Unread))), 3);
 }
+
+const TWO_TOPICS: &str = "cluster brokers=3 · topic t replicas=1,2,3 · topic u replicas=2,3,1 · producer p";
+
+#[test]
+fn a_wait_before_the_first_position_outlives_the_consumer() {
+    // Why: nothing held that wait, so a restart, a close or another subscription erased it.
+    let cut_off =
+        format!("{TWO_TOPICS} · send p t · send p u · wait 1s · consumer c assign=t-0,u-0 auto.offset.reset=earliest · cut c 1 · wait 60s");
+    assert_verdict(&format!("{cut_off} · kill c · heal · start c · wait 5s"), "read-within 20s", (Broken, Some(Finding::ReadDelay)));
+    for end in ["close c", "close c · heal · start c · wait 5s", "kill c · consumer c assign=u-0 · wait 5s"] {
+        assert_verdict(&format!("{cut_off} · {end}"), "read-within 20s", (NotTested, Some(Finding::DelayedJoin)));
+    }
+    let isolated = format!(
+        "{TWO_TOPICS} · consumer c topics=t group=g auto.offset.reset=earliest · wait 8s · send p t · wait 7s · isolate c \
+         · subscribe c topics=t,u · send p u · wait 60s"
+    );
+    for end in ["close c · wait 60s", "subscribe c topics=t · heal · wait 60s"] {
+        assert_verdict(&format!("{isolated} · {end}"), "read-all", (NotTested, Some(Finding::NeverStarted)));
+    }
+}
+
+#[test]
+fn records_wait_exactly_while_some_consumer_of_the_reader_wants_them() {
+    // Why: consumers with `assign` were not counted among those that want a partition, and a new definition did not end the old one.
+    let member = format!("{TWO_TOPICS} · consumer c topics=t group=g auto.offset.reset=earliest");
+    let alone = format!("{TWO_TOPICS} · consumer c assign=t-0 auto.offset.reset=earliest · wait 2s · send p t · wait 1s · kill c");
+    let has_read = format!("{member} · wait 8s · send p t · wait 7s");
+    for late in [
+        format!("{has_read} · consumer d assign=t-0 group=g · wait 1s · subscribe c topics=u · wait 5s · kill d · send p t · wait 60s"),
+        format!("{alone} · send p t · wait 60s · consumer c assign=t-0 group=g auto.offset.reset=earliest · wait 10s"),
+    ] {
+        assert_verdict(&late, "read-within 20s", (Broken, Some(Finding::ReadDelay)));
+    }
+    for unwanted in [
+        format!("{member} · wait 1s · subscribe c topics=u · wait 8s · send p t · send p u · wait 60s"),
+        format!("{alone} · consumer c assign=u-0 auto.offset.reset=earliest · send p t · send p u · wait 60s"),
+        format!("{has_read} · subscribe c topics=u · wait 5s · send p t · wait 60s · consumer d assign=t-0 group=g · wait 5s"),
+        format!(
+            "{TWO_TOPICS} · consumer c assign=t-0 group=g auto.offset.reset=earliest · wait 8s · send p t · wait 7s · kill c \
+             · consumer c assign=u-0 group=g auto.offset.reset=earliest · wait 2s · send p t · send p u · wait 60s"
+        ),
+    ] {
+        assert_verdict(&unwanted, "read-within 20s", (Kept, None));
+    }
+}

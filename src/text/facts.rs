@@ -128,7 +128,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             consumer("asks to reset the offsets of group %0", "그룹 %0 오프셋 재설정 요청", &[Code(group)])
         }
         Fact::Subscribed { topics, .. } => consumer("subscribes to %0", "%0 구독", &[Code(&topics.join(", "))]),
-        Fact::ConsumerStarted => consumer("starts", "시작", &[]),
+        Fact::ConsumerStarted { .. } => consumer("starts", "시작", &[]),
         Fact::TransactionFailed { error, fatal: false, .. } => {
             producer("can only abort its transaction now: %0", "이제 트랜잭션을 중단할 수만 있음: %0", &[Code(error)])
         }

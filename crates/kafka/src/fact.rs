@@ -123,8 +123,8 @@ pub enum Fact {
     CommitRequested { id: Rc<str> },
     /// A producer learned that its transaction is committed.
     CommitConfirmed { id: Rc<str> },
-    /// A simulated consumer was created.
-    ConsumerStarted,
+    /// A simulated consumer was created. `assigned` lists the partitions that it assigns itself.
+    ConsumerStarted { group: Option<Rc<str>>, assigned: Vec<TopicPartition> },
     /// A consumer that assigns its partitions itself keeps their offsets in a group.
     ReadsForGroup { group: Rc<str>, partitions: Vec<TopicPartition> },
     /// An operator, or a client that does not read these partitions, asked to set a group's offsets.
@@ -537,7 +537,7 @@ impl Fact {
             | Fact::OffsetsConfirmed { id }
             | Fact::CommitRequested { id }
             | Fact::CommitConfirmed { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
-            Fact::ConsumerStarted | Fact::ProcessKilled => (None, FactKind::Detail),
+            Fact::ConsumerStarted { .. } | Fact::ProcessKilled => (None, FactKind::Detail),
             Fact::BrokerFenced { broker, .. }
             | Fact::BrokerUnfenced { broker }
             | Fact::SessionEnded { broker, .. }

@@ -107,7 +107,7 @@ impl Fact {
             | Fact::OffsetsConfirmed { id: _ }
             | Fact::CommitRequested { id: _ }
             | Fact::CommitConfirmed { id: _ }
-            | Fact::ConsumerStarted
+            | Fact::ConsumerStarted { group: _, assigned: _ }
             | Fact::Subscribed { group: _, topics: _ }
             | Fact::ReadsForGroup { group: _, partitions: _ }
             | Fact::ResetRequested { group: _, offsets: _ }

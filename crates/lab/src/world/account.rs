@@ -57,6 +57,8 @@ struct PartitionAccount {
     history: History,
     /// The waits that have ended without a read. Only the report knows whether their records were committed.
     abandoned: Vec<WorstCase>,
+    /// The times for which a simulated consumer wanted the records, and that ended before it had a position.
+    unstarted: Vec<WorstCase>,
 }
 
 /// A partition of a deleted topic. Records can have waited in it until the deletion.
@@ -206,6 +208,7 @@ impl ClientAccounting {
         for (node, consumer) in world.consumers().filter(|(node, _)| world.is_up(**node)) {
             let group = consumer.group.as_ref().filter(|_| matches!(consumer.subscription, SubscriptionSpec::Topics(_)));
             account.join(*node, group);
+            account.subscriptions.assign(world.now, *node, consumer.group.as_ref(), consumer.subscription.assigned());
             if let (SubscriptionSpec::Partitions(partitions), Some(group)) = (&consumer.subscription, &consumer.group) {
                 partitions.iter().for_each(|partition| _ = account.partition(world, partition));
                 account.on_reads_for_group(world.now, *node, group, partitions);
@@ -372,8 +375,8 @@ impl ClientAccounting {
                 self.delayed_until = self.delayed_until.max(at + by)
             }
             // The new process may have another group than the previous one with this name, or none.
-            Fact::ConsumerStarted => {
-                self.starting.insert(node, at);
+            Fact::ConsumerStarted { group, assigned } => {
+                self.on_consumer_started(at, node, group.as_ref(), assigned);
                 self.groups.remove(&node);
                 self.offset_groups.remove(&node);
             }
@@ -440,10 +443,12 @@ impl ClientAccounting {
             Fact::PartitionsRevoked { partitions, .. } => self.release(at, node, |partition| partitions.contains(partition)),
             Fact::PollOverdue { .. } => self.release(at, node, |_| true),
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
+                if entry.fact != Fact::Killed {
+                    self.on_consumer_closed(at, node);
+                }
                 self.release(at, node, |_| true);
                 if entry.fact != Fact::Killed {
                     self.on_assigning_consumer_left(node);
-                    self.on_subscriber_closed(node);
                     // A consumer without a group gets no assignment.
                     if self.tallies.clients.get(&ReportedClient::Consumer(node)).is_some_and(|tally| tally.read > 0) {
                         self.starting.remove(&node);

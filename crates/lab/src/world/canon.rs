@@ -101,7 +101,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::ResetRequested { group, .. } => write!(f, "ResetRequested group={group}"),
         Fact::ReadsForGroup { group, .. } => write!(f, "ReadsForGroup group={group}"),
         Fact::Subscribed { group, topics } => write!(f, "Subscribed group={group} topics={}", topics.join(",")),
-        Fact::ConsumerStarted => f.write_str("ConsumerStarted"),
+        Fact::ConsumerStarted { .. } => f.write_str("ConsumerStarted"),
         Fact::TransactionFailed { id, error, fatal } => write!(f, "TransactionFailed id={id} error={error} fatal={fatal}"),
         Fact::TransactionExtended { id, partitions: p, began } => {
             write!(f, "TransactionExtended id={id} partitions={} began={began}", partitions(p))

@@ -268,6 +268,16 @@ pub enum SubscriptionSpec {
     Partitions(Vec<TopicPartition>),
 }
 
+impl SubscriptionSpec {
+    /// The partitions that the consumer assigns itself.
+    pub(crate) fn assigned(&self) -> &[TopicPartition] {
+        match self {
+            SubscriptionSpec::Topics(_) => &[],
+            SubscriptionSpec::Partitions(partitions) => partitions,
+        }
+    }
+}
+
 /// The subject of a `describe` command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DescribeTarget {

@@ -143,7 +143,7 @@ pub enum Finding {
     PlainCommit,
     /// A request that an external producer must complete before it writes was struck by a fault, or never succeeded.
     DelayedStart,
-    /// The longest time that an external consumer needed before it could begin to read, after a fault.
+    /// The longest time for which a consumer could not begin to read: an external one after a fault, or a simulated one that then gave up.
     DelayedJoin,
     /// The longest time in which the metadata named no leader of a partition, while the previous one still acknowledged records.
     PartlyOffline,

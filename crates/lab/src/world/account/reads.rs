@@ -16,7 +16,7 @@ const MAX_KEYS_PER_READER: usize = 1_000;
 /// Keys are kept for this many unread records per partition.
 const MAX_UNREAD_KEYED_RECORDS: usize = 10_000;
 /// A group that nothing delays has its first positions within this time (`group.initial.rebalance.delay.ms` is 3 s).
-const MAX_START_DURATION: Micros = 10 * SECOND;
+pub(super) const MAX_START_DURATION: Micros = 10 * SECOND;
 
 /// A record with a key that at least one reader has not read yet.
 #[derive(Clone, Debug)]
@@ -177,6 +177,8 @@ impl ClientAccounting {
                 let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
                 let reader = readers.entry(ReportedClient::Group(group.clone())).or_insert_with(|| ReaderProgress::new(at));
                 reader.is_resuming = true;
+                // What was written while the group did not want the partition is not late.
+                reader.since = if reader.unsubscribed_at_offset.take().is_some() { at } else { reader.since };
                 if reader.next.is_some() {
                     self.claim(node, partition);
                     self.update_reader_waits(at, partition);
@@ -657,7 +659,10 @@ impl ClientAccounting {
             }
             let since = self.subscriptions.since(group, partition).unwrap_or(started_at);
             let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
-            let reader = readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(since));
+            // The first assignment can be for a subscription that has been replaced meanwhile.
+            let unsubscribed_at_offset = self.subscriptions.has_ended(group, partition).then_some(0);
+            let reader =
+                readers.entry(client.clone()).or_insert_with(|| ReaderProgress { unsubscribed_at_offset, ..ReaderProgress::new(since) });
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
             reader.released_at = None;
             reader.unsubscribed_at_offset.take_if(|_| self.outside.contains(&node));

@@ -1,9 +1,10 @@
-//! Follows which topics the groups of simulated consumers want to read, and since when. A coordinator knows that only of its current members.
+//! Follows what simulated consumers want to read, and since when. A coordinator knows that only of its current members.
 
 use super::report::{ClientWait, ReportedClient};
 use super::{ClientAccounting, PartitionAccount, ReaderProgress, WorstCase};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
+use std::ops::Range;
 use std::rc::Rc;
 
 #[derive(Clone, Debug, Default)]
@@ -12,6 +13,16 @@ pub(super) struct Subscriptions {
     consumers: SortedMap<NodeId, (Rc<str>, Vec<Topic>)>,
     /// The time at which each group subscribed to each topic, or `None` if it has unsubscribed since.
     since: SortedMap<(Rc<str>, Topic), Option<Micros>>,
+    /// The consumers that assign their partitions themselves, and have not been closed.
+    assignments: SortedMap<NodeId, Assignment>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Assignment {
+    /// The group that keeps the consumer's offsets, or else the consumer.
+    reader: ReportedClient,
+    partitions: Vec<TopicPartition>,
+    since: Micros,
 }
 
 impl Subscriptions {
@@ -25,6 +36,30 @@ impl Subscriptions {
 
     pub(super) fn is_wanted(&self, group: &Rc<str>, topic: &Topic) -> bool {
         self.consumers.values().any(|(other, wanted)| other == group && wanted.contains(topic))
+    }
+
+    /// Whether some consumer has subscribed to the partition for `reader`, or has assigned it.
+    fn wants(&self, reader: &ReportedClient, partition: &TopicPartition) -> bool {
+        matches!(reader, ReportedClient::Group(group) if self.is_wanted(group, &partition.topic))
+            || self.assignments.values().any(|of| of.reader == *reader && of.partitions.contains(partition))
+    }
+
+    /// Replaces the partitions that a consumer assigns itself. Returns its former assignment, unless that is the same and goes on.
+    pub(super) fn assign(
+        &mut self,
+        at: Micros,
+        node: NodeId,
+        group: Option<&Rc<str>>,
+        partitions: &[TopicPartition],
+    ) -> Option<Assignment> {
+        let reader = group.cloned().map_or(ReportedClient::Consumer(node), ReportedClient::Group);
+        if self.assignments.get(&node).is_some_and(|known| known.reader == reader && known.partitions == partitions) {
+            return None;
+        }
+        let former = self.assignments.remove(&node);
+        self.assignments
+            .extend((!partitions.is_empty()).then(|| (node, Assignment { reader, partitions: partitions.to_vec(), since: at })));
+        former
     }
 
     /// Replaces the subscription of a consumer. Returns its former group, with the topics that no consumer of that group wants any more.
@@ -46,26 +81,74 @@ impl ClientAccounting {
             // What was written while the group did not want the topic is not late.
             reader.since = if reader.unsubscribed_at_offset.take().is_some() { at } else { reader.since };
         }
-        for partition in Vec::from_iter(self.partitions.keys().filter(|partition| topics.contains(&partition.topic)).cloned()) {
+        for partition in self.partitions_of(topics) {
             self.update_reader_waits(at, &partition);
         }
         let Some((group, topics)) = self.subscriptions.replace(node, Some((group.clone(), topics.to_vec()))) else { return };
+        self.note_unstarted_topics(at, &group, &topics);
         self.subscriptions.since.extend(topics.iter().map(|topic| ((group.clone(), topic.clone()), None)));
-        let client = ReportedClient::Group(group);
-        for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| topics.contains(&partition.topic)) {
-            let Some(reader) = of.readers.get_mut(&client) else { continue };
-            reader.unsubscribed_at_offset = Some(of.end);
-            if let Some(since) = reader.waits_since.take() {
-                self.tallies.add_stall(&client, true, ClientWait::new(Some(partition), since, at));
-                of.abandoned.push(WorstCase::of_wait(partition, reader.next.unwrap_or(0), &client, since..at, None));
-            }
+        for partition in self.partitions_of(&topics) {
+            self.unsubscribe(at, &ReportedClient::Group(group.clone()), &partition);
+        }
+    }
+
+    /// Handles a new process of a consumer. If the previous one was killed, that one's assignment goes on or is replaced.
+    pub(super) fn on_consumer_started(&mut self, at: Micros, node: NodeId, group: Option<&Rc<str>>, assigned: &[TopicPartition]) {
+        let former = self.subscriptions.assign(at, node, group, assigned);
+        self.starting.insert(node, self.subscriptions.assignments.get(&node).map_or(at, |assignment| assignment.since));
+        let Some(Assignment { reader, partitions, since }) = former else { return };
+        partitions.iter().for_each(|partition| self.note_unstarted(&reader, partition, since..at));
+        if matches!(reader, ReportedClient::Group(_)) {
+            partitions.iter().for_each(|partition| self.unsubscribe(at, &reader, partition));
+        } else {
+            self.release(at, node, |partition| group.is_some() || !assigned.contains(partition));
         }
     }
 
     /// Handles the close of a consumer. Its group is done with the partitions that it has fully read and that no other consumer wants.
-    pub(super) fn on_subscriber_closed(&mut self, node: NodeId) {
+    pub(super) fn on_consumer_closed(&mut self, at: Micros, node: NodeId) {
+        if let Some(Assignment { reader, partitions, since }) = self.subscriptions.assignments.remove(&node) {
+            partitions.iter().for_each(|partition| self.note_unstarted(&reader, partition, since..at));
+        }
         let Some((group, topics)) = self.subscriptions.replace(node, None) else { return };
+        self.note_unstarted_topics(at, &group, &topics);
         readers(&mut self.partitions, &group, &topics).for_each(|reader| reader.is_done |= reader.waits_since.is_none());
+    }
+
+    /// Ends the wait of a group's records in a partition, unless some consumer still wants them.
+    fn unsubscribe(&mut self, at: Micros, group: &ReportedClient, partition: &TopicPartition) {
+        let Some(of) = self.partitions.get_mut(partition).filter(|_| !self.subscriptions.wants(group, partition)) else { return };
+        let Some(reader) = of.readers.get_mut(group) else { return };
+        reader.unsubscribed_at_offset = Some(of.end);
+        if let Some(since) = reader.waits_since.take() {
+            self.tallies.add_stall(group, true, ClientWait::new(Some(partition), since, at));
+            of.abandoned.push(WorstCase::of_wait(partition, reader.next.unwrap_or(0), group, since..at, None));
+        }
+    }
+
+    fn note_unstarted_topics(&mut self, at: Micros, group: &Rc<str>, topics: &[Topic]) {
+        for partition in self.partitions_of(topics) {
+            let since = self.subscriptions.since(group, &partition).unwrap_or(at);
+            self.note_unstarted(&ReportedClient::Group(group.clone()), &partition, since..at);
+        }
+    }
+
+    /// Keeps the `time` for which `reader` wanted a partition with records, if it has not come to the partition.
+    fn note_unstarted(&mut self, reader: &ReportedClient, partition: &TopicPartition, time: Range<Micros>) {
+        let Some(of) = self.partitions.get_mut(partition).filter(|of| of.end > 0 && !of.has_started(reader)) else { return };
+        let from = of.history.stored_by(0).map_or(time.start, |first| first.at.max(time.start));
+        of.unstarted.push(WorstCase::of_wait(partition, -1, reader, from..time.end, None));
+    }
+
+    fn partitions_of(&self, topics: &[Topic]) -> Vec<TopicPartition> {
+        self.partitions.keys().filter(|partition| topics.contains(&partition.topic)).cloned().collect()
+    }
+}
+
+impl PartitionAccount {
+    /// Whether a reader has a position in the partition, or a member that owns it.
+    pub(super) fn has_started(&self, reader: &ReportedClient) -> bool {
+        self.readers.get(reader).is_some_and(|reader| reader.next.is_some() || reader.owner.is_some())
     }
 }
 

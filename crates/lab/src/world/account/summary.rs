@@ -1,7 +1,7 @@
 //! Builds the report from the state of the accounting and the world.
 
 use super::finding::{Finding, WorstCase};
-use super::reads::{ReaderProgress, is_independent};
+use super::reads::{MAX_START_DURATION, is_independent};
 use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWait, Coverage, Note, ReportedClient};
 use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::clients::consumer::OffsetReset;
@@ -160,6 +160,13 @@ impl ClientAccounting {
                 None => world.ledger.uncommitted(partition),
             });
             let first_unaborted = |offset| of.history.first_outside(offset, &outcomes[0]);
+            for wait in &of.unstarted {
+                tallies.findings.add_wait(Finding::DelayedJoin, wait.clone());
+                let group = wait.client.clone().filter(|client| matches!(client, ReportedClient::Group(_)) && !of.has_started(client));
+                if let Some(group) = group.filter(|_| wait.duration() > MAX_START_DURATION) {
+                    tallies.add_never_started(group, partition, now);
+                }
+            }
             for wait in &of.abandoned {
                 let committed = of.history.first_outside(wait.offset, &uncommitted);
                 if let Some(offset) = first_unaborted(wait.offset).filter(|offset| Some(*offset) != committed) {
@@ -243,9 +250,8 @@ impl ClientAccounting {
             // A consumer that has had its assignment and was closed is not expected to come back.
             let is_expected = world.is_up(*node) || self.killed.contains_key(node) || self.starting.contains_key(node);
             let deleted = self.deleted.iter().filter(|of| of.starting.contains(node)).map(|of| (&of.partition, &of.account));
-            let has_started = |reader: &ReaderProgress| reader.next.is_some() || reader.owner.is_some();
             for (partition, of) in self.partitions.iter().filter(|_| is_expected).chain(deleted) {
-                if of.end > 0 && is_wanted(partition) && !of.readers.get(&client).is_some_and(has_started) {
+                if of.end > 0 && is_wanted(partition) && !of.has_started(&client) {
                     unstarted.push((client.clone(), partition.clone()));
                 }
             }

@@ -639,7 +639,7 @@ impl Cluster {
             client,
         };
         self.open(node, ClientNode::Consumer(consumer));
-        self.add_fact(node, Fact::ConsumerStarted);
+        self.add_fact(node, Fact::ConsumerStarted { group: group.clone(), assigned: subscription.assigned().to_vec() });
         self.report_subscription(node);
         if let (SubscriptionSpec::Partitions(partitions), Some(group)) = (subscription, group) {
             self.add_fact(node, Fact::ReadsForGroup { group, partitions: partitions.clone() });

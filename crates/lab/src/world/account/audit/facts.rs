@@ -26,7 +26,7 @@ impl Audit {
         if matches!(fact, Fact::Killed | Fact::Stopped) && !self.senders.contains(&node) {
             self.producer_transactions.retain(|(producer, _), _| *producer != node);
         }
-        if matches!(fact, Fact::ConsumerStarted | Fact::ProcessKilled) {
+        if matches!(fact, Fact::ConsumerStarted { .. } | Fact::ProcessKilled) {
             self.all_partitions().flat_map(|of| of.groups.iter_mut()).for_each(|(_, progress)| progress.on_new_process(node));
         }
         match fact {
@@ -230,7 +230,7 @@ impl Audit {
             Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,
             Fact::Stopped => self.all_partitions().for_each(|of| _ = of.departed.insert(node)),
             // A new consumer with this name may read other partitions, or for another group.
-            Fact::ConsumerStarted => {
+            Fact::ConsumerStarted { .. } => {
                 for of in self.all_partitions() {
                     of.departed.insert(node);
                     of.groups.iter_mut().for_each(|(_, progress)| progress.members.retain(|member| *member != node));
