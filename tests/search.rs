@@ -556,3 +556,16 @@ fn count_restarts(scenario: &str, runs: usize) -> LossCount {
     }
     LossCount::new("", odds.outcomes())
 }
+
+#[test]
+fn a_rack_outage_is_counted_after_the_leaders_have_moved() {
+    // Why: the runs ended ten seconds after the rack was back, before the new controller had fenced the old leader.
+    let scenario = "cluster brokers=3 racks=a,a,b controllers=3 controller-racks=a,a,b broker.session.timeout.ms=18000\n\
+        topic t replicas=1,3\nproducer p acks=1\nslow 1 3 latency=40ms\nrate p t 20/s key=a,b,c\nwait 2s\n";
+    let plan = OddsPlan { event: Disruption::RackOutage("a".into()), rate: None };
+    let mut odds = OddsSampler::new(scenario, &plan, Shard::ALL).expect("a valid scenario");
+    while odds.outcomes().len() < 5 {
+        odds.advance(100_000);
+    }
+    assert!(odds.outcomes().iter().any(|outcome| outcome.lost_at.is_some()));
+}

@@ -524,3 +524,19 @@ fn an_unclean_election_in_a_partition_without_records_is_not_tested() {
     let doubt = describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[1])).expect("a doubt").text();
     assert!(doubt.contains("pay-0"), "{doubt}");
 }
+
+#[test]
+fn a_power_loss_is_in_doubt_if_timing_decides_which_log_survives() {
+    // Why: each of these rows showed a plain 0, and lost records with another seed or a moment later.
+    let without_quorum = "cluster brokers=4 controllers=3 controller-racks=a,a,b racks=a,a,b,b profile=3.9-kraft\n\
+        topic t partitions=6 replication=3 min.insync.replicas=2\nproducer p\nrate p t 5/s key=a,b,c,d,e,f\nwait 8s\n";
+    let one_flushed =
+        "cluster brokers=3 profile=3.9-kraft\ntopic t replicas=1,2\nproducer p\nproduce p t value=1\nstop 2\nstart 2\nwait 23s\n";
+    let flushed_in_pairs = "cluster brokers=3\ntopic t replicas=1,2 min.insync.replicas=2 flush.messages=2\nproducer p\n\
+        produce p t value=1\nproduce p t value=2\nwait 1s\n";
+    for (scenario, nodes) in [(without_quorum, &[1, 2, 3001, 3002][..]), (one_flushed, &[1, 2]), (flushed_in_pairs, &[1, 2])] {
+        let impact = outcome(&run_scenario(scenario), BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(10 * SECOND) }, nodes);
+        assert!(impact.restart_race.is_some(), "{scenario}");
+        assert!(impact.report.lost_count() > 0 || describe_loss_doubt(Lang::En, &impact).is_some(), "{scenario}");
+    }
+}

@@ -82,8 +82,8 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
     } else if let Some(partition) = outcome.restart_race.as_ref().filter(|_| outcome.report.lost_count() == 0) {
         Some(say(
             lang,
-            "No record was lost in this run. But %0 allows unclean elections, so it loses records if an outdated replica is back first.",
-            "이 실행에서는 유실된 레코드가 없습니다. 하지만 %0에는 unclean 선출이 허용되어, 뒤처진 복제본이 먼저 돌아오면 유실됩니다.",
+            "No record was lost in this run. But with other timing, a replica of %0 that lacks acknowledged records may become its leader.",
+            "이 실행에서는 유실된 레코드가 없습니다. 하지만 타이밍이 다르면 ack를 받은 레코드가 빠진 복제본이 %0의 리더가 될 수 있습니다.",
             &[Arg::Code(partition)],
         ))
     } else if let Some(topic) = outcome.early_acks.as_ref().filter(|_| outcome.report.lost_count() == 0) {

@@ -77,8 +77,11 @@ impl OddsPlan {
     fn routine(&self, world: &World) -> Routine {
         let event = match &self.event {
             Disruption::RollingRestart => Routine::rolling_restart(world, &Vec::new()),
-            Disruption::RackOutage(rack) => Routine::rack_outage(world, rack, DEFAULT_OUTAGE_DURATION)
-                .then([Command::Wait { duration: DEFAULT_OUTAGE_DURATION }].into()),
+            Disruption::RackOutage(rack) => {
+                // If the rack has most controllers, leaders move only after its return, once the sessions of its brokers have expired.
+                let waits = [DEFAULT_OUTAGE_DURATION, world.session_timeout().min(HEALING_DURATION)];
+                Routine::rack_outage(world, rack, DEFAULT_OUTAGE_DURATION).then(waits.map(|duration| Command::Wait { duration }).into())
+            }
         };
         self.rate.into_iter().flat_map(|count| stream_commands(self.streams(world), count)).collect::<Routine>().then(event)
     }

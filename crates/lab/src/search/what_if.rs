@@ -123,7 +123,7 @@ pub struct FailureImpact {
     pub has_election_race: bool,
     /// A topic that loses a leader, and that a producer writes to with acks=1. A failure at another instant can lose its records.
     pub early_acks: Option<Rc<str>>,
-    /// A partition that loses records if the wrong replica is back first when the failure ends.
+    /// A partition that may lose records with other timing, for example if the wrong replica is back first when the failure ends.
     pub restart_race: Option<TopicPartition>,
 }
 
@@ -206,18 +206,27 @@ pub struct Fork {
     restart_race: Option<TopicPartition>,
 }
 
-/// Finds a partition with unclean elections whose whole ISR has just failed, and of which a stopped broker has an incomplete log.
-fn find_restart_race(world: &World, failed: &[i32]) -> Option<TopicPartition> {
-    let is_stopped = |id: &&i32| !world.is_up(NodeId(**id));
-    let mut partitions = user_topics(world).filter(|topic| world.allows_unclean_elections(topic)).flat_map(|topic| world.partitions(topic));
-    partitions.find(|partition| {
+/// Finds a partition in which a replica that lacks acknowledged records may be elected when a failure ends. `world` is the state just after
+/// the failure of the nodes `failed`.
+fn find_restart_race(world: &World, mode: FailureMode, failed: &[i32]) -> Option<TopicPartition> {
+    let is_stopped = |id: &i32| !world.is_up(NodeId(*id));
+    let destroys_data = matches!(mode, FailureMode::PowerLoss | FailureMode::DiskLoss);
+    // A new controller can fence the surviving brokers together with the failed ones, and then elect any of them.
+    let running = world.controllers.keys().filter(|id| world.is_running(**id)).count();
+    let has_lost_quorum = !world.controllers.is_empty() && running * 2 <= world.controllers.len();
+    user_topics(world).flat_map(|topic| world.partitions(topic)).find(|partition| {
         let Some(state) = world.metadata().and_then(|image| image.partition(partition)) else { return false };
         let has_acks = world.ledger.acknowledged_count(partition) > 0;
         let lacks_record = |id: &i32| {
             let log = world.brokers.get(id).and_then(|broker| broker.log(partition));
-            log.map_or(has_acks, |log| world.ledger.acknowledged_in(partition, log)[1])
+            is_stopped(id) && log.map_or(has_acks, |log| world.ledger.acknowledged_in(partition, log)[1])
         };
-        state.isr.iter().all(|id| failed.contains(id) || is_stopped(&id)) && state.replicas.iter().filter(is_stopped).any(lacks_record)
+        let has_lost_isr = state.isr.iter().all(|id| failed.contains(id) || is_stopped(id));
+        // At another instant, the latest record is not flushed yet.
+        let flushes_late = || world.brokers.values().any(|broker| broker.read_log_config(&partition.topic).flush.messages > 1);
+        (has_lost_isr && world.allows_unclean_elections(&partition.topic) && state.replicas.iter().any(lacks_record))
+            || (destroys_data && (has_lost_isr || has_lost_quorum) && state.isr.iter().any(lacks_record))
+            || (mode == FailureMode::PowerLoss && has_acks && has_lost_isr && flushes_late())
     })
 }
 
@@ -249,7 +258,7 @@ impl Fork {
         let written: BTreeSet<&Rc<str>> = early_acks(base).filter(|(node, _)| base.is_up(*node)).map(|(_, of)| &of.topic).collect();
         let loses_leader = |topic: &&Rc<str>| base.partitions(topic).iter().any(|of| base.leader(of).is_some_and(|id| nodes.contains(&id)));
         let mut fork = Fork {
-            restart_race: failure.duration.and_then(|_| find_restart_race(&world, nodes)),
+            restart_race: failure.duration.and_then(|_| find_restart_race(&world, failure.mode, nodes)),
             world,
             account,
             settles_at,
