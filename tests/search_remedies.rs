@@ -304,3 +304,12 @@ fn a_remedy_for_a_time_is_searched_with_other_seeds() {
     let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut, FaultKind::Isolate], 1) }));
     assert!(remedy(&all, "replica.lag.time.max.ms=12500 request.timeout.ms=12500").breaking_seed.is_some());
 }
+
+#[test]
+fn more_replicas_are_offered_after_a_reassignment() {
+    // Why: the changed `topic` line had lists of different lengths, so Kafka refused it and the remedy was left out.
+    let scenario = "cluster brokers=4\ntopic t partitions=2 replication=1\nproducer p\nproduce p t value=a partition=1\n\
+        reassign t-0 1,2,3,4\nwait 5s\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(10 * SECOND)], ..spec(scenario, &[FaultKind::LoseDisk], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=3").helps(), Some(true));
+}

@@ -442,7 +442,8 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
             && replication_factor(world, topic) < Some(count)
         {
             let created = existing.partitions.iter().take(usize::try_from(partitions).unwrap_or(usize::MAX));
-            *placement = Placement::Manual(created.map(|of| of.replicas.clone()).collect());
+            // The lists of a new topic must be equally long. A `reassign` line that has lengthened one does so again.
+            *placement = Placement::Manual(created.map(|of| of.replicas.iter().copied().take(count).collect()).collect());
         }
         match &mut command {
             Command::Cluster(cluster) => {
