@@ -895,3 +895,11 @@ fn a_leader_that_a_reassignment_removes_does_not_lead_any_more() {
         · produce p t value=x count=3 · reassign t-0 2,3 · wait 3s";
     assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
 }
+
+#[test]
+fn a_report_names_the_internal_partition_that_has_lost_committed_offsets() {
+    // Why: only "What if" did, because a whole run had no fact about the high watermark of an internal partition.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 flush.messages=1 · producer p · consumer c topics=t group=g · rate p t 5/s \
+        · wait 12s · close c · power-loss 1 · power-loss 2 · power-loss 3 · wait 20s · start 1 · start 2 · start 3 · wait 60s";
+    assert_says(&run(scenario), &["__consumer_offsets-"]);
+}

@@ -457,10 +457,17 @@ fn records_wait_exactly_while_some_consumer_of_the_reader_wants_them() {
     for late in [
         format!("{has_read} · consumer d assign=t-0 group=g · wait 1s · subscribe c topics=u · wait 5s · kill d · send p t · wait 60s"),
         format!("{alone} · send p t · wait 60s · consumer c assign=t-0 group=g auto.offset.reset=earliest · wait 10s"),
+        format!(
+            "{TWO_TOPICS} · consumer c assign=t-0 group=g auto.offset.reset=earliest · wait 8s · send p t · wait 7s · kill c · send p t \
+             · wait 19s · consumer c topics=t group=g · wait 30s"
+        ),
     ] {
         assert_verdict(&late, "read-within 20s", (Broken, Some(Finding::ReadDelay)));
     }
     for unwanted in [
+        format!(
+            "{TWO_TOPICS} · produce p t value=a · reset g t-0@1 · consumer c assign=t-0,u-0 group=g · wait 5s · send p u · wait 60s · close c"
+        ),
         format!("{member} · wait 1s · subscribe c topics=u · wait 8s · send p t · send p u · wait 60s"),
         format!("{alone} · consumer c assign=u-0 auto.offset.reset=earliest · send p t · send p u · wait 60s"),
         format!("{has_read} · subscribe c topics=u · wait 5s · send p t · wait 60s · consumer d assign=t-0 group=g · wait 5s"),

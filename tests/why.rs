@@ -139,7 +139,7 @@ macro_rules! kinds {
 kinds! { Fact, FACTS, fact_name:
     RecordSent RecordAcknowledged BatchSent BatchAcknowledged RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset PartitionsRevoked PartitionsAssigned
     PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty OffsetsCommitted RecordsShared Appended DuplicateFound ProduceRefused
-    Replicated FetchIgnored HighWatermarkAdvanced HighWatermarkLearned BecameLeader BecameFollower LeaderReplicaDeleted RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
+    Replicated FetchIgnored HighWatermarkAdvanced InternalRecordsCommitted HighWatermarkLearned BecameLeader BecameFollower LeaderReplicaDeleted RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
     SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
     BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
     BrokerFenced DirectoriesOffline BrokerUnfenced ShutdownStarted SessionEnded BrokerNodeExists ControllerElected ControllerResigned

@@ -286,6 +286,9 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::HighWatermarkAdvanced { partition, from, to } => {
             leader("advances the high watermark of %0: %1 → %2", "%0의 하이 워터마크 %1 → %2", &[Code(partition), Text(from), Text(to)])
         }
+        Fact::InternalRecordsCommitted { partition, to } => {
+            leader("advances the high watermark of %0 to %1", "%0의 하이 워터마크를 %1까지 올림", &[Code(partition), Text(to)])
+        }
         Fact::HighWatermarkLearned { partition, from, to } => follower(
             "learns the high watermark of %0: %1 → %2",
             "%0의 하이 워터마크 갱신 %1 → %2",

@@ -233,6 +233,8 @@ pub enum Fact {
     FetchIgnored { partition: TopicPartition, base_offset: i64, last_offset: i64, from: i32, leads: bool },
     /// A leader advanced its high watermark.
     HighWatermarkAdvanced { partition: TopicPartition, from: i64, to: i64 },
+    /// The leader of an internal partition advanced its high watermark. Nothing else is reported about the replication of such a partition.
+    InternalRecordsCommitted { partition: TopicPartition, to: i64 },
     /// A follower learned a newer high watermark.
     HighWatermarkLearned { partition: TopicPartition, from: i64, to: i64 },
     /// A replica became the leader.
@@ -537,7 +539,7 @@ impl Fact {
             | Fact::OffsetsConfirmed { id }
             | Fact::CommitRequested { id }
             | Fact::CommitConfirmed { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
-            Fact::ConsumerStarted { .. } | Fact::ProcessKilled => (None, FactKind::Detail),
+            Fact::ConsumerStarted { .. } | Fact::ProcessKilled | Fact::InternalRecordsCommitted { .. } => (None, FactKind::Detail),
             Fact::BrokerFenced { broker, .. }
             | Fact::BrokerUnfenced { broker }
             | Fact::SessionEnded { broker, .. }

@@ -108,8 +108,13 @@ impl Activity {
             _ => {}
         }
         let is_fault = matches!(entry.origin, Origin::Command(id) if self.fault_ids.contains(&id));
-        let is_replication =
-            matches!(entry.fact, Fact::Replicated { .. } | Fact::HighWatermarkAdvanced { .. } | Fact::HighWatermarkLearned { .. });
+        let is_replication = matches!(
+            entry.fact,
+            Fact::Replicated { .. }
+                | Fact::HighWatermarkAdvanced { .. }
+                | Fact::HighWatermarkLearned { .. }
+                | Fact::InternalRecordsCommitted { .. }
+        );
         if self.since_fault.is_empty() && !is_fault {
             if matches!(entry.fact, Fact::RecordsRead { .. } | Fact::OffsetsCommitted { .. }) {
                 self.before_fault = Some(entry.clone());

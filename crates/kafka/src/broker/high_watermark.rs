@@ -20,9 +20,10 @@ impl Broker {
         }
         let from = std::mem::replace(&mut replica.high_watermark, to);
         replica.log.producers.on_high_watermark_updated(to);
-        if !is_internal(&partition.topic) {
-            out.fact(Fact::HighWatermarkAdvanced { partition: partition.clone(), from, to });
-        }
+        out.fact(match is_internal(&partition.topic) {
+            true => Fact::InternalRecordsCommitted { partition: partition.clone(), to },
+            false => Fact::HighWatermarkAdvanced { partition: partition.clone(), from, to },
+        });
         self.complete_produces(now, partition, out);
         self.complete_fetches(partition, out);
         self.complete_share_fetches(now, partition, out);

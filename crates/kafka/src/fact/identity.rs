@@ -81,6 +81,7 @@ impl Fact {
                 (*base_offset, *last_offset, *from) = (0, 0, 0)
             }
             Fact::HighWatermarkAdvanced { partition: _, from, to } => (*from, *to) = (0, 0),
+            Fact::InternalRecordsCommitted { partition: _, to } => *to = 0,
             Fact::HighWatermarkLearned { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::BecameLeader { partition: _, topic_id, leader_epoch, start_offset } => {
                 (topic_id.0, *leader_epoch, *start_offset) = (0, 0, 0)

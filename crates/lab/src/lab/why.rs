@@ -206,6 +206,7 @@ pub(super) fn is_informative(fact: &Fact) -> bool {
         Fact::BecameFollower { .. }
             | Fact::BecameLeader { .. }
             | Fact::HighWatermarkLearned { .. }
+            | Fact::InternalRecordsCommitted { .. }
             | Fact::IsrProposed { .. }
             | Fact::BrokerRegistered { .. }
             | Fact::BrokerRunning { .. }

@@ -53,6 +53,8 @@ struct PartitionAccount {
     leader_epoch: i32,
     leader: Option<NodeId>,
     readers: SortedMap<ReportedClient, ReaderProgress>,
+    /// The latest committed offset of each group, also of one that is not reading.
+    committed: SortedMap<Rc<str>, i64>,
     keyed: VecDeque<KeyedRecord>,
     history: History,
     /// The waits that have ended without a read. Only the report knows whether their records were committed.

@@ -200,6 +200,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             write!(f, "FetchIgnored {partition} baseOffset={base_offset} lastOffset={last_offset} from={from} leads={leads}")
         }
         Fact::HighWatermarkAdvanced { partition, from, to } => write!(f, "HighWatermarkAdvanced {partition} from={from} to={to}"),
+        Fact::InternalRecordsCommitted { partition, to } => write!(f, "InternalRecordsCommitted {partition} to={to}"),
         Fact::HighWatermarkLearned { partition, from, to } => write!(f, "HighWatermarkLearned {partition} from={from} to={to}"),
         Fact::BecameLeader { partition, leader_epoch, start_offset, .. } => {
             write!(f, "BecameLeader {partition} leaderEpoch={leader_epoch} startOffset={start_offset}")

@@ -31,7 +31,7 @@ impl CoordinatorState {
 
     pub(super) fn on_fact(&mut self, fact: &Fact) {
         match fact {
-            Fact::HighWatermarkAdvanced { partition, to, .. } if is_internal(&partition.topic) => {
+            Fact::InternalRecordsCommitted { partition, to } => {
                 let known = self.0.entry(partition.clone()).or_default();
                 known.high_watermark = known.high_watermark.max(*to);
             }

@@ -75,11 +75,20 @@ pub(super) struct ReaderProgress {
     pub(super) released_at: Option<Micros>,
     /// The end of the log when the simulated consumers of a group stopped subscribing to the topic.
     pub(super) unsubscribed_at_offset: Option<i64>,
+    /// The time at which they did.
+    pub(super) unsubscribed_at: Micros,
 }
 
 impl ReaderProgress {
     pub(super) fn new(since: Micros) -> ReaderProgress {
         ReaderProgress { since, ..ReaderProgress::default() }
+    }
+
+    /// Handles a simulated consumer that wants the partition. What was written while none wanted it is not late.
+    pub(super) fn on_wanted(&mut self, at: Micros) {
+        if self.unsubscribed_at_offset.take().is_some() && self.unsubscribed_at < at {
+            self.since = at;
+        }
     }
 
     /// Notes that these records were read. Returns those among them whose offsets had been read before.
@@ -177,8 +186,7 @@ impl ClientAccounting {
                 let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
                 let reader = readers.entry(ReportedClient::Group(group.clone())).or_insert_with(|| ReaderProgress::new(at));
                 reader.is_resuming = true;
-                // What was written while the group did not want the partition is not late.
-                reader.since = if reader.unsubscribed_at_offset.take().is_some() { at } else { reader.since };
+                reader.on_wanted(at);
                 if reader.next.is_some() {
                     self.claim(node, partition);
                     self.update_reader_waits(at, partition);
@@ -306,6 +314,7 @@ impl ClientAccounting {
         // The coordinator refuses a reset while the group has members.
         let is_memberless = self.empty_groups.contains(group) || self.offset_groups.values().any(|other| other == group);
         for (partition, offset) in offsets {
+            self.partitions.get_mut(partition).into_iter().for_each(|of| _ = of.committed.insert(group.clone(), *offset));
             let Some(reader) = self.group_reader(group, partition) else { continue };
             // A member can join while the reset is being replicated, but it gets its assignment only afterwards.
             let may_be_reset = (is_memberless || reader.released_at.is_some()) && !is_transactional;

@@ -4,6 +4,7 @@ use super::report::{ClientWait, ReportedClient};
 use super::{ClientAccounting, PartitionAccount, ReaderProgress, WorstCase};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -21,7 +22,7 @@ pub(super) struct Subscriptions {
 pub(super) struct Assignment {
     /// The group that keeps the consumer's offsets, or else the consumer.
     reader: ReportedClient,
-    partitions: Vec<TopicPartition>,
+    partitions: BTreeSet<TopicPartition>,
     since: Micros,
 }
 
@@ -53,12 +54,12 @@ impl Subscriptions {
         partitions: &[TopicPartition],
     ) -> Option<Assignment> {
         let reader = group.cloned().map_or(ReportedClient::Consumer(node), ReportedClient::Group);
+        let partitions: BTreeSet<TopicPartition> = partitions.iter().cloned().collect();
         if self.assignments.get(&node).is_some_and(|known| known.reader == reader && known.partitions == partitions) {
             return None;
         }
         let former = self.assignments.remove(&node);
-        self.assignments
-            .extend((!partitions.is_empty()).then(|| (node, Assignment { reader, partitions: partitions.to_vec(), since: at })));
+        self.assignments.extend((!partitions.is_empty()).then(|| (node, Assignment { reader, partitions, since: at })));
         former
     }
 
@@ -77,10 +78,7 @@ impl ClientAccounting {
         for topic in topics {
             self.subscriptions.since.entry((group.clone(), topic.clone())).or_default().get_or_insert(at);
         }
-        for reader in readers(&mut self.partitions, group, topics) {
-            // What was written while the group did not want the topic is not late.
-            reader.since = if reader.unsubscribed_at_offset.take().is_some() { at } else { reader.since };
-        }
+        readers(&mut self.partitions, group, topics).for_each(|reader| reader.on_wanted(at));
         for partition in self.partitions_of(topics) {
             self.update_reader_waits(at, &partition);
         }
@@ -119,7 +117,7 @@ impl ClientAccounting {
     fn unsubscribe(&mut self, at: Micros, group: &ReportedClient, partition: &TopicPartition) {
         let Some(of) = self.partitions.get_mut(partition).filter(|_| !self.subscriptions.wants(group, partition)) else { return };
         let Some(reader) = of.readers.get_mut(group) else { return };
-        reader.unsubscribed_at_offset = Some(of.end);
+        (reader.unsubscribed_at_offset, reader.unsubscribed_at) = (Some(of.end), at);
         if let Some(since) = reader.waits_since.take() {
             self.tallies.add_stall(group, true, ClientWait::new(Some(partition), since, at));
             of.abandoned.push(WorstCase::of_wait(partition, reader.next.unwrap_or(0), group, since..at, None));
@@ -146,9 +144,10 @@ impl ClientAccounting {
 }
 
 impl PartitionAccount {
-    /// Whether a reader has a position in the partition, or a member that owns it.
+    /// Whether a reader has a position in the partition, a member that owns it, or a committed offset at its end.
     pub(super) fn has_started(&self, reader: &ReportedClient) -> bool {
-        self.readers.get(reader).is_some_and(|reader| reader.next.is_some() || reader.owner.is_some())
+        matches!(reader, ReportedClient::Group(group) if self.committed.get(group) == Some(&self.end))
+            || self.readers.get(reader).is_some_and(|reader| reader.next.is_some() || reader.owner.is_some())
     }
 }
 
