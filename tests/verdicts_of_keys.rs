@@ -130,3 +130,14 @@ fn a_gap_outlives_its_topic_and_its_producer() {
         assert_verdict(&format!("{scenario} · {cleanup}"), "key-order", (Broken, Some(Finding::Gap)));
     }
 }
+
+#[test]
+fn a_record_that_was_overtaken_leaves_the_order_open() {
+    // Why: the order was kept until the retry arrived, and for good if the producer died before.
+    let overtaken = "cluster brokers=3 · topic t replicas=1,2,3 · producer p enable.idempotence=false retry.backoff.ms=1000 \
+        · produce p t key=a value=0 · slow p 1 latency=50ms · on Produce t error NOT_ENOUGH_REPLICAS · send p t key=a value=1 · wait 10ms \
+        · send p t key=a value=2 · wait 500ms";
+    assert_verdict(overtaken, "key-order", (NotTested, Some(Finding::Overtaken)));
+    assert_verdict(&format!("{overtaken} · kill p · wait 200s"), "key-order", (NotTested, Some(Finding::Overtaken)));
+    assert_verdict(&format!("{overtaken} · wait 2s"), "key-order", (Broken, Some(Finding::OutOfOrder)));
+}

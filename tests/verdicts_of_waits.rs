@@ -270,6 +270,17 @@ fn an_application_that_joins_late_with_latest_has_not_read_everything() {
 }
 
 #[test]
+fn output_in_an_abandoned_transaction_has_not_taken_effect() {
+    // Why: a test that ended before that transaction timed out kept `effect-once`, although the group had committed past the input.
+    assert_verdict(include_str!("runs/abandoned-producer.txt"), "effect-once", (NotTested, Some(Finding::PassedOpenOutput)));
+    let first_attempt = "cluster brokers=3 · topic i replicas=1,2,3 · topic o replicas=1,2,3 · producer p · producer a transactional.id=a \
+        · producer b transactional.id=b · consumer c topics=i group=g auto.offset.reset=earliest enable.auto.commit=false · wait 5s \
+        · produce p i value=1 · wait 1s · begin a · produce a o value=1 · kill a · produce p i value=2 · wait 1s · begin b \
+        · produce b o value=2 · offsets b c · commit b · wait 1s";
+    assert_verdict(first_attempt, "effect-once", (NotTested, Some(Finding::PassedOpenOutput)));
+}
+
+#[test]
 fn a_client_that_is_cut_off_from_one_leader_leaves_its_promise_open() {
     // Why: another broker had answered it, so its wait seemed over. 22 of the producer's 28 records timed out, and the consumer read none.
     assert_verdict(include_str!("runs/unreached-leader.txt"), "write-within 5s", (NotTested, Some(Finding::DelayedStart)));
@@ -290,4 +301,15 @@ fn an_admin_client_that_asks_for_a_missing_topic_is_no_stuck_producer() {
     // Why: a test that checked that a topic is absent left `write-within` open.
     let check = Request::Metadata { topics: vec!["missing".into()], allow_auto_topic_creation: false };
     assert_verdict(&with_retrying_client("heal", &check, &[]), "write-within 5s", (Kept, None));
+}
+
+#[test]
+fn output_that_is_about_to_be_lost_leaves_its_effect_open() {
+    // Why: only `nothing-lost` waited for the election that decides it.
+    let scenario = "cluster brokers=5 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 · topic i replicas=1,2,3 \
+        · topic o replicas=4,5 unclean.leader.election.enable=true · stop 5 · producer p · producer t transactional.id=t \
+        · consumer c topics=i group=g auto.offset.reset=earliest enable.auto.commit=false · wait 5s · produce p i value=a · wait 1s \
+        · begin t · produce t o value=A · offsets t c · commit t · wait 1s · kill 4 · start 5 · wait 2s";
+    assert_verdict(scenario, "effect-once", (NotTested, Some(Finding::Unreplicated)));
+    assert_verdict(&format!("{scenario} · wait 30s"), "effect-once", (Broken, Some(Finding::LostOutput)));
 }

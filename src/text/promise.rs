@@ -224,6 +224,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%1 repeats an older record, and is now the last one of its key. The cluster can't see whether the application meant that.",
             "%1|은 예전 레코드와 내용이 같은데, 이제 그 키의 마지막 레코드입니다. 애플리케이션이 의도한 것인지 클러스터는 알 수 없습니다.",
         ),
+        Finding::Overtaken => (
+            "%1 was acknowledged, but an earlier record with the same key had neither been stored nor failed when the run ended.",
+            "%1|은 ack를 받았지만, 키가 같은 이전 레코드는 실행이 끝날 때까지 저장되지도 실패하지도 않았습니다.",
+        ),
         Finding::PossibleGap => (
             "%1 was acknowledged, but an earlier record with the same key is not in the log. The cluster can't see whether the application knew that when it sent %1.",
             "%1|은 ack를 받았지만, 키가 같은 이전 레코드는 로그에 없습니다. 애플리케이션이 그 사실을 알고 보냈는지 클러스터는 알 수 없습니다.",
@@ -314,6 +318,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::AbortedInput => (
             "Group %3 read %1, which was aborted, and may have processed it. Set `isolation.level=read_committed`.",
             "그룹 %3|은 중단된 트랜잭션의 %1|을 읽었고, 처리했을 수 있습니다. `isolation.level=read_committed`로 설정하세요.",
+        ),
+        Finding::PassedOpenOutput => (
+            "Group %3 committed past %1 while an earlier transaction was still open. If that one holds its output and is aborted, the input has no effect.",
+            "그룹 %3|은 이전 트랜잭션이 열려 있는 동안 %1 다음으로 커밋했습니다. 그 입력의 출력이 담긴 트랜잭션이 중단되면 입력은 반영되지 않습니다.",
         ),
         Finding::PossibleOmission => (
             "After an abort, group %3 committed past %1 without reading it again. Unless the application repeated its work from memory, that input had no effect.",

@@ -286,6 +286,7 @@ impl Judge<'_> {
             Finding::Unread,
             Finding::PossibleSkip,
             Finding::PossibleOmission,
+            Finding::PassedOpenOutput,
             Finding::PossibleRepeat,
             Finding::SeparateCommit,
             Finding::MissingOutput,

@@ -413,7 +413,7 @@ fn with_replicas_everywhere(script: &Script, world: &World) -> Option<Remedy> {
 fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl Fn(&str) -> bool) -> Option<Remedy> {
     let script = &with_all_brokers_from_the_start(script);
     let mut brokers: Vec<i32> = registered_brokers(world).collect();
-    let first_new = world.brokers.keys().last()? + 1;
+    let first_new = world.brokers.keys().next_back()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
     let racks = racks_of_more_brokers(script, world, brokers_needed(world, count));
     brokers.extend(&added);

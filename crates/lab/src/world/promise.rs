@@ -110,8 +110,8 @@ impl Promise {
                 Finding::CommitDelay | Finding::HeldBack | Finding::DelayedJoin | Finding::PartlyOffline | Finding::PossibleRestart,
             ) => findings.longest(finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
-            // Without a pipeline, `nothing-lost` alone reports a missing marker.
-            (_, Finding::HangingTransaction) if *self == Promise::EffectOnce && self.checked_count(report) == 0 => false,
+            // Without a pipeline, `nothing-lost` alone reports a possible loss.
+            _ if *self == Promise::EffectOnce && Finding::LOSS_DOUBTS.contains(&finding) && self.checked_count(report) == 0 => false,
             _ => findings.count(finding) > 0,
         }
     }
@@ -125,9 +125,10 @@ impl Promise {
                 (&[F::LostAfterRead], &[F::LostInCompaction, F::Unreplicated, F::UnreplicatedRead, F::DivergedReplicas])
             }
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::UnknownContents]),
-            Promise::KeyOrder => {
-                (&[F::Gap, F::OutOfOrder], &[F::OldValueRepeated, F::PossibleGap, F::UncertainOrder, F::KeyInSeveralPartitions])
-            }
+            Promise::KeyOrder => (
+                &[F::Gap, F::OutOfOrder],
+                &[F::Overtaken, F::OldValueRepeated, F::PossibleGap, F::UncertainOrder, F::KeyInSeveralPartitions],
+            ),
             Promise::ReadAll => (
                 &[F::Skipped],
                 &[
@@ -147,9 +148,12 @@ impl Promise {
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput, F::AbortedOutputCommitted],
                 &[
                     F::MissingOutput,
+                    F::Unreplicated,
+                    F::DivergedReplicas,
                     F::HangingTransaction,
                     F::SeparateCommit,
                     F::PossibleOmission,
+                    F::PassedOpenOutput,
                     F::PossibleRepeat,
                     F::PossibleSkip,
                     F::AbortedInput,

@@ -86,6 +86,8 @@ pub enum Finding {
     OldValueRepeated,
     /// An application's record is neither acknowledged nor stored, and a later one with the same key was acknowledged.
     PossibleGap,
+    /// A simulated producer's record is neither stored nor failed, and a later one with the same key was acknowledged.
+    Overtaken,
     /// A producer wrote keys to several partitions. Kafka keeps the order only within a partition.
     KeyInSeveralPartitions,
     /// Several groups read a partition under one client id.
@@ -131,6 +133,8 @@ pub enum Finding {
     UncertainEffect,
     /// After an abort, a pipeline neither read its input again nor had the usual number of outputs. It may filter, merge or divert records.
     PossibleOmission,
+    /// A pipeline committed past input whose output seems to be in a transaction that is still open.
+    PassedOpenOutput,
     /// A pipeline repeated outputs only after it had gone back in its input, or in transactions that committed no new offset.
     PossibleRepeat,
     /// A pipeline that commits its offsets and its outputs in different transactions aborted output or read input again.
@@ -171,11 +175,20 @@ impl Finding {
     /// Whether this doubt rests on a sign of harm: an acknowledged record may be lost, or may not have taken effect exactly once,
     /// or an aborted record is readable.
     pub(crate) fn suggests_harm(self) -> bool {
-        use Finding::{AbortUndone, AbortedInput, MissingOutput, PossibleOmission, PossibleRepeat, PossibleSkip, SeparateCommit};
+        use Finding::{
+            AbortUndone, AbortedInput, MissingOutput, PassedOpenOutput, PossibleOmission, PossibleRepeat, PossibleSkip, SeparateCommit,
+        };
         Finding::LOSS_DOUBTS.contains(&self)
             || matches!(
                 self,
-                PossibleSkip | PossibleOmission | PossibleRepeat | SeparateCommit | MissingOutput | AbortedInput | AbortUndone
+                PossibleSkip
+                    | PossibleOmission
+                    | PassedOpenOutput
+                    | PossibleRepeat
+                    | SeparateCommit
+                    | MissingOutput
+                    | AbortedInput
+                    | AbortUndone
             )
     }
 }

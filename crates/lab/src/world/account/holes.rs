@@ -4,7 +4,7 @@
 //! A record sent after the error does not create a hole, because the application knew of the error and chose to continue. All records
 //! without a key are treated as having the same key.
 
-use super::finding::WorstCase;
+use super::finding::{Finding, WorstCase};
 use super::history::FactAt;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
@@ -88,7 +88,7 @@ impl Holes {
             }
             Fact::Killed | Fact::Stopped => {
                 self.transactional.remove(&entry.node);
-                self.records.retain(|record, of| record.producer != entry.node.0 || of.given_up.is_some());
+                self.records.retain(|record, of| record.producer != entry.node.0 || of.given_up.is_some() || of.successor.is_some());
             }
             Fact::TopicDeleted { topic } => {
                 let all = self.records.values_mut().chain(self.settled.values_mut());
@@ -105,15 +105,16 @@ impl Holes {
         all.filter(|of| of.partition == *partition).flat_map(|of| &mut of.appended).for_each(|position| overwrite.rename(position));
     }
 
-    /// Returns a `WorstCase` for each hole. Each case points to the first record after its hole.
-    pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = WorstCase> {
+    /// Returns a finding for each hole, which is certain once the missing record has failed. Each case points to the first record after it.
+    pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = (Finding, WorstCase)> {
         self.records.values().chain(self.settled.values()).filter_map(|of| {
-            let (given_up, offset) = of.given_up.zip(of.successor)?;
+            let offset = of.successor?;
             let is_lost = |position: &OffsetAndEpoch| match of.deleted_at {
                 Some(at) => world.ledger.losses_at_deletion(&of.partition, at).gone.has(*position),
                 None => world.ledger.fate(&of.partition, *position).lost,
             };
-            of.appended.iter().all(is_lost).then(|| WorstCase::of_record(&of.partition, offset, Some(given_up), world.now))
+            let finding = if of.given_up.is_some() { Finding::Gap } else { Finding::Overtaken };
+            of.appended.iter().all(is_lost).then(|| (finding, WorstCase::of_record(&of.partition, offset, of.given_up, world.now)))
         })
     }
 }

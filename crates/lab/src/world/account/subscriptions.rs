@@ -59,7 +59,7 @@ impl Subscriptions {
             return None;
         }
         let former = self.assignments.remove(&node);
-        self.assignments.extend((!partitions.is_empty()).then(|| (node, Assignment { reader, partitions, since: at })));
+        self.assignments.extend((!partitions.is_empty()).then_some((node, Assignment { reader, partitions, since: at })));
         former
     }
 

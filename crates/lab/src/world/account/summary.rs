@@ -51,7 +51,7 @@ impl ClientAccounting {
             tallies.add_never_started(client, &partition, now);
         }
         self.add_delayed_starts(world, now, &mut tallies);
-        self.holes.cases(world).for_each(|hole| tallies.findings.add(Finding::Gap, 1, Some(hole)));
+        self.holes.cases(world).for_each(|(finding, hole)| tallies.findings.add(finding, 1, Some(hole)));
         let coverage = Coverage {
             partitions: self.leaders.report(now, &mut tallies.findings),
             has_external_clients: !self.outside.is_empty(),

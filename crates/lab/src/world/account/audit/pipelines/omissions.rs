@@ -5,7 +5,7 @@ use crate::world::account::audit::transactions::{Decision, TransactionOutcome, T
 use crate::world::account::finding::{Finding, Findings};
 use std::collections::BTreeSet;
 
-/// What an abort has discarded.
+/// What an abort has discarded, or is going to discard.
 #[derive(Clone, Copy)]
 enum Aborted<'a> {
     /// A batch that was not sent again.
@@ -31,8 +31,14 @@ impl<'a> Pipelines<'a> {
                 None => (*producer_id, facts.start, Aborted::EmptyTransaction),
             }
         });
+        // A transaction without a decision is aborted once it times out, and a test usually ends before that.
+        let is_open = |batch: &TransactionalBatch| {
+            self.decided.get(&batch.producer_id).is_none_or(|decided| decided.last() < Some(&batch.appended.fact))
+        };
+        let open = self.batches(TransactionOutcome::Open).filter(|batch| is_open(batch) && !self.is_sent_again(batch));
+        let batches = unrepeated.chain(open).map(|of| (of.producer_id, of.appended.fact, Aborted::Batch(of)));
         let mut reported = BTreeSet::new();
-        for (aborting, number, aborted) in unrepeated.map(|of| (of.producer_id, of.appended.fact, Aborted::Batch(of))).chain(transactions) {
+        for (aborting, number, aborted) in batches.chain(transactions) {
             // Another producer may take over the input. If the aborting one has never committed, any input can be its own.
             let may_be_unrelated = !self.offset_commits.contains_key(&aborting);
             let is_concerned = |input: &&Input| match aborted {
@@ -79,6 +85,10 @@ impl<'a> Pipelines<'a> {
                     Aborted::EmptyTransaction if sizes.has_usual_output(*producer, commit, aborting) => continue,
                     Aborted::EmptyTransaction if lacks_output && !may_be_unrelated && !has_other_gone_back => Finding::PossibleOmission,
                     Aborted::Transaction | Aborted::EmptyTransaction => Finding::UncertainEffect,
+                };
+                let finding = match (aborted, finding) {
+                    (Aborted::Batch(batch), Finding::NoEffect | Finding::PossibleOmission) if is_open(batch) => Finding::PassedOpenOutput,
+                    _ => finding,
                 };
                 if reported.insert((finding, commit.when.fact)) {
                     input.report(findings, finding, commit.offsets.clone(), commit);
