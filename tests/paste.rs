@@ -468,6 +468,17 @@ fn the_cluster_keeps_its_version_and_its_defaults() {
 }
 
 #[test]
+fn the_features_show_the_version_of_a_cluster() {
+    // Why: a setting that was left over from ZooKeeper selected a profile without unclean elections.
+    let features =
+        "Feature: metadata.version SupportedMinVersion: 3.0-IV1 SupportedMaxVersion: 3.9-IV0 FinalizedVersionLevel: 3.9-IV0 Epoch: 5";
+    for configs in [section("broker 1", &["STATIC_BROKER inter.broker.protocol.version=3.5"]), String::new()] {
+        let paste = read_without_errors(&format!("Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n{features}\n{configs}"));
+        assert_eq!(assert_builds(&paste).lines().next(), Some("cluster brokers=1 profile=3.9-kraft"));
+    }
+}
+
+#[test]
 fn a_cluster_without_a_cluster_wide_minimum_has_no_elr() {
     // Why: Kafka 4.0, and clusters upgraded from it, print empty ELR columns too. With ELR, they seemed to survive a power loss.
     let partition = "Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1 Elr: LastKnownElr:";

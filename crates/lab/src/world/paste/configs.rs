@@ -26,6 +26,12 @@ pub(crate) struct ShownConfig {
     is_override: bool,
 }
 
+/// Parses the major and minor version of a text such as `3.9-IV0`.
+pub(super) fn parse_version(text: &str) -> Option<(u32, u32)> {
+    let mut numbers = text.split(['.', '-']).map(|number| number.parse().ok());
+    numbers.next().flatten().zip(numbers.next().flatten())
+}
+
 impl PastedCluster {
     /// Parses `  name=value sensitive=false synonyms={SOURCE:name=value, …}`.
     pub(super) fn config(&mut self, line: &str, section: &Section) -> PasteResult<LineStatus> {
@@ -58,8 +64,7 @@ impl PastedCluster {
             Section::Topic(_) => {}
             // Its default is the version of the broker. Kafka 4.0 removed it.
             Section::Broker(_) if name == "inter.broker.protocol.version" => {
-                let mut numbers = value_from("DEFAULT_CONFIG").unwrap_or(value).split(['.', '-']).map(|number| number.parse().ok());
-                let version = numbers.next().flatten().zip(numbers.next().flatten());
+                let version = parse_version(value_from("DEFAULT_CONFIG").unwrap_or(value));
                 self.version = self.version.into_iter().chain(version).min();
             }
             Section::Broker(Some(id))
@@ -93,7 +98,7 @@ impl PastedCluster {
 
     /// The profile that is closest to the cluster's version. A text that doesn't reveal the version gets the newest one.
     pub(super) fn profile(&self) -> Profile {
-        match (self.has_zookeeper, self.version) {
+        match (self.has_zookeeper, self.feature_version.or(self.version)) {
             (true, Some(version)) if version < GATING_VERSION => Profile::Kafka23Zk,
             (true, _) => Profile::Kafka39Zk,
             (false, Some(version)) if version < GATING_VERSION => Profile::Kafka34Kraft,
