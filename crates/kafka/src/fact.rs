@@ -233,7 +233,7 @@ pub enum Fact {
     FetchIgnored { partition: TopicPartition, base_offset: i64, last_offset: i64, from: i32, leads: bool },
     /// A leader advanced its high watermark.
     HighWatermarkAdvanced { partition: TopicPartition, from: i64, to: i64 },
-    /// The leader of an internal partition advanced its high watermark. Nothing else is reported about the replication of such a partition.
+    /// The leader of an internal partition advanced its high watermark. Appends to such a partition are not reported.
     InternalRecordsCommitted { partition: TopicPartition, to: i64 },
     /// A follower learned a newer high watermark.
     HighWatermarkLearned { partition: TopicPartition, from: i64, to: i64 },

@@ -55,7 +55,7 @@ impl Remedy {
         change_command(command.clone(), &|command| apply_settings(command, &self.setting))
     }
 
-    /// The topics that have fewer replicas than the remedy's minimum ISR. Of the internal ones, only `__consumer_offsets` inherits it.
+    /// The topics that have fewer replicas than the remedy's minimum ISR. Before Kafka 3.7, that can include `__consumer_offsets`.
     pub(super) fn topics_with_too_few_replicas<'a>(&self, world: &'a World) -> impl Iterator<Item = &'a Rc<str>> + use<'a> {
         let min_isr = self.setting.split(' ').find_map(|setting| setting.strip_prefix(MIN_ISR)?.strip_prefix('=')?.parse().ok());
         let has_no_cap = world.brokers.values().any(|broker| !broker.settings.min_isr_gates_high_watermark);

@@ -59,7 +59,7 @@ struct PartitionAccount {
     history: History,
     /// The waits that have ended without a read. Only the report knows whether their records were committed.
     abandoned: Vec<WorstCase>,
-    /// The times for which a simulated consumer wanted the records, and that ended before it had a position.
+    /// The waits of simulated consumers that were closed, redefined or unsubscribed before they had a position here.
     unstarted: Vec<WorstCase>,
 }
 

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub(super) struct TopicIds {
     /// The id of the latest topic that was created with each name. An id is an offset in the metadata log, so a later topic has a higher one.
     latest: SortedMap<Topic, TopicId>,
-    /// The names of the deleted topics, each with whether it is still free.
+    /// The names of the deleted topics, each with `true` until a new topic takes the name.
     deleted: SortedMap<Topic, bool>,
 }
 

@@ -75,7 +75,7 @@ pub(super) struct ReaderProgress {
     pub(super) released_at: Option<Micros>,
     /// The end of the log when the simulated consumers of a group stopped subscribing to the topic.
     pub(super) unsubscribed_at_offset: Option<i64>,
-    /// The time at which they did.
+    /// The time of that unsubscription.
     pub(super) unsubscribed_at: Micros,
 }
 

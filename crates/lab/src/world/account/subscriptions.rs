@@ -131,7 +131,7 @@ impl ClientAccounting {
         }
     }
 
-    /// Keeps the `time` for which `reader` wanted a partition with records, if it has not come to the partition.
+    /// Records `time` as a wait of `reader`, if the partition has records and the reader has no position in it.
     fn note_unstarted(&mut self, reader: &ReportedClient, partition: &TopicPartition, time: Range<Micros>) {
         let Some(of) = self.partitions.get_mut(partition).filter(|of| of.end > 0 && !of.has_started(reader)) else { return };
         let from = of.history.stored_by(0).map_or(time.start, |first| first.at.max(time.start));
