@@ -122,7 +122,8 @@ fn a_record_that_is_deleted_with_its_topic_is_not_lost() {
         assert_verdict(&after_deletion, "nothing-lost", (Kept, None));
     }
     let with_late_ack = format!(
-        "{start} · on Produce t delay response 5s · after 1s delete t · after 2s topic t replicas=2 · produce p t value=late · wait 20s"
+        "{start} · on Produce t delay response 5s · after 1s delete t · after 2s topic t replicas=2 · produce p t value=late \
+         · produce p t value=new · wait 20s"
     );
     assert_verdict(&with_late_ack, "nothing-lost", (Kept, None));
     // The new topic has taken the name, so the producer has every reason to expect its record there.
@@ -164,7 +165,9 @@ fn a_transaction_can_outlive_one_of_its_topics() {
          · produce q in value=1 · wait 8s · begin p · produce p out value=o · produce p t value=d · offsets p c · delete t"
     );
     assert_verdict(&format!("{start} · commit p · wait 30s"), "effect-once", (Kept, None));
-    let lost = format!("{start} · topic t replicas=2,3 · abort p · wait 1s · cut 2 3 · produce q t value=new · kill 2 · wait 30s");
+    let lost = format!(
+        "{start} · topic t replicas=2,3 · wait 1s · cut 2 3 · produce q t value=new · after 1ms abort p · wait 1s · kill 2 · wait 30s"
+    );
     assert_verdict(&lost, "nothing-lost", (Broken, Some(Finding::Lost)));
 }
 
