@@ -6,14 +6,12 @@ use crate::kafka::errors::Exception;
 use crate::kafka::group;
 use crate::kafka::log::Log;
 use crate::kafka::record::coordinator::{CoordinatorRecord, TransactionMetadata, TransactionState};
-use crate::kafka::record::{BatchKind, RecordBatch, TopicPartition};
+use crate::kafka::record::{BatchKind, RecordBatch, TRANSACTION_TOPIC, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
 
-/// The topic in which transaction coordinators store their state.
-const STATE_TOPIC: &str = "__transaction_state";
 /// How many offsets before the visible range are scanned, because a transaction may begin there.
 const LOOKBACK_OFFSETS: i64 = 64;
 /// The maximum number of transactional ids that get a row.
@@ -303,8 +301,8 @@ fn blocking_transaction(
 /// The history of a transactional id, from the log of its coordinator.
 fn writers(world: &World, id: &Rc<str>, most: usize) -> Option<TransactionalIdHistory> {
     let image = world.metadata()?;
-    let count = image.topics.get(STATE_TOPIC)?.partitions.len();
-    let partition = TopicPartition::new(&STATE_TOPIC.into(), group::partition_for(id, count as u32) as i32);
+    let count = image.topics.get(TRANSACTION_TOPIC)?.partitions.len();
+    let partition = TopicPartition::new(&TRANSACTION_TOPIC.into(), group::partition_for(id, count as u32) as i32);
     let coordinator = image.partition(&partition)?.leader;
     let log = world.brokers.get(&coordinator)?.log(&partition)?;
     let records = log.batches(log.start_offset(), log.end_offset()).flat_map(|batch| batch.records.simulated());

@@ -1,7 +1,6 @@
 //! Routes requests and replies (`KafkaApis`), and serves the simpler APIs: Metadata, ListOffsets, OffsetForLeaderEpoch, InitProducerId, and
 //! admin requests, which are forwarded to the controller.
 
-use super::coordinator::{OFFSETS_TOPIC, TRANSACTION_TOPIC};
 use super::disk::DiskWrite;
 use super::share::STATE_TOPIC as SHARE_STATE_TOPIC;
 use super::{Broker, Forwarded};
@@ -13,7 +12,7 @@ use crate::protocol::{
     AdminRequest, BrokerInfo, CreatableTopic, Isolation, ListedOffset, MetadataResponse, OffsetQuery, PartitionMetadata, Placement,
     Request, Response, TopicMetadata,
 };
-use crate::record::{Topic, TopicId, TopicPartition, is_internal, is_valid_topic_name};
+use crate::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, Topic, TopicId, TopicPartition, is_internal, is_valid_topic_name};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::timer::BrokerTimer;

@@ -10,15 +10,12 @@ use crate::metadata::registration::NO_LEADER;
 use crate::protocol::Response;
 use crate::protocol::group::{GroupRequest, GroupResponse};
 use crate::record::coordinator::CoordinatorRecord;
-use crate::record::{BatchKind, RecordBatch, Topic, TopicPartition};
+use crate::record::{BatchKind, OFFSETS_TOPIC, RecordBatch, TRANSACTION_TOPIC, Topic, TopicPartition};
 use crate::sim::Micros;
 use crate::sim::network::Ticket;
 use crate::timer::{BrokerTimer, GroupTimer};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
-
-pub(super) const OFFSETS_TOPIC: &str = "__consumer_offsets";
-pub(super) const TRANSACTION_TOPIC: &str = "__transaction_state";
 
 /// The action to take when a coordinator's append commits or fails.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]

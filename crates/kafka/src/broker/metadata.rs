@@ -2,7 +2,6 @@
 //! `ReplicaManager.applyDelta`).
 
 use super::Broker;
-use super::coordinator::{OFFSETS_TOPIC, TRANSACTION_TOPIC};
 use super::replica::{IsrEligibility, Replica, ReplicaRole};
 use crate::effect::{Channel, Effects, Reply};
 use crate::fact::Fact;
@@ -10,7 +9,7 @@ use crate::log::Log;
 use crate::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::metadata::{MetadataImage, MetadataRecord};
 use crate::protocol::{FetchMetadataRequest, QuorumLeader, Request, Response};
-use crate::record::{DirectoryId, TopicId, TopicPartition};
+use crate::record::{DirectoryId, OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicId, TopicPartition};
 use crate::sim::{MILLISECOND, Micros};
 use crate::timer::BrokerTimer;
 use std::collections::BTreeSet;

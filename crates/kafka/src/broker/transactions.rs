@@ -2,7 +2,7 @@
 //! a transaction (`AddPartitionsToTxnManager`), and sends transaction markers (`TransactionMarkerChannelManager`).
 
 use super::Broker;
-use super::coordinator::{AppendCallback, OFFSETS_TOPIC, TRANSACTION_TOPIC};
+use super::coordinator::AppendCallback;
 use super::produce::{DelayedProduce, ProducePartitionStatus};
 use crate::effect::{CallId, Channel, Effects, Incoming, Reply};
 use crate::errors::ErrorCode;
@@ -14,7 +14,7 @@ use crate::protocol::group::GroupRequest;
 use crate::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
 use crate::protocol::{Request, Response};
 use crate::record::coordinator::{CoordinatorRecord, ProducerIdAndEpoch};
-use crate::record::{BatchKind, Record, RecordBatch, TopicPartition};
+use crate::record::{BatchKind, OFFSETS_TOPIC, Record, RecordBatch, TRANSACTION_TOPIC, TopicPartition};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::timer::{BrokerTimer, TransactionTimer};

@@ -14,7 +14,7 @@ mod raft;
 pub mod reassignment;
 mod topics;
 
-use crate::config::Config;
+use crate::config::{self, Config};
 use crate::effect::{Effects, Incoming};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -52,6 +52,13 @@ pub struct ControllerSettings {
     pub quorum: QuorumSettings,
     /// The contents of `server.properties`, which set the limits for group configurations.
     pub server: Rc<Config>,
+}
+
+impl ControllerSettings {
+    /// Whether the controller holds unclean elections in a topic with this dynamic value of `unclean.leader.election.enable`.
+    pub fn allows_unclean_elections(&self, dynamic_value: Option<&str>) -> bool {
+        self.has_automatic_unclean_elections && dynamic_value.map_or(self.unclean_leader_election_enable, config::is_true)
+    }
 }
 
 /// The heartbeat state that the active controller keeps for a broker (`BrokerHeartbeatManager`).

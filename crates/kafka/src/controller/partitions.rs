@@ -3,7 +3,6 @@
 
 use super::partition_change::{self, Election, ElectionRules, IsrProposal};
 use super::{Controller, placement, reassignment};
-use crate::config::is_true;
 use crate::errors::ErrorCode;
 use crate::metadata::MetadataRecord;
 use crate::metadata::registration::{NO_LEADER, PartitionChange, PartitionRegistration};
@@ -17,15 +16,14 @@ const MAX_ELECTIONS: usize = 1000;
 impl Controller {
     pub(super) fn election_rules(&self, topic: &Topic) -> ElectionRules {
         let number = |name| self.topic_value(topic, name).and_then(|v| v.parse().ok());
-        let unclean =
-            self.topic_value(topic, "unclean.leader.election.enable").map_or(self.settings.unclean_leader_election_enable, is_true);
+        let unclean = self.settings.allows_unclean_elections(self.topic_value(topic, "unclean.leader.election.enable"));
         let first = self.image.topics.get(topic).and_then(|topic| topic.partitions.first());
         let replication_factor = first.map_or(i32::MAX, |first| first.replicas.len() as i32);
         ElectionRules {
             elr_enabled: self.settings.elr_enabled,
             bump_leader_epoch_on_isr_shrink: self.settings.bump_leader_epoch_on_isr_shrink,
             reassignment_awaits_all: self.settings.is_4_1_or_older,
-            unclean_leader_election_enable: unclean && self.settings.has_automatic_unclean_elections,
+            unclean_leader_election_enable: unclean,
             min_insync_replicas: number("min.insync.replicas").unwrap_or(self.settings.min_insync_replicas).min(replication_factor),
         }
     }

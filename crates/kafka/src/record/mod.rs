@@ -23,9 +23,14 @@ pub use validator::NO_TIMESTAMP;
 /// A topic's name.
 pub type Topic = Rc<str>;
 
+/// The internal topic in which the group coordinators keep groups and their offsets.
+pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
+/// The internal topic in which the transaction coordinators keep transactions.
+pub const TRANSACTION_TOPIC: &str = "__transaction_state";
+
 /// Whether this is one of Kafka's internal topics (Topic.isInternal). The page shows no columns for internal topics.
 pub fn is_internal(topic: &str) -> bool {
-    matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
+    matches!(topic, OFFSETS_TOPIC | TRANSACTION_TOPIC | "__share_group_state")
 }
 
 /// Whether Kafka accepts this name for a topic (Topic.validate).

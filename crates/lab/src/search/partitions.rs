@@ -9,7 +9,7 @@ use crate::kafka::fault::partition_matches_name;
 use crate::kafka::log::Log;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
-use crate::kafka::record::{TopicPartition, is_internal};
+use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition, is_internal};
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::cluster::RateStream;
@@ -172,7 +172,7 @@ impl<'a> Classifier<'a> {
             if with_readers && world.is_up(*node) {
                 let can_fail = faults_by_node.contains_key(node);
                 let (replicas, group) = (replicas_of(world, &partition), world.clients.get(node).and_then(|client| client.group()));
-                let coordinator = group.and_then(|group| coordinator_replica(world, "__consumer_offsets", group, replicas));
+                let coordinator = group.and_then(|group| coordinator_replica(world, OFFSETS_TOPIC, group, replicas));
                 let rack = world.consumer(*node).and_then(|consumer| consumer.client.config().rack.as_ref());
                 let is_near = |id: &i32| rack.is_some() && world.brokers.get(id).is_some_and(|broker| broker.rack.as_ref() == rack);
                 let near_replicas = (0..replicas.len()).filter(|at| is_near(&replicas[*at])).collect();
@@ -320,7 +320,7 @@ impl<'a> Classifier<'a> {
         let state = || self.world.brokers.get(&self.world.leader(partition)?)?.log(partition)?.producers.get(client.producer_id()?);
         let is_new_to_producer = *promise == Promise::KeyOrder && config.idempotence && id.is_none() && state().is_none();
         let replicas = replicas_of(self.world, partition);
-        let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, "__transaction_state", id, replicas));
+        let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, TRANSACTION_TOPIC, id, replicas));
         let has_current_leader = client.metadata().leader(partition).map(|(leader, _)| self.world.leader(partition) == Some(leader.0));
         Some(PartitionClass { transaction_coordinator, is_new_to_producer, has_current_leader, ..self.class_of(partition)? })
     }
@@ -489,7 +489,7 @@ pub fn user_topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
 pub(super) fn coordinator_partitions(world: &World, partitions: &BTreeSet<TopicPartition>, with_groups: bool) -> Vec<TopicPartition> {
     let transactions = world.producers().filter_map(|(_, producer)| producer.client.config().transactional_id.as_ref());
     let groups = world.clients.values().filter_map(|client| client.group()).filter(|_| with_groups);
-    let keys = transactions.map(|id| ("__transaction_state", id)).chain(groups.map(|group| ("__consumer_offsets", group)));
+    let keys = transactions.map(|id| (TRANSACTION_TOPIC, id)).chain(groups.map(|group| (OFFSETS_TOPIC, group)));
     let shares = world.share_consumers().filter(|_| with_groups).flat_map(|(_, share)| partitions.iter().map(|of| (&share.group, of)));
     let states = shares.filter_map(|(group, of)| share_state_partition(world, group, of));
     keys.filter_map(|(topic, key)| world.coordinator_partition(topic, key)).chain(states).collect()

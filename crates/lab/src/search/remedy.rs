@@ -8,7 +8,7 @@ use super::scope::Scope;
 use crate::kafka::config;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::protocol::Placement;
-use crate::kafka::record::{TopicPartition, is_internal};
+use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition, is_internal};
 use crate::lab::change::Change;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
@@ -31,11 +31,10 @@ const MIN_ZOOKEEPER_SESSION: Micros = 6 * SECOND;
 /// The highest value that Kafka accepts for `group.share.min.record.lock.duration.ms`.
 const MAX_MIN_LOCK_DURATION_MS: i64 = 30_000;
 const HEARTBEATS_PER_SESSION: Micros = 4;
-const OFFSETS_TOPIC: &str = "__consumer_offsets";
 /// The internal topics, each with the configuration of its replication factor.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
     (OFFSETS_TOPIC, "offsets.topic.replication.factor"),
-    ("__transaction_state", "transaction.state.log.replication.factor"),
+    (TRANSACTION_TOPIC, "transaction.state.log.replication.factor"),
     ("__share_group_state", "share.coordinator.state.topic.replication.factor"),
 ];
 

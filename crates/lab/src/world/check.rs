@@ -10,7 +10,7 @@ use crate::kafka::broker::replica::ReplicaRole;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
-use crate::kafka::record::{BatchKind, RecordBatch, RecordId, Topic, TopicId, TopicPartition};
+use crate::kafka::record::{BatchKind, RecordBatch, RecordId, TRANSACTION_TOPIC, Topic, TopicId, TopicPartition};
 use crate::sim::{NodeId, SortedMap};
 use quorum::QuorumCheckState;
 use shares::ShareCheckState;
@@ -318,7 +318,7 @@ impl Checker {
     /// Finds an open transaction that no coordinator knows. Skipped if the partition or the transaction log may have lost data.
     fn hanging_transaction(&self, cluster: &Cluster, partition: &TopicPartition, r: &PartitionRegistration) -> Option<String> {
         let image = cluster.metadata()?;
-        let state = image.topics.get("__transaction_state")?;
+        let state = image.topics.get(TRANSACTION_TOPIC)?;
         let may_lose = |id: TopicId, index: i32| self.partitions.get(&(id, index)).is_none_or(|memory| memory.may_lose);
         if may_lose(image.topics.get(&partition.topic)?.id, partition.partition)
             || (0..state.partitions.len() as i32).any(|index| may_lose(state.id, index))

@@ -10,7 +10,7 @@ use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::metadata::{BrokerRegistration, MetadataImage};
 use crate::kafka::protocol::QuorumLeader;
 use crate::kafka::record::compression::Compression;
-use crate::kafka::record::{BatchKind, BatchRecords, Record, RecordBatch, RecordsUnavailable, Topic, TopicPartition};
+use crate::kafka::record::{BatchKind, BatchRecords, OFFSETS_TOPIC, Record, RecordBatch, RecordsUnavailable, Topic, TopicPartition};
 use crate::sim::NodeId;
 use std::fmt::Write;
 use std::rc::Rc;
@@ -250,7 +250,7 @@ fn record_at(log: &Log, position: OffsetAndEpoch) -> Option<Record> {
 }
 
 fn describe_group(world: &World, group: &Rc<str>) -> Vec<String> {
-    if !world.metadata().is_some_and(|image| image.topics.contains_key("__consumer_offsets")) {
+    if !world.metadata().is_some_and(|image| image.topics.contains_key(OFFSETS_TOPIC)) {
         return vec!["GROUP_ID_NOT_FOUND".into()]; // No group can exist before the offsets topic does.
     }
     let Some(broker) = world.coordinator(group).and_then(|id| world.brokers.get(&id)) else {

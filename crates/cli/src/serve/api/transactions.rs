@@ -7,7 +7,7 @@ use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
 use kafka_playground::kafka::protocol::{AdminError, ReadOnlyApi, Request, Response};
 use kafka_playground::kafka::record::coordinator::{ProducerIdAndEpoch, TransactionState};
-use kafka_playground::kafka::record::{Topic, TopicPartition, is_valid_topic_name};
+use kafka_playground::kafka::record::{OFFSETS_TOPIC, Topic, TopicPartition, is_valid_topic_name};
 use kafka_wire::add_partitions_to_txn_request::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
 use kafka_wire::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnResult, AddPartitionsToTxnTopicResult,
@@ -15,8 +15,6 @@ use kafka_wire::add_partitions_to_txn_response::{
 use kafka_wire::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
 use kafka_wire::describe_transactions_response::TopicData;
 use kafka_wire::{self as wire, ByteString};
-
-const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// The producer id and epoch in a response that has no producer.
 const NO_PRODUCER: ProducerIdAndEpoch = ProducerIdAndEpoch { id: -1, epoch: -1 };

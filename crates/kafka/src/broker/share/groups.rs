@@ -1,14 +1,14 @@
 //! Share group heartbeats, and admin requests that alter or delete start offsets. Responses are sent once the resulting state is written.
 
 use super::{Broker, PendingShareResponse, group_config, respond};
-use crate::broker::coordinator::{AppendCallback, OFFSETS_TOPIC};
+use crate::broker::coordinator::AppendCallback;
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::group::share::{ShareHeartbeat, ShareHeartbeatResult};
 use crate::protocol::share::{ShareRequest, ShareResponse};
 use crate::record::coordinator::CoordinatorRecord;
 use crate::record::share::{ShareKey, TopicIdPartition};
-use crate::record::{Record, RecordBatch, Topic, TopicPartition};
+use crate::record::{OFFSETS_TOPIC, Record, RecordBatch, Topic, TopicPartition};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};

@@ -15,8 +15,8 @@ use crate::group::share::{ShareGroupConfig, ShareGroups};
 use crate::metadata::ConfigResource;
 use crate::protocol::share::{ShareRequest, ShareResponse};
 use crate::protocol::{Isolation, Response};
-use crate::record::TopicPartition;
 use crate::record::share::ShareKey;
+use crate::record::{OFFSETS_TOPIC, TopicPartition};
 use crate::share::coordinator::ShareCoordinator;
 use crate::share::partition::{ShareLimits, SharePartition};
 use crate::sim::network::Ticket;
@@ -120,7 +120,7 @@ impl Broker {
     /// Drops the share state of a partition that this broker no longer leads, and completes the share fetches waiting for it.
     pub(super) fn on_share_leadership_lost(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         match &*partition.topic {
-            super::coordinator::OFFSETS_TOPIC => self.share.groups.resign(partition.partition),
+            OFFSETS_TOPIC => self.share.groups.resign(partition.partition),
             states::STATE_TOPIC => self.share.coordinator.resign(partition.partition),
             _ => {}
         }
@@ -134,7 +134,7 @@ impl Broker {
 
     /// Loads share groups or share state from an internal partition after this broker becomes the partition's leader.
     pub(super) fn on_share_leadership_gained(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
-        let is_offsets = *partition.topic == *super::coordinator::OFFSETS_TOPIC;
+        let is_offsets = *partition.topic == *OFFSETS_TOPIC;
         if !is_offsets && *partition.topic != *states::STATE_TOPIC {
             return;
         }

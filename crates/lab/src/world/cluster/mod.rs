@@ -31,7 +31,7 @@ use crate::kafka::log::Log;
 use crate::kafka::metadata::MetadataImage;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::protocol::{Request, Response};
-use crate::kafka::record::TopicPartition;
+use crate::kafka::record::{OFFSETS_TOPIC, TopicPartition};
 use crate::kafka::share::partition::SharePartition;
 use crate::kafka::timer::Timer;
 use crate::kafka::zookeeper::ZooKeeper;
@@ -201,13 +201,13 @@ impl Cluster {
         set.unwrap_or_else(|| self.brokers.values().next().map_or(1, |b| b.settings.min_insync_replicas))
     }
 
-    /// A topic's `unclean.leader.election.enable`. Without a dynamic value, it is true if some controller has it set.
+    /// Whether some controller would hold an unclean election in a topic.
     pub(crate) fn allows_unclean_elections(&self, topic: &Rc<str>) -> bool {
         let name = "unclean.leader.election.enable";
         let set = self.metadata().and_then(|image| image.topic_config(topic, name).or_else(|| image.broker_config(None, name)));
         let of_zookeeper = self.brokers.values().filter_map(|broker| Some(&broker.zk.as_ref()?.settings.controller));
         let mut controllers = self.controllers.values().map(|controller| &controller.settings).chain(of_zookeeper);
-        set.map_or_else(|| controllers.any(|of| of.unclean_leader_election_enable), |value| value.trim().eq_ignore_ascii_case("true"))
+        controllers.any(|settings| settings.allows_unclean_elections(set))
     }
 
     /// The smallest ISR with which a partition accepts writes with `acks=all`. Since Kafka 3.7, it is at most the number of `replicas`.
@@ -341,7 +341,7 @@ impl Cluster {
 
     /// The broker that coordinates a group, according to the metadata log.
     pub fn coordinator(&self, group: &str) -> Option<i32> {
-        let partition = self.coordinator_partition("__consumer_offsets", group)?;
+        let partition = self.coordinator_partition(OFFSETS_TOPIC, group)?;
         Some(self.metadata()?.partition(&partition)?.leader).filter(|leader| *leader != NO_LEADER)
     }
 

@@ -4,7 +4,7 @@ use super::Cluster;
 use crate::kafka::fault::matches_pattern;
 use crate::kafka::group::partition_for;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
-use crate::kafka::record::TopicPartition;
+use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition};
 use crate::sim::NodeId;
 use crate::world::command::{NodeName, Role};
 use std::rc::Rc;
@@ -47,12 +47,11 @@ impl Cluster {
             Role::Follower(partition) => Some(vec![*followers(partition)?.first()?]),
             Role::Followers(partition) => followers(partition),
             Role::GroupCoordinator(group) => {
-                coordinator("__consumer_offsets", first_match(group, brokers().flat_map(|of| of.groups.groups()).map(|(name, _)| name)))
+                coordinator(OFFSETS_TOPIC, first_match(group, brokers().flat_map(|of| of.groups.groups()).map(|(name, _)| name)))
             }
-            Role::TransactionCoordinator(id) => coordinator(
-                "__transaction_state",
-                first_match(id, brokers().flat_map(|of| of.transactions.transactions()).map(|(id, _)| id)),
-            ),
+            Role::TransactionCoordinator(id) => {
+                coordinator(TRANSACTION_TOPIC, first_match(id, brokers().flat_map(|of| of.transactions.transactions()).map(|(id, _)| id)))
+            }
             Role::ActiveController => {
                 let active =
                     self.controllers.iter().filter(|(_, of)| of.is_active).max_by_key(|(_, of)| of.quorum.epoch).map(|(id, _)| *id);

@@ -3,6 +3,7 @@
 use super::{ImportNote, PastedCluster, PastedPartition, PastedTopic};
 use crate::kafka::config::{Config, Scope};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
+use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC};
 use crate::sim::{Micros, SECOND};
 use crate::world::FIRST_CONTROLLER;
 use crate::world::command::{Command, NewCluster, NodeName, PARTITION_LISTS, Placement};
@@ -12,8 +13,8 @@ use crate::world::grammar::{MAX_BROKER_ID, MAX_CONTROLLERS};
 const ELECTION_DURATION: Micros = 5 * SECOND;
 /// Kafka's internal topics, each with the broker configuration that sets its partition count.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
-    ("__consumer_offsets", "offsets.topic.num.partitions"),
-    ("__transaction_state", "transaction.state.log.num.partitions"),
+    (OFFSETS_TOPIC, "offsets.topic.num.partitions"),
+    (TRANSACTION_TOPIC, "transaction.state.log.num.partitions"),
     ("__share_group_state", "share.coordinator.state.topic.num.partitions"),
 ];
 
