@@ -363,15 +363,12 @@ fn the_lab_works_by_keyboard_alone() -> TestResult {
     browser.press(&[" "])?;
     browser.wait_for("return !playground.state().playing")?;
     // The arrow keys step through the run, and stepping back restores the earlier state.
-    let before = state(&browser)?;
-    browser.press(&[key::RIGHT, key::RIGHT])?;
-    let after = state(&browser)?;
-    ensure(number(&after, "/steps") == number(&before, "/steps") + 2, || {
-        "two presses of the right arrow are not two steps forward".into()
-    })?;
-    browser.press(&[key::LEFT, key::LEFT])?;
-    let [first, last] = [&before, &state(&browser)?].map(|state| number(state, "/steps"));
-    ensure(first == last, || format!("two presses of the left arrow lead to step {last}, and not back to {first}"))?;
+    // Yew yields to the browser after a slow render, so a key can take effect after its event has been delivered.
+    let first = number(&state(&browser)?, "/steps");
+    for (key, steps) in [(key::RIGHT, first + 1), (key::RIGHT, first + 2), (key::LEFT, first + 1), (key::LEFT, first)] {
+        browser.press(&[key])?;
+        browser.wait_for(&format!("return playground.state().steps === {steps}"))?;
+    }
     ensure(time(&browser)? > at, || "no time has passed".into())?;
     // B selects a broker, and K kills or starts it.
     browser.press(&["b", "k"])?;
