@@ -1,6 +1,7 @@
 //! Tests the verdicts on runs that once got a false all-clear or a false alarm. People ship on these sentences.
 
 use crate::stock_clients::{TestServer, batch, fetch, partition, produce, produce_to, seal};
+use crate::verdicts_of_pipelines::PIPELINE;
 use kafka_playground::kafka::protocol::group::{GroupRequest, OffsetAndMetadata};
 use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
 use kafka_playground::lab::Lab;
@@ -19,17 +20,13 @@ use std::collections::BTreeSet;
 
 const A: &str = "cluster brokers=3 · topic orders replicas=1,2,3 min.insync.replicas=2 · producer p1 · wait 8s";
 const GROUP: &str = "cluster brokers=3 · topic orders replicas=1,2,3 · producer p1 · consumer c1 topics=orders group=g · wait 6s";
-const PIPELINE: &str = "cluster brokers=3 · topic in replicas=1,2,3 · topic out replicas=2,3,1 · producer seed · producer tx transactional.id=t \
-    · consumer c1 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest isolation.level=read_committed \
-    · consumer check topics=out group=check auto.offset.reset=earliest isolation.level=read_committed · wait 8s \
-    · produce seed in value=a · wait 1s · begin tx · produce tx out value=A";
 
 /// Runs a scenario whose lines are separated by ` · `.
 pub(crate) fn run(scenario: &str) -> Lab {
     Player::open(&scenario.replace(" · ", "\n")).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
 }
 
-fn report(lab: &Lab) -> String {
+pub(crate) fn report(lab: &Lab) -> String {
     let review = lab.review();
     format_report(Lang::En, &review, lab.world(), &review.causes(lab), None)
 }
@@ -157,26 +154,6 @@ fn a_key_in_several_partitions_has_no_order() {
 }
 
 #[test]
-fn a_run_that_stops_short_of_the_harm_is_no_all_clear() {
-    // Why: in each of these runs, nothing has gone wrong only because a leader, a consumer or a commit has not got that far.
-    let isolated =
-        A.replace("producer p1", "producer p1 acks=1") + " · cut 1 2 · cut 1 3 · cut 1 3001 · produce p1 orders value=a · wait 5s";
-    assert_verdict(&isolated, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
-    assert!(!run(&isolated).review().has_passed());
-    let absent = format!("{GROUP} · consumer d topics=orders group=h · isolate d · produce p1 orders value=a · wait 2m");
-    assert_verdict(&absent, "read-all", (NotTested, Some(Finding::NeverStarted)));
-    let added =
-        format!("{GROUP} · produce p1 orders value=a · partitions orders 2 · producer q · produce q orders partition=1 value=b · wait 1m");
-    assert_verdict(&added, "read-all", (NotTested, Some(Finding::Unread)));
-    assert_verdict(&added, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
-    let killed = format!(
-        "{A} · consumer c assign=orders-0 · wait 1s · produce p1 orders value=a · wait 1s · kill c · produce p1 orders value=b · wait 1m"
-    );
-    assert_verdict(&killed, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
-    assert_verdict(PIPELINE, "write-within 10s", (NotTested, Some(Finding::OpenTransaction)));
-}
-
-#[test]
 fn a_refused_setting_fails_the_run() {
     // Why: a topic with a misspelt setting is refused, and the producer then creates one with a single replica.
     let lab = run("cluster brokers=3 · topic t replicas=1,2,3 min.insync.replica=2 · producer p · produce p t value=a");
@@ -203,22 +180,6 @@ fn an_owner_that_never_fetches_is_late() {
 }
 
 #[test]
-fn a_wait_begins_when_the_application_begins_to_wait() {
-    // Why: a consumer that cannot join its group and a producer that waits for its commit have no record in flight, but both are stuck.
-    let late =
-        "consumer c topics=orders group=g auto.offset.reset=earliest · isolate c · produce p1 orders value=a · wait 1m · heal · wait 1m";
-    assert_verdict(&format!("{A} · {late}"), "read-within 30s", (Broken, Some(Finding::ReadDelay)));
-    assert_verdict(
-        &format!("{A} · {}", late.replace("topics=orders group=g", "assign=orders-0")),
-        "read-within 30s",
-        (Broken, Some(Finding::ReadDelay)),
-    );
-    let slow = format!("{PIPELINE} · on EndTxn delay response 20s · commit tx · wait 2s");
-    assert_verdict(&slow, "write-within 10s", (Broken, Some(Finding::CommitDelay)));
-    assert_verdict(&slow, "write-within 25s", (Kept, None));
-}
-
-#[test]
 fn a_reset_is_no_reread() {
     // Why: the operator asked for these records again, whether or not the group had committed them.
     for commits in [true, false] {
@@ -228,14 +189,6 @@ fn a_reset_is_no_reread() {
         );
         assert_verdict(&scenario, "read-once", (Kept, None));
     }
-}
-
-#[test]
-fn a_pipelines_lost_output_breaks_its_promise() {
-    // Why: the input stays committed, so it never takes effect.
-    let lost =
-        format!("{} · offsets tx c1 · commit tx · wait 1s · lose-disk 2 · wait 30s", PIPELINE.replace("replicas=2,3,1", "replicas=2"));
-    assert_verdict(&lost, "effect-once", (Broken, Some(Finding::LostOutput)));
 }
 
 #[test]
@@ -331,46 +284,6 @@ fn the_cause_of_a_loss_names_the_power_losses() {
     let lab = run(&format!("{A} · {found}"));
     assert_says(&lab, &["1 record lost", "You power-loss 1", "broker-1 loses orders-0@0"]);
     assert!(!report(&lab).contains("broker-2 loses"), "{}", report(&lab));
-}
-
-#[test]
-fn a_pipeline_must_read_or_send_again_after_an_abort() {
-    // Why: a consumer does not go back by itself when a transaction is aborted, so the next commit passes over its input (KAFKA-17582).
-    let next = "produce seed in value=b · wait 1s · produce tx out value=B · offsets tx c1 · commit tx · wait 2s";
-    let forgets = format!("{PIPELINE} · abort tx · begin tx · {next}");
-    assert_verdict(&forgets, "effect-once", (Broken, Some(Finding::NoEffect)));
-    for cure in ["seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A2", "begin tx · produce tx out value=A"] {
-        let mended = format!("{PIPELINE} · abort tx · {cure} · {next}");
-        assert_eq!(assert_verdict(&mended, "effect-once", (Kept, None)), 2);
-        assert_eq!(assert_verdict(&mended, "no-aborted-read", (Kept, None)), 1);
-        assert_eq!(assert_verdict(&mended, "nothing-lost", (Kept, None)), 4, "the aborted record does not count");
-        assert!(run(&mended).review().has_passed(), "{}", report(&run(&mended)));
-    }
-    let too_far = format!("{PIPELINE} · produce seed in value=b · wait 1s · abort tx · seek c1 in-0 1 · wait 1s · begin tx · {next}");
-    assert_verdict(&too_far, "effect-once", (Broken, Some(Finding::NoEffect)));
-    let other = "producer ty transactional.id=u · begin ty · produce seed in value=b · wait 1s · produce ty out value=B · offsets ty c1 · commit ty";
-    // The aborting producer has never committed offsets, so it may also belong to another application.
-    assert_verdict(&format!("{PIPELINE} · abort tx · {other} · wait 2s"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-    let refused = PIPELINE.replace("begin tx", "on Produce out error INVALID_RECORD · begin tx");
-    assert_verdict(&format!("{refused} · abort tx · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-    // An application can read its input again and drop it as seen, or commit its offset before its output.
-    let drops = format!("{PIPELINE} · abort tx · seek c1 in-0 0 · wait 1s · begin tx · offsets tx c1 · commit tx");
-    let commits_first = PIPELINE.replace("begin tx", "begin tx · offsets tx c1 · commit tx · begin tx") + " · abort tx";
-    for scenario in [drops, commits_first] {
-        assert_verdict(&format!("{scenario} · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-    }
-    let without_offsets = format!("{PIPELINE} · commit tx · seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A2 · {next}");
-    assert_verdict(&without_offsets, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-    // The output of a retry from memory may differ, for example in a timestamp.
-    let differs = format!("{PIPELINE} · abort tx · begin tx · produce tx out value=A2 · {next}");
-    assert_verdict(&differs, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-    let repeats =
-        format!("{PIPELINE} · offsets tx c1 · commit tx · wait 1s · seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A · {next}");
-    assert_verdict(&repeats, "effect-once", (Broken, Some(Finding::EffectTwice)));
-    // An application can also repeat a batch from memory, without reading it again.
-    let from_memory =
-        format!("{PIPELINE} · offsets tx c1 · commit tx · begin tx · produce tx out value=A · offsets tx c1 · commit tx · wait 2s");
-    assert_verdict(&from_memory, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
 }
 
 #[test]
@@ -485,28 +398,6 @@ fn a_consumer_that_outlives_its_topic_skips_records() {
 }
 
 #[test]
-fn work_that_is_left_undone_is_no_all_clear() {
-    // Why: a write without an outcome, a commit without a marker and a record without a reader have not failed yet, and may never succeed.
-    let pending = format!("{A} · produce p1 orders value=a · kill 1 · kill 2 · kill 3 · send p1 orders value=b · wait 20s");
-    for end in ["wait 1s", "kill p1 · wait 1m"] {
-        assert_verdict(&format!("{pending} · {end}"), "write-within 30s", (NotTested, Some(Finding::PendingWrites)));
-    }
-    let hanging = "cluster brokers=3 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1 transaction.state.log.num.partitions=1 \
-        · topic t replicas=2,3 · producer p transactional.id=x · begin p · produce p t value=a · cut 1 2 · commit p · lose-disk 1 · heal · start 1 · wait 1m";
-    assert_verdict(hanging, "nothing-lost", (NotTested, Some(Finding::HangingTransaction)));
-    let closed = format!("{GROUP} · produce p1 orders value=a · wait 1s · close c1 · produce p1 orders value=b · wait 1m");
-    assert_verdict(&closed, "read-within 10s", (NotTested, Some(Finding::PendingReads)));
-    assert_verdict(
-        &format!("{closed} · consumer c2 topics=orders group=g · wait 6s"),
-        "read-within 10s",
-        (Broken, Some(Finding::ReadDelay)),
-    );
-    let again = "kill c1 · consumer c2 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest · wait 1m · begin tx";
-    let twice = format!("{PIPELINE} · commit tx · {again} · produce tx out value=A · offsets tx c2 · commit tx · wait 1s");
-    assert_verdict(&twice, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
-}
-
-#[test]
 fn a_group_need_not_read_a_topic_that_it_has_left() {
     // Why: no application wants these records.
     let scenario = format!(
@@ -514,14 +405,6 @@ fn a_group_need_not_read_a_topic_that_it_has_left() {
          · produce p1 u value=b · wait 1m"
     );
     ["read-within 20s", "read-all"].into_iter().for_each(|promise| _ = assert_verdict(&scenario, promise, (Kept, None)));
-}
-
-#[test]
-fn a_commit_outside_of_a_transaction_is_not_exactly_once() {
-    // Why: `enable.auto.commit` is on by default, and commits the input of an aborted transaction.
-    let next = "produce seed in value=b · wait 1s · begin tx · produce tx out value=B · offsets tx c1 · commit tx · wait 1s";
-    assert_verdict(&format!("{PIPELINE} · abort tx · commit c1 · {next}"), "effect-once", (Broken, Some(Finding::NoEffect)));
-    assert_verdict(&format!("{PIPELINE} · commit c1 · commit tx · {next}"), "effect-once", (NotTested, Some(Finding::PlainCommit)));
 }
 
 #[test]
@@ -533,20 +416,6 @@ fn a_consumer_that_assigns_its_partitions_reads_for_its_group() {
     assert_eq!(assert_verdict(&format!("{GROUP} · {own} · {next}"), "read-all", (Kept, None)), 4);
     let skips = format!("{GROUP} · {own} · poll d off · produce p1 orders value=x count=2 · seek d orders-0 4 · poll d on · wait 2s");
     assert_verdict(&skips, "read-all", (Broken, Some(Finding::Skipped)));
-}
-
-#[test]
-fn an_aborted_record_is_never_late() {
-    // Why: a `read_committed` consumer waits for the end of the transaction, and then has nothing to read.
-    let scenario = format!("{PIPELINE} · wait 50s · abort tx · wait 1s · begin tx · produce tx out value=B · commit tx · wait 1s");
-    assert_verdict(&scenario, "read-within 30s", (Kept, None));
-}
-
-#[test]
-fn an_empty_transaction_is_committed_at_once() {
-    // Why: the producer sends no request for it, so its commit seemed to wait for ever.
-    let scenario = format!("{PIPELINE} · commit tx · begin tx · commit tx · wait 1m");
-    assert_verdict(&scenario, "write-within 20s", (Kept, None));
 }
 
 #[test]
@@ -725,16 +594,6 @@ fn a_leader_goes_on_until_a_broker_learns_that_it_is_revoked() {
     assert_verdict(alone, "online-within 30s", (Broken, Some(Finding::Offline)));
 }
 
-#[test]
-fn a_pipeline_must_go_back_in_every_partition() {
-    // Why: only the first commit after the abort was checked, and that one belonged to the partition that was read again.
-    let scenario = PIPELINE.replace("in replicas=1,2,3", "in replicas=1,2,3/1,2,3").replace("in value=a", "in partition=0 value=a")
-        + " · produce seed in partition=1 value=b · wait 1s · produce tx out value=B · abort tx · seek c1 in-0 0 · wait 1s \
-           · begin tx · produce tx out value=A · offsets tx c1 · commit tx · wait 2s";
-    assert_verdict(&scenario, "effect-once", (Broken, Some(Finding::NoEffect)));
-}
-
-/// Lets an external consumer that assigns its partition itself read from `from` on. It commits `commit` for the group `g`, and closes.
 fn read_for_group(server: &mut TestServer, connection: u64, client: &str, from: i64, commit: i64) {
     let coordinator = server.world.coordinator("g").expect("a coordinator");
     server.connect(connection, client, 1);
@@ -815,21 +674,6 @@ fn a_transaction_commits_for_a_consumer_that_assigns_its_partitions() {
 }
 
 #[test]
-fn outputs_that_differ_do_not_hide_a_second_processing() {
-    // Why: with a timestamp in each output, only the reads and the offsets show that an input may have taken effect twice.
-    let committed = format!("{PIPELINE} · offsets tx c1 · commit tx");
-    let again = format!("{committed} · begin tx · produce tx out value=A2 · offsets tx c1 · commit tx · wait 1s");
-    assert_verdict(&again, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
-    let own = "assign=in-0 group=g enable.auto.commit=false auto.offset.reset=earliest";
-    let rivals = PIPELINE.replace(
-        "consumer c1 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest",
-        &format!("consumer c2 {own} · consumer c1 {own}"),
-    ) + " · offsets tx c1 · commit tx · producer ty transactional.id=u · produce seed in value=b · wait 1s \
-           · begin ty · produce ty out value=A2 · produce ty out value=B · offsets ty c2 · commit ty · wait 1s";
-    assert_verdict(&rivals, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-}
-
-#[test]
 fn a_stock_producers_transaction_can_fail() {
     // Why: only simulated producers reported that.
     assert_verdict(include_str!("runs/fenced.txt"), "write-within 2s", (Broken, Some(Finding::TransactionFailed)));
@@ -902,4 +746,62 @@ fn a_report_names_the_internal_partition_that_has_lost_committed_offsets() {
     let scenario = "cluster brokers=3 · topic t replicas=1,2,3 flush.messages=1 · producer p · consumer c topics=t group=g · rate p t 5/s \
         · wait 12s · close c · power-loss 1 · power-loss 2 · power-loss 3 · wait 20s · start 1 · start 2 · start 3 · wait 60s";
     assert_says(&run(scenario), &["__consumer_offsets-"]);
+}
+
+#[test]
+fn a_run_that_stops_short_of_the_harm_is_no_all_clear() {
+    // Why: in each of these runs, nothing has gone wrong only because a leader, a consumer or a commit has not got that far.
+    let isolated =
+        A.replace("producer p1", "producer p1 acks=1") + " · cut 1 2 · cut 1 3 · cut 1 3001 · produce p1 orders value=a · wait 5s";
+    assert_verdict(&isolated, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+    assert!(!run(&isolated).review().has_passed());
+    let absent = format!("{GROUP} · consumer d topics=orders group=h · isolate d · produce p1 orders value=a · wait 2m");
+    assert_verdict(&absent, "read-all", (NotTested, Some(Finding::NeverStarted)));
+    let added =
+        format!("{GROUP} · produce p1 orders value=a · partitions orders 2 · producer q · produce q orders partition=1 value=b · wait 1m");
+    assert_verdict(&added, "read-all", (NotTested, Some(Finding::Unread)));
+    assert_verdict(&added, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    let killed = format!(
+        "{A} · consumer c assign=orders-0 · wait 1s · produce p1 orders value=a · wait 1s · kill c · produce p1 orders value=b · wait 1m"
+    );
+    assert_verdict(&killed, "read-within 10s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(PIPELINE, "write-within 10s", (NotTested, Some(Finding::OpenTransaction)));
+}
+
+#[test]
+fn a_wait_begins_when_the_application_begins_to_wait() {
+    // Why: a consumer that cannot join its group and a producer that waits for its commit have no record in flight, but both are stuck.
+    let late =
+        "consumer c topics=orders group=g auto.offset.reset=earliest · isolate c · produce p1 orders value=a · wait 1m · heal · wait 1m";
+    assert_verdict(&format!("{A} · {late}"), "read-within 30s", (Broken, Some(Finding::ReadDelay)));
+    assert_verdict(
+        &format!("{A} · {}", late.replace("topics=orders group=g", "assign=orders-0")),
+        "read-within 30s",
+        (Broken, Some(Finding::ReadDelay)),
+    );
+    let slow = format!("{PIPELINE} · on EndTxn delay response 20s · commit tx · wait 2s");
+    assert_verdict(&slow, "write-within 10s", (Broken, Some(Finding::CommitDelay)));
+    assert_verdict(&slow, "write-within 25s", (Kept, None));
+}
+
+#[test]
+fn work_that_is_left_undone_is_no_all_clear() {
+    // Why: a write without an outcome, a commit without a marker and a record without a reader have not failed yet, and may never succeed.
+    let pending = format!("{A} · produce p1 orders value=a · kill 1 · kill 2 · kill 3 · send p1 orders value=b · wait 20s");
+    for end in ["wait 1s", "kill p1 · wait 1m"] {
+        assert_verdict(&format!("{pending} · {end}"), "write-within 30s", (NotTested, Some(Finding::PendingWrites)));
+    }
+    let hanging = "cluster brokers=3 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1 transaction.state.log.num.partitions=1 \
+        · topic t replicas=2,3 · producer p transactional.id=x · begin p · produce p t value=a · cut 1 2 · commit p · lose-disk 1 · heal · start 1 · wait 1m";
+    assert_verdict(hanging, "nothing-lost", (NotTested, Some(Finding::HangingTransaction)));
+    let closed = format!("{GROUP} · produce p1 orders value=a · wait 1s · close c1 · produce p1 orders value=b · wait 1m");
+    assert_verdict(&closed, "read-within 10s", (NotTested, Some(Finding::PendingReads)));
+    assert_verdict(
+        &format!("{closed} · consumer c2 topics=orders group=g · wait 6s"),
+        "read-within 10s",
+        (Broken, Some(Finding::ReadDelay)),
+    );
+    let again = "kill c1 · consumer c2 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest · wait 1m · begin tx";
+    let twice = format!("{PIPELINE} · commit tx · {again} · produce tx out value=A · offsets tx c2 · commit tx · wait 1s");
+    assert_verdict(&twice, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
 }

@@ -1,0 +1,105 @@
+//! Tests the verdicts on transactional pipelines of simulated clients.
+
+use crate::verdicts::{assert_verdict, report, run};
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
+
+pub(crate) const PIPELINE: &str = "cluster brokers=3 · topic in replicas=1,2,3 · topic out replicas=2,3,1 · producer seed · producer tx transactional.id=t \
+    · consumer c1 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest isolation.level=read_committed \
+    · consumer check topics=out group=check auto.offset.reset=earliest isolation.level=read_committed · wait 8s \
+    · produce seed in value=a · wait 1s · begin tx · produce tx out value=A";
+
+#[test]
+fn a_pipelines_lost_output_breaks_its_promise() {
+    // Why: the input stays committed, so it never takes effect.
+    let lost =
+        format!("{} · offsets tx c1 · commit tx · wait 1s · lose-disk 2 · wait 30s", PIPELINE.replace("replicas=2,3,1", "replicas=2"));
+    assert_verdict(&lost, "effect-once", (Broken, Some(Finding::LostOutput)));
+}
+
+#[test]
+fn a_pipeline_must_read_or_send_again_after_an_abort() {
+    // Why: a consumer does not go back by itself when a transaction is aborted, so the next commit passes over its input (KAFKA-17582).
+    let next = "produce seed in value=b · wait 1s · produce tx out value=B · offsets tx c1 · commit tx · wait 2s";
+    let forgets = format!("{PIPELINE} · abort tx · begin tx · {next}");
+    assert_verdict(&forgets, "effect-once", (Broken, Some(Finding::NoEffect)));
+    for cure in ["seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A2", "begin tx · produce tx out value=A"] {
+        let mended = format!("{PIPELINE} · abort tx · {cure} · {next}");
+        assert_eq!(assert_verdict(&mended, "effect-once", (Kept, None)), 2);
+        assert_eq!(assert_verdict(&mended, "no-aborted-read", (Kept, None)), 1);
+        assert_eq!(assert_verdict(&mended, "nothing-lost", (Kept, None)), 4, "the aborted record does not count");
+        assert!(run(&mended).review().has_passed(), "{}", report(&run(&mended)));
+    }
+    let too_far = format!("{PIPELINE} · produce seed in value=b · wait 1s · abort tx · seek c1 in-0 1 · wait 1s · begin tx · {next}");
+    assert_verdict(&too_far, "effect-once", (Broken, Some(Finding::NoEffect)));
+    let other = "producer ty transactional.id=u · begin ty · produce seed in value=b · wait 1s · produce ty out value=B · offsets ty c1 · commit ty";
+    // The aborting producer has never committed offsets, so it may also belong to another application.
+    assert_verdict(&format!("{PIPELINE} · abort tx · {other} · wait 2s"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    let refused = PIPELINE.replace("begin tx", "on Produce out error INVALID_RECORD · begin tx");
+    assert_verdict(&format!("{refused} · abort tx · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    // An application can read its input again and drop it as seen, or commit its offset before its output.
+    let drops = format!("{PIPELINE} · abort tx · seek c1 in-0 0 · wait 1s · begin tx · offsets tx c1 · commit tx");
+    let commits_first = PIPELINE.replace("begin tx", "begin tx · offsets tx c1 · commit tx · begin tx") + " · abort tx";
+    for scenario in [drops, commits_first] {
+        assert_verdict(&format!("{scenario} · begin tx · {next}"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    }
+    let without_offsets = format!("{PIPELINE} · commit tx · seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A2 · {next}");
+    assert_verdict(&without_offsets, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    // The output of a retry from memory may differ, for example in a timestamp.
+    let differs = format!("{PIPELINE} · abort tx · begin tx · produce tx out value=A2 · {next}");
+    assert_verdict(&differs, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    let repeats =
+        format!("{PIPELINE} · offsets tx c1 · commit tx · wait 1s · seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A · {next}");
+    assert_verdict(&repeats, "effect-once", (Broken, Some(Finding::EffectTwice)));
+    // An application can also repeat a batch from memory, without reading it again.
+    let from_memory =
+        format!("{PIPELINE} · offsets tx c1 · commit tx · begin tx · produce tx out value=A · offsets tx c1 · commit tx · wait 2s");
+    assert_verdict(&from_memory, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+}
+
+#[test]
+fn a_commit_outside_of_a_transaction_is_not_exactly_once() {
+    // Why: `enable.auto.commit` is on by default, and commits the input of an aborted transaction.
+    let next = "produce seed in value=b · wait 1s · begin tx · produce tx out value=B · offsets tx c1 · commit tx · wait 1s";
+    assert_verdict(&format!("{PIPELINE} · abort tx · commit c1 · {next}"), "effect-once", (Broken, Some(Finding::NoEffect)));
+    assert_verdict(&format!("{PIPELINE} · commit c1 · commit tx · {next}"), "effect-once", (NotTested, Some(Finding::PlainCommit)));
+}
+
+#[test]
+fn an_aborted_record_is_never_late() {
+    // Why: a `read_committed` consumer waits for the end of the transaction, and then has nothing to read.
+    let scenario = format!("{PIPELINE} · wait 50s · abort tx · wait 1s · begin tx · produce tx out value=B · commit tx · wait 1s");
+    assert_verdict(&scenario, "read-within 30s", (Kept, None));
+}
+
+#[test]
+fn an_empty_transaction_is_committed_at_once() {
+    // Why: the producer sends no request for it, so its commit seemed to wait for ever.
+    let scenario = format!("{PIPELINE} · commit tx · begin tx · commit tx · wait 1m");
+    assert_verdict(&scenario, "write-within 20s", (Kept, None));
+}
+
+#[test]
+fn a_pipeline_must_go_back_in_every_partition() {
+    // Why: only the first commit after the abort was checked, and that one belonged to the partition that was read again.
+    let scenario = PIPELINE.replace("in replicas=1,2,3", "in replicas=1,2,3/1,2,3").replace("in value=a", "in partition=0 value=a")
+        + " · produce seed in partition=1 value=b · wait 1s · produce tx out value=B · abort tx · seek c1 in-0 0 · wait 1s \
+           · begin tx · produce tx out value=A · offsets tx c1 · commit tx · wait 2s";
+    assert_verdict(&scenario, "effect-once", (Broken, Some(Finding::NoEffect)));
+}
+
+/// Lets an external consumer that assigns its partition itself read from `from` on. It commits `commit` for the group `g`, and closes.
+#[test]
+fn outputs_that_differ_do_not_hide_a_second_processing() {
+    // Why: with a timestamp in each output, only the reads and the offsets show that an input may have taken effect twice.
+    let committed = format!("{PIPELINE} · offsets tx c1 · commit tx");
+    let again = format!("{committed} · begin tx · produce tx out value=A2 · offsets tx c1 · commit tx · wait 1s");
+    assert_verdict(&again, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+    let own = "assign=in-0 group=g enable.auto.commit=false auto.offset.reset=earliest";
+    let rivals = PIPELINE.replace(
+        "consumer c1 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest",
+        &format!("consumer c2 {own} · consumer c1 {own}"),
+    ) + " · offsets tx c1 · commit tx · producer ty transactional.id=u · produce seed in value=b · wait 1s \
+           · begin ty · produce ty out value=A2 · produce ty out value=B · offsets ty c2 · commit ty · wait 1s";
+    assert_verdict(&rivals, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
