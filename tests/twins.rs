@@ -379,6 +379,15 @@ fn two_recordings_name_the_acks_that_were_changed() {
 }
 
 #[test]
+fn a_change_can_have_several_settings() {
+    // Why: the search prints its remedies in this form, and users paste them into `compare`.
+    let lab = run_scenario("cluster brokers=2\ntopic t replicas=1,2\nproducer p acks=1\nstop 2\nsend p t\nwait 5s\n");
+    let acknowledged = |change| twin(&lab, change).lab.review().report.total(|tally| tally.acknowledged);
+    assert_eq!(["acks=all", "min.insync.replicas=2", "acks=all min.insync.replicas=2"].map(acknowledged), [1, 1, 0]);
+    assert!(Change::parse("acks=all min.insync.replica=2", lab.commands()).is_err());
+}
+
+#[test]
 fn what_cannot_be_compared_is_refused_with_its_reason() {
     // Why: a comparison of two unrelated runs would look like a meaningful result.
     let lab = run_scenario(LOST);

@@ -19,7 +19,7 @@ const INSTEAD_OF: &str = " instead of ";
 /// The one difference between a run and its twin.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
-    /// Overrides a setting, such as `acks=all`. If `of` names a client or topic, the override applies only there.
+    /// Overrides a setting, such as `acks=all`, or several that are separated by spaces. If `of` names a client or topic, the override applies only there.
     Setting { of: Option<Rc<str>>, setting: Rc<str> },
     /// Makes the members of a group use another protocol.
     Protocol { group: Rc<str>, protocol: GroupProtocol },
@@ -69,7 +69,9 @@ impl Change {
     pub(super) fn first_affected(&self, run: &[RecordedCommand]) -> Option<usize> {
         match self {
             Change::Setting { of, setting } => {
-                run.iter().position(|recorded| recorded.command.with_setting(of.as_deref(), setting).is_some())
+                let first = |setting| run.iter().position(|recorded| recorded.command.with_setting(of.as_deref(), setting).is_some());
+                // `None` is the least value, so each of the settings must affect some command.
+                setting.split_whitespace().map(first).min()?
             }
             Change::Protocol { group, protocol } => run.iter().position(|recorded| protocol.apply_to(group, &recorded.command).is_some()),
             Change::Without(command) | Change::Instead { of: command, .. } => run.iter().rposition(|recorded| recorded.command == *command),
@@ -79,7 +81,7 @@ impl Change {
     /// The setting as the original run has it, formatted as `name=value`. `None` if that run does not set it, or has several values.
     pub fn original_setting(&self, run: &[RecordedCommand]) -> Option<String> {
         let Change::Setting { setting, .. } = self else { return None };
-        let (name, _) = setting.split_once('=')?;
+        let (name, _) = setting.split_once('=').filter(|_| !setting.contains(' '))?;
         let value = run.get(self.first_affected(run)?)?.command.setting(name)?;
         let is_uniform = run.iter().filter_map(|recorded| recorded.command.setting(name)).all(|other| other == value);
         is_uniform.then(|| format!("{name}={value}"))
@@ -110,7 +112,9 @@ impl Change {
     /// Applies the change to a command. Returns the same command, a replacement, or `None` if the command is omitted.
     pub(crate) fn apply_to(&self, command: &Rc<Command>) -> Result<Option<Rc<Command>>, ParseError> {
         let other = match self {
-            Change::Setting { of, setting } => command.with_setting(of.as_deref(), setting).transpose()?,
+            Change::Setting { of, setting } => setting.split_whitespace().try_fold(None, |changed: Option<Command>, setting| {
+                Ok(changed.as_ref().unwrap_or(command).with_setting(of.as_deref(), setting).transpose()?.or(changed))
+            })?,
             Change::Protocol { group, protocol } => protocol.apply_to(group, command),
             Change::Without(without) if without == command => return Ok(None),
             Change::Instead { of, command: other } if of == command => return Ok(Some(other.clone())),
