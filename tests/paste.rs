@@ -476,6 +476,10 @@ fn the_features_show_the_version_of_a_cluster() {
         let paste = read_without_errors(&format!("Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n{features}\n{configs}"));
         assert_eq!(assert_builds(&paste).lines().next(), Some("cluster brokers=1 profile=3.9-kraft"));
     }
+    // The features are those of the broker that answered. Another one can be older.
+    let older = section("broker 1", &["DEFAULT inter.broker.protocol.version=3.5-IV2"]);
+    let paste = read_without_errors(&format!("Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n{features}\n{older}"));
+    assert_eq!(assert_builds(&paste).lines().next(), Some("cluster brokers=1 profile=3.4-kraft"));
 }
 
 #[test]

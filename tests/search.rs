@@ -549,6 +549,14 @@ fn the_odds_count_a_loss_in_a_topic_that_is_deleted_later() {
     assert_eq!(count_restarts(&format!("{scenario}on Stopped from=3 delete t\n"), 5).lost_at.first(), kept.first());
 }
 
+#[test]
+fn the_odds_are_not_tested_if_the_writes_end_early() {
+    // Why: the leader was restarted last, when nothing was written any more, and the result was "0 of 20".
+    let count =
+        count_restarts("cluster brokers=3\ntopic t replicas=3,1,2\nproducer p acks=1\nrate p t 50/s\non Stopped from=1 rate p off\n", 2);
+    assert!(count.acknowledged > 0 && !count.is_tested(), "{count:?}");
+}
+
 fn count_restarts(scenario: &str, runs: usize) -> LossCount {
     let mut odds = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL).expect("a valid scenario");
     while odds.outcomes().len() < runs {

@@ -255,7 +255,7 @@ fn a_remedy_says_where_its_settings_and_replicas_go() {
     assert!(text.contains("on the controllers"), "{text}");
     let scenario = "cluster brokers=6 racks=a,a,a,b,b,b\ntopic t replicas=1,2,4 min.insync.replicas=2\nproducer p\nwait 2s\n";
     let text = rollout(scenario, Promise::WriteWithin(30 * SECOND), "replication.factor=4");
-    assert!(text.contains("a rack that has the fewest"), "{text}");
+    assert!(text.contains("the rack that has the fewest replicas"), "{text}");
 }
 
 #[test]

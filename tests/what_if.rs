@@ -536,7 +536,26 @@ fn a_power_loss_is_in_doubt_if_timing_decides_which_log_survives() {
         produce p t value=1\nproduce p t value=2\nwait 1s\n";
     for (scenario, nodes) in [(without_quorum, &[1, 2, 3001, 3002][..]), (one_flushed, &[1, 2]), (flushed_in_pairs, &[1, 2])] {
         let impact = outcome(&run_scenario(scenario), BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(10 * SECOND) }, nodes);
-        assert!(impact.restart_race.is_some(), "{scenario}");
+        assert!(impact.timing_risk.is_some(), "{scenario}");
         assert!(impact.report.lost_count() > 0 || describe_loss_doubt(Lang::En, &impact).is_some(), "{scenario}");
     }
+}
+
+#[test]
+fn a_row_is_in_doubt_if_another_instant_can_lose_more() {
+    // Why: each of these rows showed a plain 0.
+    let doubt = |scenario: &str, failure, nodes: &[i32]| {
+        let impact = outcome(&run_scenario(scenario), failure, nodes);
+        describe_loss_doubt(Lang::En, &impact).map(|doubt| doubt.text()).unwrap_or_default()
+    };
+    let flushed_in_pairs = "cluster brokers=3\ntopic t replicas=1 flush.messages=2\nproducer p\nproduce p t value=1 count=2\nwait 1s\n";
+    let for_good = BrokerFailure { mode: FailureMode::PowerLoss, duration: None };
+    assert!(doubt(flushed_in_pairs, for_good, &[1]).contains("t-0 may lose"));
+    let slow_stream = "cluster brokers=3\ntopic t partitions=3 replication=3\nproducer p acks=0\nproduce p t partition=0\nwait 1s\n";
+    assert!(doubt(slow_stream, BrokerFailure::default(), &[2]).contains("acks=0"));
+    // The rack has one replica of the offsets, and most controllers.
+    let offsets = "cluster brokers=3 controllers=3 controller-racks=a,a,b racks=a,b,c profile=3.9-kraft\ntopic t replicas=2,3\nproducer p\n\
+        consumer c topics=t group=g auto.offset.reset=earliest\nproduce p t\nwait 15s\n";
+    let power_loss = BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(10 * SECOND) };
+    assert!(doubt(offsets, power_loss, &[1, 3001, 3002]).contains("__consumer_offsets"));
 }

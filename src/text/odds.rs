@@ -92,8 +92,8 @@ pub fn describe_result(lang: Lang, count: &LossCount) -> String {
 /// Says how many runs ended early without a loss.
 pub fn describe_stalled_runs(lang: Lang, count: &LossCount) -> String {
     let (en, ko) = (
-        "Not tested: %0 of %1 run|s stalled, because a node stayed down or a replica did not catch up",
-        "시험되지 않음: 노드가 복구되지 않거나 복제본이 따라잡지 못해 %1번 중 %0번의 실행이 멈춤",
+        "Not tested: %0 of %1 run|s stalled, because a node stayed down, a replica did not catch up, or the writes stopped",
+        "시험되지 않음: 노드가 복구되지 않거나, 복제본이 따라잡지 못하거나, 쓰기가 끊겨 %1번 중 %0번의 실행이 멈춤",
     );
     say(lang, en, ko, &[Arg::Text(&count.stalled), Arg::Text(&count.runs)]).text()
 }

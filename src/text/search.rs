@@ -637,7 +637,7 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
         ),
         (*has_racks && !reassigned_topics.is_empty()).then(|| {
             let (en, ko) = (
-                "Put each new replica in a rack that has the fewest of its partition.",
+                "Put each new replica in the rack that has the fewest replicas of that partition.",
                 "새 복제본은 그 파티션의 복제본이 가장 적은 랙에 두세요.",
             );
             say(lang, en, ko, &[])

@@ -4,7 +4,7 @@ use super::account::{PartitionImpact, partition_line, partition_suffix, signific
 use super::report::describe_note;
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
-use crate::kafka::record::TopicPartition;
+use crate::kafka::record::{TopicPartition, is_internal};
 use crate::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
 use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait, Note};
@@ -58,6 +58,7 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
     let is_unwritten = |tally: &ClientStats| tally.longest_ack_wait.is_none();
     let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr);
     let is_about_coordinator = |note: &&Note| matches!(note, Note::CoordinatorStateLost(_) | Note::CoordinatorStateOffline(_));
+    let coordinator_note = outcome.report.notes.iter().find(is_about_coordinator);
     if outcome.has_election_race {
         Some(say(
             lang,
@@ -79,11 +80,15 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "ack를 받은 레코드 중 일부는 남을지 알 수 없습니다.",
             &[],
         ))
-    } else if let Some(partition) = outcome.restart_race.as_ref().filter(|_| outcome.report.lost_count() == 0) {
+    } else if let Some(partition) = outcome
+        .timing_risk
+        .as_ref()
+        .filter(|of| outcome.report.lost_count() == 0 && (coordinator_note.is_none() || !is_internal(&of.topic)))
+    {
         Some(say(
             lang,
-            "No record was lost in this run. But with other timing, a replica of %0 that lacks acknowledged records may become its leader.",
-            "이 실행에서는 유실된 레코드가 없습니다. 하지만 타이밍이 다르면 ack를 받은 레코드가 빠진 복제본이 %0의 리더가 될 수 있습니다.",
+            "No record was lost in this run. But with other timing, %0 may lose acknowledged records, for example if the wrong replica becomes its leader.",
+            "이 실행에서는 유실된 레코드가 없습니다. 하지만 타이밍이 다르면 뒤처진 복제본이 리더가 되는 등의 이유로 %0에서 ack를 받은 레코드가 유실될 수 있습니다.",
             &[Arg::Code(partition)],
         ))
     } else if let Some(topic) = outcome.early_acks.as_ref().filter(|_| outcome.report.lost_count() == 0) {
@@ -93,8 +98,15 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "이 시점에는 유실된 레코드가 없습니다. 하지만 %0에는 `acks=1`로 쓰므로, ack 직후에 장애가 나면 유실될 수 있습니다.",
             &[Arg::Code(topic)],
         ))
-    } else if let Some(note) = outcome.report.notes.iter().find(is_about_coordinator) {
+    } else if let Some(note) = coordinator_note {
         Some(describe_note(lang, note))
+    } else if let Some(topic) = outcome.no_acks.as_ref().filter(|_| outcome.report.total(|tally| tally.missing_without_ack) == 0) {
+        Some(say(
+            lang,
+            "%0 is written with `acks=0`, so a failure at another instant can make records go missing.",
+            "%0에는 `acks=0`으로 쓰므로, 다른 시점에 장애가 나면 레코드가 사라질 수 있습니다.",
+            &[Arg::Code(topic)],
+        ))
     } else if let Some(idle) = unwritable.find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten)) {
         let (en, ko) = ("Not tested: writes to %0, which has no traffic here.", "확인하지 못함: 여기서는 트래픽이 없는 %0에 쓰기.");
         Some(say(lang, en, ko, &[Arg::Code(idle)]))

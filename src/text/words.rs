@@ -92,7 +92,7 @@ words! {
     WhatIf "What if" "장애 영향",
     WhatIfTag "what if" "가정",
     WhatIfOutside "External clients don't run in these copies, so their waits are not measured." "외부 클라이언트는 이 복사본에서 동작하지 않으므로 대기 시간을 측정하지 않습니다.",
-    WhatIfHint "Each row is measured on a copy of this run, until the cluster recovers or a few minutes have passed. “No read” counts only while stored records wait. Click a broker for details, or ▶ to make it happen." "각 행은 이 실행의 복사본에서 클러스터가 복구될 때까지(최대 몇 분) 측정한 값입니다. ‘읽기 멈춤’은 저장된 레코드가 기다리는 동안만 셉니다. 브로커를 누르면 자세히 볼 수 있고, ▶를 누르면 실제로 장애를 일으킵니다.",
+    WhatIfHint "Each row is measured on a copy of this run, until the cluster recovers or a few minutes have passed. At another instant, waits and duplicates can differ. “No read” counts only while stored records wait. Click a broker for details, or ▶ to make it happen." "각 행은 이 실행의 복사본에서 클러스터가 복구될 때까지(최대 몇 분) 측정한 값입니다. 시점이 다르면 대기 시간과 중복도 달라질 수 있습니다. ‘읽기 멈춤’은 저장된 레코드가 기다리는 동안만 셉니다. 브로커를 누르면 자세히 볼 수 있고, ▶를 누르면 실제로 장애를 일으킵니다.",
     LossNotTested "Not fully tested: more may be lost. Click the broker for details" "모두 확인하지는 못했습니다. 더 유실될 수 있습니다. 브로커를 누르면 자세히 볼 수 있습니다",
     OtherHarm "Some records also failed, or were skipped, duplicated or reordered. Click the broker for details" "전송 실패, 건너뜀, 중복, 순서 바뀜도 있습니다. 브로커를 누르면 자세히 볼 수 있습니다",
     EarlierFacts "Pause and show earlier events" "멈추고 이전 이벤트 보기",

@@ -7,7 +7,7 @@ use crate::app::screen::Screen;
 use crate::app::timeline::rhythm;
 use crate::app::ui::{Ui, aria_bool, bold_name, format_run_time, rich, set_if_changed};
 use kafka_playground::scene::summary::{ImpactTracker, describe_faults_at, latest_outage_start};
-use kafka_playground::text::{ReportLine, Word, client_lines, loss_line, since_label, wait_explanations};
+use kafka_playground::text::{ReportLine, Rich, Word, client_lines, loss_line, since_label, wait_explanations};
 use kafka_playground::world::account::{ClientImpactReport, ReportedClient};
 use report::ReportView;
 use std::rc::Rc;
@@ -82,14 +82,14 @@ impl SummaryState {
                         <p class="dim"><code>{ view.outage.as_ref().map(|(_, command)| command) }</code></p>
                     }
                 }
-                { client_impacts(ui, &view.report) }
+                { client_impacts(ui, &view.report, None) }
             </section>
         }
     }
 }
 
-/// Renders the effects on each client, listed by client name.
-pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport) -> Html {
+/// Renders the effects on each client, listed by client name. A `doubt` takes the place of the line that says that nothing is lost.
+pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport, doubt: Option<Rich>) -> Html {
     let line = |ReportLine { text: said, is_trouble }: ReportLine| html! { <dd class={is_trouble.then_some("bad")}>{ rich(&said) }</dd> };
     let kind = |client: &ReportedClient| match client {
         ReportedClient::Producer(_) => Word::Producer,
@@ -99,7 +99,12 @@ pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport) -> Html {
     let losses = loss_line(ui.lang, report);
     html! {
         <div class="account">
-            <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.text) }</b></p>
+            if losses.is_trouble || doubt.is_none() {
+                <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.text) }</b></p>
+            }
+            if let Some(doubt) = doubt {
+                <p><b>{ rich(&doubt) }</b></p>
+            }
             <dl>
                 for client in report.top_level_clients() {
                     <dt><span class="dim">{ ui.translate(kind(&client.client)) }</span>{ " " }{ bold_name(&client.name) }</dt>

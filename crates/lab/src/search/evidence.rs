@@ -222,7 +222,7 @@ impl Evidence {
         self.refused = self.refused.take().or_else(|| refused_line(&run.world));
         (self.initial_resets, self.initial_losses) = (run.risky_resets, count_lost_after_read(run));
         let world = &run.world;
-        self.has_early_acks = early_acks(world).next().is_some();
+        self.has_early_acks = risky_writes(world, 1).next().is_some();
         let ignores_keys = |config: &ProducerConfig| config.ignore_keys || config.partitioner == Partitioner::RoundRobin;
         let has_choice = |node| world.ledger.recent_sends(node).any(|sent| world.partitions(&sent.partition.topic).len() > 1);
         let spreading = world.producers().find(|(node, of)| ignores_keys(of.client.config()) && has_choice(**node));
@@ -358,11 +358,13 @@ fn are_doubts_inherent(run: &SearchRun, promise: &Promise) -> bool {
     !run.active.is_empty() && promise.doubts(&run.report()).all(is_inherent)
 }
 
-/// The partitions with followers that a producer with acks=1 has written to lately, each with that producer. They can repeat.
-pub(super) fn early_acks(world: &World) -> impl Iterator<Item = (NodeId, &TopicPartition)> {
-    let early = world.producers().filter(|(_, producer)| producer.client.config().acks == 1);
+/// The partitions that a producer with these `acks` has written to lately, each with that producer. They can repeat. With acks=1, only a
+/// partition with followers is at risk.
+pub(super) fn risky_writes(world: &World, acks: i16) -> impl Iterator<Item = (NodeId, &TopicPartition)> {
+    let early = world.producers().filter(move |(_, producer)| producer.client.config().acks == acks);
     let written = early.flat_map(|(node, _)| world.ledger.recent_sends(*node).map(|sent| (*node, &sent.partition)));
-    written.filter(|(_, partition)| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1))
+    let has_followers = |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.replicas.len() > 1);
+    written.filter(move |(_, partition)| acks == 0 || has_followers(partition))
 }
 
 /// A command that should have changed the cluster, also with `after` or `on`, and that Kafka has refused.

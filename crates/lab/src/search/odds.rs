@@ -98,7 +98,7 @@ pub struct TrialOutcome {
     pub is_lost_in_compaction: bool,
     /// The number of records that were acknowledged during the run. Without any, the run has tested nothing.
     pub acknowledged: u64,
-    /// Whether the run ended early, because a node stayed down or a replica did not catch up.
+    /// Whether the run ended early, because a node stayed down or a replica did not catch up, or its writes ended before its last failure.
     pub is_stalled: bool,
     /// A scenario that reproduces the whole run.
     pub scenario: String,
@@ -118,6 +118,8 @@ struct Trial {
     next_at: Micros,
     /// Whether all commands have been applied.
     is_done: bool,
+    /// The number of acknowledged records at the time of the latest `stop` or `kill`.
+    acknowledged_before_failure: u64,
     /// The records that the run has lost and not recovered.
     lost: LostRecords,
     /// Whether a topic with such a record was deleted. The world forgets the loss then.
@@ -179,7 +181,8 @@ impl OddsSampler {
             let is_lost_in_compaction =
                 attempt.lost_at.is_none() && attempt.history.as_ref().is_some_and(|history| history.has_new_loss(&attempt.world));
             let lost_at = attempt.lost_at.or(is_lost_in_compaction.then_some(attempt.world.now)).map(|at| at - EPOCH);
-            let is_stalled = !attempt.is_done;
+            let has_stopped_writing = acknowledged > 0 && acknowledged_count(&attempt.world) == attempt.acknowledged_before_failure;
+            let is_stalled = !attempt.is_done || has_stopped_writing;
             self.outcomes.push(TrialOutcome { number, lost_at, is_lost_in_compaction, acknowledged, is_stalled, scenario });
             self.trial = None;
             return;
@@ -268,6 +271,7 @@ impl Trial {
             waits_for: None,
             next_at,
             is_done: false,
+            acknowledged_before_failure: 0,
             lost: Vec::new(),
             is_loss_final: false,
             lost_at: None,
@@ -312,6 +316,9 @@ impl Trial {
                 let when = self.world.when();
                 // Skip a command that is refused, for example because the cluster is already in the requested state.
                 if let Ok(id) = self.world.apply(&command) {
+                    if matches!(command, Command::Stop { .. } | Command::Kill { .. }) {
+                        self.acknowledged_before_failure = acknowledged_count(&self.world);
+                    }
                     self.applied.push((when, command));
                     self.waits_for = Some(id);
                 }

@@ -91,7 +91,10 @@ impl Trial {
         if let Some((seed, search)) = &mut self.reseeded {
             let goes_on = search.advance(steps);
             self.result.breaking_seed = (search.level().tally.broken > 0).then_some(*seed);
-            self.reseeded.take_if(|_| !goes_on || self.result.breaking_seed.is_some());
+            if let Some((_, search)) = self.reseeded.take_if(|_| !goes_on || self.result.breaking_seed.is_some()) {
+                self.result.search =
+                    Some(search.report().outcome()).filter(|outcome| matches!(outcome, SearchOutcome::NotTested(_)) && !goes_on);
+            }
             return;
         }
         let goes_on = self.search.advance(steps);
@@ -123,7 +126,7 @@ impl Trial {
             self.result.breaking_seed = Some(seed);
             return;
         }
-        let is_searched = seed <= SEARCHED_SEEDS && spec.promise.time_limit().is_some() && *self.seeds.end() == OTHER_SEEDS;
+        let is_searched = seed <= SEARCHED_SEEDS && spec.promise.time_limit().is_some() && !is_large(&self.search.scope.base.world);
         (self.result.search, self.reseeded) = (None, search.filter(|_| is_searched).map(|search| (seed, search)));
     }
 }
@@ -263,11 +266,15 @@ impl RemedyTrials {
                 &availability::measure(base, &changed(&self.traffic), &found, self.harmed.as_ref()),
             ),
         };
-        let seeds = 1..=if base.world.brokers.len() < LARGE_CLUSTER_BROKERS { OTHER_SEEDS } else { OTHER_SEEDS_OF_LARGE_CLUSTER };
+        let seeds = 1..=if is_large(&base.world) { OTHER_SEEDS_OF_LARGE_CLUSTER } else { OTHER_SEEDS };
         Some(Trial { remedy, result, search, seeds, reseeded: None })
     }
 }
 
 fn given_up(run: &SearchRun) -> u64 {
     run.report().total(|tally| tally.given_up)
+}
+
+fn is_large(world: &World) -> bool {
+    world.brokers.len() >= LARGE_CLUSTER_BROKERS
 }

@@ -2,7 +2,7 @@
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
 use super::durations;
-use super::evidence::early_acks;
+use super::evidence::risky_writes;
 use super::run::causes_election_race;
 use super::traffic::{after, has_stream, stream_commands, streaming_producers, user_topics};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
@@ -123,8 +123,10 @@ pub struct FailureImpact {
     pub has_election_race: bool,
     /// A topic that loses a leader, and that a producer writes to with acks=1. A failure at another instant can lose its records.
     pub early_acks: Option<Rc<str>>,
+    /// The same for acks=0.
+    pub no_acks: Option<Rc<str>>,
     /// A partition that may lose records with other timing, for example if the wrong replica is back first when the failure ends.
-    pub restart_race: Option<TopicPartition>,
+    pub timing_risk: Option<TopicPartition>,
 }
 
 /// A row of the "What if" table: a set of nodes that fail together.
@@ -144,8 +146,7 @@ pub struct WhatIfRow {
 impl WhatIfRow {
     fn new(world: &World, rack: Option<Rc<str>>, nodes: Vec<i32>) -> WhatIfRow {
         let fails = |id: &i32| nodes.contains(&world.process_of(NodeId(*id)).0);
-        let left = world.controllers.keys().filter(|id| !fails(id) && world.is_running(**id)).count();
-        let quorum = if world.controllers.keys().any(fails) && left * 2 <= world.controllers.len() {
+        let quorum = if world.controllers.keys().any(fails) && !keeps_quorum(world, &nodes) {
             QuorumImpact::MajorityLost
         } else if rack.is_some() && world.has_controllers_without_rack() {
             QuorumImpact::AssumedElsewhere
@@ -203,30 +204,44 @@ pub struct Fork {
     below_min_isr: BTreeSet<TopicPartition>,
     has_election_race: bool,
     early_acks: Option<Rc<str>>,
-    restart_race: Option<TopicPartition>,
+    no_acks: Option<Rc<str>>,
+    timing_risk: Option<TopicPartition>,
 }
 
-/// Finds a partition in which a replica that lacks acknowledged records may be elected when a failure ends. `world` is the state just after
-/// the failure of the nodes `failed`.
-fn find_restart_race(world: &World, mode: FailureMode, failed: &[i32]) -> Option<TopicPartition> {
+/// Whether a majority of the controllers is running outside of `nodes`, or there is no quorum of controllers.
+fn keeps_quorum(world: &World, nodes: &[i32]) -> bool {
+    let left = world.controllers.keys().filter(|id| !nodes.contains(&world.process_of(NodeId(**id)).0) && world.is_running(**id));
+    world.controllers.is_empty() || left.count() * 2 > world.controllers.len()
+}
+
+/// Finds a partition that may lose committed records if the failure of the nodes `failed` has other timing. `base` and `world` are the
+/// states just before and after it. The rules err on the side of doubt: they ignore that ELR can select the right replica.
+fn find_timing_risk(base: &World, world: &World, failure: BrokerFailure, failed: &[i32]) -> Option<TopicPartition> {
     let is_stopped = |id: &i32| !world.is_up(NodeId(*id));
-    let destroys_data = matches!(mode, FailureMode::PowerLoss | FailureMode::DiskLoss);
+    let destroys_data = matches!(failure.mode, FailureMode::PowerLoss | FailureMode::DiskLoss);
     // A new controller can fence the surviving brokers together with the failed ones, and then elect any of them.
-    let running = world.controllers.keys().filter(|id| world.is_running(**id)).count();
-    let has_lost_quorum = !world.controllers.is_empty() && running * 2 <= world.controllers.len();
-    user_topics(world).flat_map(|topic| world.partitions(topic)).find(|partition| {
-        let Some(state) = world.metadata().and_then(|image| image.partition(partition)) else { return false };
-        let has_acks = world.ledger.acknowledged_count(partition) > 0;
+    let has_lost_quorum = !keeps_quorum(base, failed);
+    let image = world.metadata()?;
+    let topics = user_topics(world).chain(image.topics.keys().filter(|topic| is_internal(topic)));
+    topics.flat_map(|topic| world.partitions(topic)).find(|partition| {
+        let Some(state) = image.partition(partition) else { return false };
+        // The ledger does not follow the records of the coordinators.
+        let high_watermarks = base.brokers.values().filter_map(|broker| Some(broker.replicas.get(partition)?.high_watermark));
+        let internal_end = high_watermarks.max().filter(|_| is_internal(&partition.topic)).unwrap_or(0);
+        let has_records = internal_end > 0 || world.ledger.acknowledged_count(partition) > 0;
         let lacks_record = |id: &i32| {
             let log = world.brokers.get(id).and_then(|broker| broker.log(partition));
-            is_stopped(id) && log.map_or(has_acks, |log| world.ledger.acknowledged_in(partition, log)[1])
+            is_stopped(id)
+                && log.map_or(has_records, |log| log.end_offset() < internal_end || world.ledger.acknowledged_in(partition, log)[1])
         };
         let has_lost_isr = state.isr.iter().all(|id| failed.contains(id) || is_stopped(id));
+        let may_elect_wrong_replica =
+            (has_lost_isr && world.allows_unclean_elections(&partition.topic) && state.replicas.iter().any(lacks_record))
+                || (destroys_data && (has_lost_isr || has_lost_quorum) && state.isr.iter().any(lacks_record));
         // At another instant, the latest record is not flushed yet.
         let flushes_late = || world.brokers.values().any(|broker| broker.read_log_config(&partition.topic).flush.messages > 1);
-        (has_lost_isr && world.allows_unclean_elections(&partition.topic) && state.replicas.iter().any(lacks_record))
-            || (destroys_data && (has_lost_isr || has_lost_quorum) && state.isr.iter().any(lacks_record))
-            || (mode == FailureMode::PowerLoss && has_acks && has_lost_isr && flushes_late())
+        (failure.duration.is_some() && may_elect_wrong_replica)
+            || (failure.mode == FailureMode::PowerLoss && has_records && has_lost_isr && flushes_late())
     })
 }
 
@@ -255,10 +270,13 @@ impl Fork {
             && failure.duration.is_some()
             && causes_election_race(base, nodes.iter().copied().map(NodeId));
         // The partitioner can move on to any partition of the topic.
-        let written: BTreeSet<&Rc<str>> = early_acks(base).filter(|(node, _)| base.is_up(*node)).map(|(_, of)| &of.topic).collect();
         let loses_leader = |topic: &&Rc<str>| base.partitions(topic).iter().any(|of| base.leader(of).is_some_and(|id| nodes.contains(&id)));
+        let topic_at_risk = |acks| {
+            let written = risky_writes(base, acks).filter(|(node, _)| base.is_up(*node)).map(|(_, of)| &of.topic);
+            BTreeSet::from_iter(written).into_iter().find(loses_leader).cloned()
+        };
         let mut fork = Fork {
-            restart_race: failure.duration.and_then(|_| find_restart_race(&world, failure.mode, nodes)),
+            timing_risk: find_timing_risk(base, &world, failure, nodes),
             world,
             account,
             settles_at,
@@ -270,7 +288,8 @@ impl Fork {
             untested,
             below_min_isr: BTreeSet::new(),
             has_election_race,
-            early_acks: written.into_iter().find(loses_leader).cloned(),
+            early_acks: topic_at_risk(1),
+            no_acks: topic_at_risk(0),
         };
         fork.collect_facts();
         fork
@@ -318,7 +337,8 @@ impl Fork {
                         below_min_isr: self.below_min_isr.clone(),
                         has_election_race: self.has_election_race,
                         early_acks: self.early_acks.clone(),
-                        restart_race: self.restart_race.clone(),
+                        no_acks: self.no_acks.clone(),
+                        timing_risk: self.timing_risk.clone(),
                     });
                 }
                 continue;

@@ -213,8 +213,8 @@ pub struct PastedCluster {
     pub(crate) own_configs: BTreeMap<i32, Configs>,
     /// The major and minor version of the oldest broker, if it is older than 4.0 and the text shows it.
     pub(crate) version: Option<(u32, u32)>,
-    /// The version that the features show, if it is older than 4.0. It outranks an `inter.broker.protocol.version` that is left over.
-    pub(crate) feature_version: Option<(u32, u32)>,
+    /// The lowest configured `inter.broker.protocol.version`. It can be left over from an older version.
+    pub(crate) protocol_version: Option<(u32, u32)>,
     /// Whether the brokers keep their metadata in ZooKeeper.
     pub(crate) has_zookeeper: bool,
     /// Whether eligible leader replicas (ELR) are enabled, if the text has that line of `kafka-features.sh`.
@@ -769,7 +769,8 @@ impl PastedCluster {
             "metadata.version" if level.text.starts_with("3.") => {
                 self.elr_feature.get_or_insert(false);
                 let supported = words.windows(2).find(|pair| pair[0].text == "SupportedMaxVersion:");
-                self.feature_version = supported.and_then(|pair| configs::parse_version(pair[1].text)).filter(|(major, _)| *major < 4);
+                let version = supported.and_then(|pair| configs::parse_version(pair[1].text)).filter(|(major, _)| *major < 4);
+                self.version = self.version.into_iter().chain(version).min();
             }
             "transaction.version" if level.number()? < 2 => _ = self.unsimulated.insert(name.into()),
             _ => {}

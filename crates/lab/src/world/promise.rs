@@ -148,9 +148,12 @@ impl Promise {
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput, F::AbortedOutputCommitted],
                 &[
                     F::MissingOutput,
+                    F::UncertainLoss,
                     F::Unreplicated,
                     F::DivergedReplicas,
+                    F::WrittenToDeletedTopic,
                     F::HangingTransaction,
+                    F::UnknownKeys,
                     F::SeparateCommit,
                     F::PossibleOmission,
                     F::PassedOpenOutput,

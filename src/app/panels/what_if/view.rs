@@ -165,10 +165,7 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
             if let Some(outcome) = outcome.filter(|_| is_open) {
                 <tr class="is-selected">
                     <td colspan="5">
-                        { client_impacts(ui, &outcome.report) }
-                        if let Some(doubt) = describe_loss_doubt(ui.lang, outcome) {
-                            <p>{ rich(&doubt) }</p>
-                        }
+                        { client_impacts(ui, &outcome.report, describe_loss_doubt(ui.lang, outcome)) }
                         <p class="dim">{ rich(&describe_measured_duration(ui.lang, outcome)) }</p>
                     </td>
                 </tr>

@@ -64,8 +64,8 @@ impl PastedCluster {
             Section::Topic(_) => {}
             // Its default is the version of the broker. Kafka 4.0 removed it.
             Section::Broker(_) if name == "inter.broker.protocol.version" => {
-                let version = parse_version(value_from("DEFAULT_CONFIG").unwrap_or(value));
-                self.version = self.version.into_iter().chain(version).min();
+                self.version = self.version.into_iter().chain(value_from("DEFAULT_CONFIG").and_then(parse_version)).min();
+                self.protocol_version = self.protocol_version.into_iter().chain(parse_version(value)).min();
             }
             Section::Broker(Some(id))
                 if is_set && self.node_property(Some(*id), name, Part { at: begin + name.len() + 1, text: value })? => {}
@@ -98,7 +98,7 @@ impl PastedCluster {
 
     /// The profile that is closest to the cluster's version. A text that doesn't reveal the version gets the newest one.
     pub(super) fn profile(&self) -> Profile {
-        match (self.has_zookeeper, self.feature_version.or(self.version)) {
+        match (self.has_zookeeper, self.version.or(self.protocol_version)) {
             (true, Some(version)) if version < GATING_VERSION => Profile::Kafka23Zk,
             (true, _) => Profile::Kafka39Zk,
             (false, Some(version)) if version < GATING_VERSION => Profile::Kafka34Kraft,
