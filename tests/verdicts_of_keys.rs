@@ -141,3 +141,14 @@ fn a_record_that_was_overtaken_leaves_the_order_open() {
     assert_verdict(&format!("{overtaken} · kill p · wait 200s"), "key-order", (NotTested, Some(Finding::Overtaken)));
     assert_verdict(&format!("{overtaken} · wait 2s"), "key-order", (Broken, Some(Finding::OutOfOrder)));
 }
+
+#[test]
+fn an_old_value_that_was_read_last_stays_out_of_order_if_the_log_loses_it() {
+    // Why: the group read old, new, old and kept the old value, but only the log that remained was judged.
+    let scenario = format!(
+        "cluster brokers=3 · topic t replicas=1,2 · producer p enable.idempotence=false request.timeout.ms=2000 · {CONSUMER} \
+         · produce p t key=other value=1 · on Produce t delay request 5s · produce p t key=k value=old · produce p t key=k value=new \
+         · wait 6s · power-loss 1 keep=t-0:3 · power-loss 2 keep=t-0:3 · start 1 · start 2 · wait 30s"
+    );
+    assert_verdict(&scenario, "key-order", (Broken, Some(Finding::OutOfOrder)));
+}

@@ -240,6 +240,7 @@ impl TopicAudit {
         let is_acknowledged = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|of| of.acknowledged.has(copy.position));
         let mut reorderings = self.records.reorderings(&counts, &is_acknowledged, &with_falling_epochs);
         let mut known: BTreeSet<_> = reorderings.iter().map(|found| (found.copy.partition, found.copy.position)).collect();
+        let mut old_values = self.records.repeated_old_values(&counts, &is_acknowledged);
         for (index, of) in fates.iter().filter(|(_, of)| !of.losses.gone.is_empty()) {
             let of_groups = of.audit.groups.values().map(|group| &group.read);
             let readers = of_groups.chain(of.audit.reads_without_group.values().map(|reads| &reads.records));
@@ -247,8 +248,9 @@ impl TopicAudit {
                 // The reader's view of the log: what is stored, and the lost records that it has read.
                 let has_read = |copy: &StoredCopy| read.has(copy.position) && was_read(copy);
                 let is_seen = |copy: &StoredCopy| copy.partition == *index && (counts(copy) || has_read(copy));
-                let as_read = self.records.reorderings(&is_seen, &|_| false, &[]).into_iter();
+                let as_read = self.records.reorderings(&is_seen, &is_acknowledged, &[]).into_iter();
                 reorderings.extend(as_read.filter(|found| has_read(&found.copy) && known.insert((*index, found.copy.position))));
+                old_values.extend(self.records.repeated_old_values(&is_seen, &is_acknowledged).into_iter().filter(is_read_and_lost));
             }
         }
         for Reordering { copy, is_certain, has_changed_producer } in reorderings {
@@ -260,7 +262,7 @@ impl TopicAudit {
                 summary.tallies.findings.add(Finding::UncertainOrder, 1, Some(case));
             }
         }
-        for copy in self.records.repeated_old_values(&counts, &is_acknowledged) {
+        for copy in old_values {
             summary.tallies.findings.add(Finding::OldValueRepeated, 1, Some(case(&copy)));
         }
         for copy in self.records.after_missing_records(&counts, &is_acknowledged) {
