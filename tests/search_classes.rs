@@ -128,3 +128,16 @@ fn a_short_outage_does_not_stand_for_one_that_outlasts_a_tombstone() {
     let lasts = vec![FaultDuration::For(15 * SECOND), FaultDuration::For(50 * SECOND)];
     assert_eq!(search(SearchSpec { meanwhile, lasts, ..spec(scenario, &[FaultKind::Kill], 2) }).outcome(), Broken);
 }
+
+#[test]
+fn partitions_differ_in_the_minimum_isr_that_their_leader_applies() {
+    // Why: a topic with its own minimum stood for one that inherits a lower one from its leader. In KRaft, a broker's file had no effect.
+    for profile in ["3.9-zk", "3.9-kraft"] {
+        let scenario = format!(
+            "cluster brokers=3 profile={profile} min.insync.replicas=2 · wait 1s · stop 2 · start 2 min.insync.replicas=1 \
+             · topic audit replicas=2,3 min.insync.replicas=2 · topic orders replicas=2,3 · producer p · wait 1s · stop 3"
+        );
+        let report = search(of_node(&scenario.replace(" · ", "\n"), Promise::NothingLost, FaultKind::LoseDisk, "2", 15));
+        assert_eq!(report.outcome(), Broken, "{profile}");
+    }
+}

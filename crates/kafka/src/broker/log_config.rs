@@ -14,7 +14,7 @@ use std::rc::Rc;
 /// A topic's effective log configuration. Precedence: topic configuration, dynamic broker configuration, `server.properties`.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct LogConfig {
-    pub(super) min_insync_replicas: i32,
+    pub min_insync_replicas: i32,
     pub(super) max_message_bytes: i32,
     /// Whether the leader replaces the records' timestamps with its own time (`message.timestamp.type`).
     pub uses_log_append_time: bool,
@@ -70,6 +70,11 @@ impl Broker {
 }
 
 impl LogConfig {
+    /// `delete.retention.ms`, or `None` if the topic is not compacted.
+    pub fn delete_retention_ms(&self) -> Option<i64> {
+        self.compaction.map(|compaction| compaction.delete_retention_ms)
+    }
+
     fn new(config: &Config) -> LogConfig {
         let policy = config.list("cleanup.policy");
         let compaction = CompactionConfig {

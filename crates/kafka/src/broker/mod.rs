@@ -35,6 +35,7 @@ use crate::timer::{Alarm, BrokerTimer, Timer};
 use crate::transaction::coordinator::TransactionCoordinator;
 use fetch::DelayedFetch;
 use fetcher::Fetcher;
+pub use log_config::LogConfig;
 use log_config::LogConfigCache;
 use produce::DelayedProduce;
 use replica::Replica;

@@ -132,9 +132,9 @@ pub struct Controller {
 
 impl Controller {
     /// Creates a controller that has never run. Its log starts with the bootstrap record from formatting the storage (`BootstrapMetadata`),
-    /// which sets the cluster's `min.insync.replicas`.
+    /// which sets the cluster's `min.insync.replicas` only with ELR. Without that value, each broker uses its own.
     pub fn new(id: i32, voters: Vec<i32>, settings: ControllerSettings) -> Controller {
-        let min_isr = Rc::from(settings.min_insync_replicas.to_string());
+        let min_isr = settings.elr_enabled.then(|| Rc::from(settings.min_insync_replicas.to_string()));
         let mut controller = Controller {
             id,
             settings,
@@ -152,8 +152,7 @@ impl Controller {
             unreported: Vec::new(),
             fence_timer_id: 0,
         };
-        let record =
-            MetadataRecord::Config { resource: ConfigResource::Broker(None), name: "min.insync.replicas".into(), value: Some(min_isr) };
+        let record = MetadataRecord::Config { resource: ConfigResource::Broker(None), name: "min.insync.replicas".into(), value: min_isr };
         Rc::make_mut(&mut controller.image).apply(&record);
         controller.log.append(0, Rc::from(vec![record]));
         controller.quorum.high_watermark = controller.log.end_offset();

@@ -4,6 +4,7 @@
 use super::fault::{CandidateFault, FaultKind};
 use super::hash::hash;
 use super::traffic::is_repeatable;
+use crate::kafka::broker::{Broker, LogConfig};
 use crate::kafka::config::{self, Scope};
 use crate::kafka::fault::partition_matches_name;
 use crate::kafka::log::Log;
@@ -22,8 +23,9 @@ const LIMIT_MARGIN: i64 = 1_000_000;
 /// A record that is alone in its batch takes at most this many bytes beyond its key and value.
 const MAX_RECORD_OVERHEAD: usize = 100;
 
-/// `flush.messages`, `flush.ms`, `retention.ms` and `retention.bytes` of a topic, if a run can reach them.
-type Limits = [Option<i64>; 4];
+/// The minimum ISR of a topic, and those of its limits for flushing, segments and retention that a run can reach. There is one entry for
+/// each distinct configuration of the brokers.
+type Limits = Vec<[Option<i64>; 8]>;
 
 /// A fault as one partition sees it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -213,18 +215,23 @@ impl<'a> Classifier<'a> {
             let names = Command::parse(&format!("isolate {}", word.rsplit('=').next().unwrap_or(word))).map(|command| command.nodes());
             (word.to_owned(), names.iter().flatten().flat_map(|name| world.nodes(name)).collect())
         };
-        let limits = |topic| {
-            let of = world.brokers.values().next()?.read_log_config(topic);
+        let brokers: BTreeMap<u64, &Broker> = world.brokers.iter().map(|(id, broker)| (configuration_hash(world, *id), broker)).collect();
+        let limits = |of: LogConfig| {
             let values = [
                 (of.flush.messages, unreached_size),
                 (of.flush_interval / MILLISECOND, unreached_age),
                 (of.retention_ms().unwrap_or(-1), unreached_age),
                 (of.retention_bytes(), unreached_size),
+                (of.flush.segment_ms, unreached_age),
+                (of.flush.segment_bytes, unreached_size),
+                (of.delete_retention_ms().unwrap_or(-1), unreached_age),
+                (of.min_insync_replicas.into(), i64::MAX),
             ];
-            Some((topic, values.map(|(value, unreached)| (0..unreached).contains(&value).then_some(value))))
+            values.map(|(value, unreached)| (0..unreached).contains(&value).then_some(value))
         };
+        let limits = |topic| (topic, brokers.values().map(|broker| limits(broker.read_log_config(topic))).collect());
         Classifier {
-            limits: user_topics(world).filter_map(limits).collect(),
+            limits: user_topics(world).map(limits).collect(),
             unreached_age,
             unreached_size,
             world,
@@ -297,7 +304,7 @@ impl<'a> Classifier<'a> {
                 .filter(|(name, value)| self.can_matter(name, value))
                 .map(|(name, value)| (name.clone(), value.clone()))
                 .collect(),
-            limits: self.limits.get(&partition.topic).copied().unwrap_or_default(),
+            limits: self.limits.get(&partition.topic).cloned().unwrap_or_default(),
             faults: self.exposures(&state.replicas),
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
             later_readers: Vec::from_iter(later_readers.map(|node| (*node, self.faults_by_node.contains_key(node)))),
@@ -334,9 +341,6 @@ impl<'a> Classifier<'a> {
 
     fn condition(&self, partition: &TopicPartition, id: i32, replicas: &[i32]) -> u64 {
         let (world, node) = (self.world, NodeId(id));
-        let mut properties = world.properties(id);
-        properties.retain(|(name, _)| &**name != "broker.rack");
-        let dynamic = world.metadata().and_then(|image| image.configs.get(&ConfigResource::Broker(Some(id))));
         // Another replica is named by its position. Of the other brokers, a leader needs only the transaction coordinators.
         let peer = |other: NodeId| match replicas.iter().position(|id| *id == other.0) {
             Some(position) => Some(Ok(position)),
@@ -347,7 +351,7 @@ impl<'a> Classifier<'a> {
         let mut links: Vec<u64> = own.filter_map(|((from, to), link)| Some(hash((peer(*from)?, peer(*to)?, link)))).collect();
         links.sort_unstable();
         let broker = world.brokers.get(&id).map(|of| (of.state, of.disk.latency, of.replicas.get(partition).map(|of| of.fetch_failed)));
-        hash((world.is_up(node), world.is_paused(node), controller_role(world, node), broker, properties, dynamic, links))
+        hash((world.is_up(node), world.is_paused(node), controller_role(world, node), broker, configuration_hash(world, id), links))
     }
 
     /// The faults as a partition with these replicas sees them.
@@ -381,6 +385,13 @@ impl<'a> Classifier<'a> {
             chosen.extend(members.into_iter().min_by_key(|partition| brokers_of(self.world, [partition]).difference(&known).count()));
         }
     }
+}
+
+/// A hash of the static and dynamic settings of one broker, apart from its rack.
+fn configuration_hash(world: &World, broker: i32) -> u64 {
+    let mut properties = world.properties(broker);
+    properties.retain(|(name, _)| &**name != "broker.rack");
+    hash((properties, world.metadata().and_then(|image| image.configs.get(&ConfigResource::Broker(Some(broker))))))
 }
 
 /// The running consumers of each partition.
