@@ -655,3 +655,17 @@ fn a_partition_without_a_line_keeps_the_replication_factor() {
     let scenario = parse_tool_output(text).scenario().expect("a cluster");
     assert!(scenario.contains("replicas=1,2,3/2,3,1/2,3,1"), "{scenario}");
 }
+
+#[test]
+fn the_nodes_of_the_quorum_keep_their_state() {
+    // Why: the import stopped the quorum's leader, because it was out of the ISR or had a setting of its own.
+    let quorum = "NodeId LogEndOffset Lag LastFetchTimestamp LastCaughtUpTimestamp Status\n1 50 0 1700000000500 1700000000500 Leader\n\
+        2 50 0 1700000000400 1700000000400 Follower\n3 50 0 1700000000400 1700000000400 Follower\n\
+        4 50 0 1700000000400 1700000000400 Observer\n5 40 10 1600000000000 1600000000000 Observer\n";
+    let lag = |of, ms| section(of, &[&format!("STATIC_BROKER replica.lag.time.max.ms={ms}")]);
+    let configs = [lag("broker 1", 10_000), lag("broker 2", 30_000), lag("broker 3", 30_000)].concat();
+    let paste = read_without_errors(&format!("Topic: t Partition: 0 Leader: 2 Replicas: 2,1,4,5 Isr: 2\n{quorum}{configs}"));
+    let world = runner::run(&assert_builds(&paste)).world;
+    assert_eq!([1, 4, 5].map(|id| world.is_up(NodeId(id))), [true, true, false]);
+    assert!(world.controllers[&3001].is_active);
+}

@@ -132,6 +132,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "%0: 살아 있지만 ISR에 없는 브로커: %1. 여기서는 재시작할 때까지 그대로 유지",
             &[Arg::Text(partition), Arg::Name(&broker_names(lang, brokers))],
         ),
+        ImportNote::Reassigning { partition } => say(
+            lang,
+            "%0: its reassignment does not continue here. Paste again when it is over, to test the new replicas",
+            "%0: 진행 중인 재할당은 여기서 이어지지 않음. 새 복제본을 시험하려면 재할당이 끝난 뒤 다시 붙여 넣으세요",
+            &[Arg::Text(partition)],
+        ),
         ImportNote::Stopped { broker } => say(
             lang,
             "No leader has %0 in its ISR, so it is simulated as stopped",
@@ -206,8 +212,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ),
         ImportNote::OtherActiveController { id } => say(
             lang,
-            "Voter %0 leads your quorum. Here the first controller does",
-            "실제 쿼럼의 리더는 투표자 %0. 여기서는 첫 번째 컨트롤러가 리더",
+            "Voter %0 leads your quorum. Here another controller does",
+            "실제 쿼럼의 리더는 투표자 %0. 여기서는 다른 컨트롤러가 리더",
             &[Arg::Text(id)],
         ),
         ImportNote::VoterBehind { id, is_assumed: false } => say(

@@ -131,6 +131,8 @@ pub enum ImportNote {
     NotPreferred { partition: String, leader: i32, preferred: i32, is_in_isr: bool },
     /// These brokers are running but are not in the partition's ISR. In the simulation they will not fetch the partition.
     OutOfIsr { partition: String, brokers: Vec<i32> },
+    /// The partition is being reassigned. In the simulation, it stays in its present state.
+    Reassigning { partition: String },
     /// This broker will be stopped, because no online partition has it in its ISR.
     Stopped { broker: i32 },
     /// Some broker ids exceed the simulation's maximum, so all brokers are renumbered.
@@ -160,7 +162,7 @@ pub enum ImportNote {
     NoPartitions { topic: Rc<str> },
     /// These dedicated controllers get different ids in the simulation.
     Voters { ids: Vec<i32> },
-    /// This dedicated controller leads the quorum, but another one is active in the simulation.
+    /// This controller leads the quorum, but another one is active in the simulation.
     OtherActiveController { id: i32 },
     /// This voter does not keep up with the metadata log, so it will be stopped. If `is_assumed`, the text only shows that some voter
     /// does not.
@@ -207,7 +209,7 @@ pub struct PastedCluster {
     pub(crate) unsimulated: BTreeSet<Rc<str>>,
     /// The names of each topic's own configurations, if the text has its section of `kafka-configs.sh --describe`.
     pub(crate) topic_overrides: BTreeMap<Rc<str>, BTreeSet<Rc<str>>>,
-    /// The configurations that most brokers have.
+    /// The configurations of the whole cluster.
     pub configs: Configs,
     /// The configurations in which each broker differs from those.
     pub(crate) own_configs: BTreeMap<i32, Configs>,
@@ -223,7 +225,7 @@ pub struct PastedCluster {
     pub(crate) has_elr_column: bool,
     /// Whether the text shows that `min.insync.replicas` has no cluster-wide value. A cluster with ELR always has one.
     pub(crate) lacks_cluster_wide_min_isr: bool,
-    /// The brokers that are known to be running, even if no ISR contains them. The tools' output does not provide this information.
+    /// The brokers that are known to be running, even if no ISR contains them.
     pub(crate) running: Vec<i32>,
     /// The quorum's observers: brokers and non-voting controllers that replicate the metadata log.
     pub(crate) observers: Vec<i32>,

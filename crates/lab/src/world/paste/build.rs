@@ -96,6 +96,9 @@ impl PastedCluster {
                     let is_in_isr = state.isr.contains(&preferred);
                     remarks.push(ImportNote::NotPreferred { partition: name(), leader: state.leader, preferred, is_in_isr });
                 }
+                if !state.adding_replicas.is_empty() {
+                    remarks.push(ImportNote::Reassigning { partition: name() });
+                }
                 let out: Vec<i32> = state.replicas.iter().filter(|id| !state.isr.contains(id) && !down.contains(id)).copied().collect();
                 if !out.is_empty() {
                     remarks.push(ImportNote::OutOfIsr { partition: name(), brokers: out });

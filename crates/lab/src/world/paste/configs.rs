@@ -151,7 +151,9 @@ impl PastedCluster {
             // The `cluster` line also configures the controllers.
             let of_voters = all.iter().filter(|one| is_read_by_controller(name) && one.broker.is_some_and(|id| self.voters.contains(&id)));
             let of_voters: Vec<Rc<str>> = of_voters.map(value_of).collect();
-            let common = unset.or(most_common(of_voters.clone())).or(most_common(values.values().cloned().collect()));
+            // A restart would move the active controller.
+            let of_leader = self.progress.leader.and_then(|id| values.get(&id)).cloned();
+            let common = unset.or(most_common(of_voters.clone())).or(of_leader).or(most_common(values.values().cloned().collect()));
             let Some(common) = common else { continue };
             if *common != *default || changed.contains(name) {
                 self.configs.push((name.into(), common.clone()));

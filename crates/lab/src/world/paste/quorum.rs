@@ -30,13 +30,27 @@ const UNKNOWN: i64 = -1;
 /// What the output of `kafka-metadata-quorum.sh describe` says about the progress of the voters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct QuorumProgress {
-    leader: Option<i32>,
+    pub(super) leader: Option<i32>,
     /// `MaxFollowerLag`, in records.
     max_lag: i64,
     /// `MaxFollowerLagTimeMs`.
     max_lag_ms: i64,
-    /// For each voter in `describe --replication`, the time in milliseconds at which it last caught up, or `i64::MIN` if it never did.
+    /// For each node in `describe --replication`, the time in milliseconds at which it last caught up, or `i64::MIN` if it never did.
     caught_up_at: BTreeMap<i32, i64>,
+}
+
+impl QuorumProgress {
+    /// Whether `describe --replication` shows that a node has not caught up lately.
+    fn is_behind(&self, id: i32) -> bool {
+        let now = self.caught_up_at.values().max().copied().unwrap_or(0);
+        self.caught_up_at.get(&id).is_some_and(|at| *at == i64::MIN || now.saturating_sub(*at) > MAX_VOTER_LAG_MS)
+    }
+
+    /// The leader, and the nodes that have caught up with it lately.
+    fn running_nodes(&self) -> impl Iterator<Item = i32> {
+        let has_times = self.caught_up_at.values().any(|at| ![0, i64::MIN].contains(at));
+        self.caught_up_at.keys().copied().filter(move |id| has_times && !self.is_behind(*id)).chain(self.leader)
+    }
 }
 
 impl PastedCluster {
@@ -85,9 +99,7 @@ impl PastedCluster {
                 return Err(status.error(PasteExpected::Status, nearest_word(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
             }
         };
-        if is_voter {
-            self.progress.caught_up_at.insert(id.broker()?, last_caught_up_at(words));
-        }
+        self.progress.caught_up_at.insert(id.broker()?, last_caught_up_at(words));
         if status.text == "Leader" {
             self.progress.leader = Some(id.broker()?);
         }
@@ -161,6 +173,7 @@ impl PastedCluster {
                 let _ = self.broker(id, Part { at: 0, text: "" });
             }
         }
+        self.running = self.progress.running_nodes().filter(|id| self.brokers.iter().any(|broker| broker.id == *id)).collect();
         // After a migration, the files often still name ZooKeeper.
         self.has_zookeeper &= self.voters.is_empty() && !properties.iter().any(|node| node.has_role("broker"));
         let rack_of = |id: i32| properties.iter().filter(|node| node.id == Some(id)).find_map(|node| node.rack.clone());
@@ -191,29 +204,27 @@ impl PastedCluster {
 
     /// Stops the voters that do not keep up with the leader. They don't count towards a majority, so the cluster survives fewer faults.
     pub(super) fn stop_lagging_voters(&mut self) {
-        let QuorumProgress { leader, max_lag, max_lag_ms, caught_up_at } = std::mem::take(&mut self.progress);
+        let progress = std::mem::take(&mut self.progress);
+        let QuorumProgress { leader, max_lag, max_lag_ms, .. } = progress;
         let down = self.down_brokers();
         let in_order: Vec<i32> = self.combined.iter().copied().chain(self.dedicated_voters()).collect();
         let is_placed = !self.combined.is_empty() || self.controller_racks.iter().any(|rack| !rack.is_empty());
-        if let Some(id) = leader.filter(|leader| is_placed && in_order.first() != Some(leader)) {
+        if let Some(id) = leader.filter(|leader| is_placed && (in_order.first() != Some(leader) || self.own_configs.contains_key(leader))) {
             self.remark(ImportNote::OtherActiveController { id });
         }
         let followers =
             in_order.into_iter().zip(FIRST_CONTROLLER..FIRST_CONTROLLER + MAX_CONTROLLERS).filter(|(id, _)| Some(*id) != leader);
         let (stopped, mut running): (Vec<_>, Vec<_>) = followers.partition(|(id, _)| down.contains(id));
-        let now = caught_up_at.values().max().copied();
-        let lagging = match now {
-            Some(now) => {
-                let is_behind = |at: &i64| *at == i64::MIN || now.saturating_sub(*at) > MAX_VOTER_LAG_MS;
-                running.into_iter().filter(|(id, _)| caught_up_at.get(id).is_some_and(is_behind)).collect()
-            }
-            // `describe --status` shows only the greatest lag. A combined node that is down accounts for it.
-            None if max_lag > 0 && !(0..=MAX_VOTER_LAG_MS).contains(&max_lag_ms) && stopped.is_empty() => Vec::from_iter(running.pop()),
-            None => Vec::new(),
+        let is_assumed = progress.caught_up_at.is_empty();
+        // `describe --status` shows only the greatest lag. A combined node that is down accounts for it.
+        let lagging = if is_assumed && max_lag > 0 && !(0..=MAX_VOTER_LAG_MS).contains(&max_lag_ms) && stopped.is_empty() {
+            Vec::from_iter(running.pop())
+        } else {
+            running.into_iter().filter(|(id, _)| progress.is_behind(*id)).collect()
         };
         for (id, controller) in lagging {
             self.stopped_controllers.push(controller);
-            self.remark(ImportNote::VoterBehind { id, is_assumed: now.is_none() });
+            self.remark(ImportNote::VoterBehind { id, is_assumed });
         }
     }
 
