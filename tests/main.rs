@@ -38,6 +38,7 @@ mod text;
 mod tidy;
 mod twins;
 mod verdicts;
+mod verdicts_after_later_events;
 mod verdicts_after_loss;
 mod verdicts_of_injected_errors;
 mod verdicts_of_keys;

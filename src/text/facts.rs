@@ -115,13 +115,13 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             &[Text(producer_id), Text(epoch)],
         ),
         Fact::TransactionBegun { id } => producer("begins a transaction as %0", "%0 트랜잭션 시작", &[Code(id)]),
-        Fact::OffsetsRequested { id } => {
+        Fact::OffsetsRequested { id, .. } => {
             producer("asks to add offsets to the transaction of %0", "%0 트랜잭션에 오프셋 추가 요청", &[Code(id)])
         }
         Fact::OffsetsConfirmed { id } => {
             producer("learns that the transaction of %0 has the offsets", "%0 트랜잭션의 오프셋 추가 확인", &[Code(id)])
         }
-        Fact::CommitRequested { id } => producer("asks to commit the transaction of %0", "%0 트랜잭션 커밋 요청", &[Code(id)]),
+        Fact::CommitRequested { id, .. } => producer("asks to commit the transaction of %0", "%0 트랜잭션 커밋 요청", &[Code(id)]),
         Fact::CommitConfirmed { id } => producer("learns that the transaction of %0 is committed", "%0 트랜잭션 커밋 확인", &[Code(id)]),
         Fact::ReadsForGroup { group, .. } => consumer("keeps its offsets in group %0", "오프셋을 %0 그룹에 보관", &[Code(group)]),
         Fact::ResetRequested { group, .. } => {

@@ -276,6 +276,14 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%3 got %1 after its topic was deleted and created again. That read was not checked.",
             "%3|이 토픽이 삭제되고 다시 만들어진 뒤에 이전 토픽의 %1|을 받았습니다. 이 읽기는 검사하지 않았습니다.",
         ),
+        Finding::RemovedUnread => (
+            "Retention or `delete-records` removed %1 before group %3 had read it.",
+            "그룹 %3|이 읽기 전에 보존 정책이나 `delete-records`로 %1|이 삭제됐습니다.",
+        ),
+        Finding::DeletedAfterCompaction => (
+            "A later leader may have missed %1, which compaction removed. The topic was deleted before its logs could be compared.",
+            "컴팩션으로 삭제된 %1|을 이후의 리더가 놓쳤을 수 있습니다. 로그를 비교하기 전에 토픽이 삭제됐습니다.",
+        ),
         Finding::Unread => (
             "The run ended with %0 record|s still unread. Group %3 had not reached %1.",
             "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",

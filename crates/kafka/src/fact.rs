@@ -119,8 +119,8 @@ pub enum Fact {
     ProducerIdAssigned { producer_id: i64, epoch: i16 },
     /// A producer began a transaction. That of an external client begins with its first batch.
     TransactionBegun { id: Rc<str> },
-    /// A producer asked for the commit of its transaction.
-    CommitRequested { id: Rc<str> },
+    /// A producer asked for the commit of its transaction. `max_block` is a simulated producer's `max.block.ms`.
+    CommitRequested { id: Rc<str>, max_block: Option<Micros> },
     /// A producer learned that its transaction is committed.
     CommitConfirmed { id: Rc<str> },
     /// A simulated consumer was created. `assigned` lists the partitions that it assigns itself.
@@ -353,8 +353,8 @@ pub enum Fact {
     /// A fault was injected into a client's request.
     FaultInjected { api: Api, client: NodeId, fault: RequestFault },
     // ---- further facts of clients; new variants come last, so that stored worlds stay readable
-    /// A producer asked to add a group's offsets to its transaction.
-    OffsetsRequested { id: Rc<str> },
+    /// A producer asked to add a group's offsets to its transaction. `max_block` is a simulated producer's `max.block.ms`.
+    OffsetsRequested { id: Rc<str>, max_block: Option<Micros> },
     /// A producer learned that its transaction includes these offsets.
     OffsetsConfirmed { id: Rc<str> },
     /// A simulated consumer wants to read these topics for a group, from its start or after a `subscribe` command.
@@ -535,9 +535,9 @@ impl Fact {
             }
             Fact::TransactionExtended { id, .. }
             | Fact::TransactionCompleted { id, .. }
-            | Fact::OffsetsRequested { id }
+            | Fact::OffsetsRequested { id, .. }
             | Fact::OffsetsConfirmed { id }
-            | Fact::CommitRequested { id }
+            | Fact::CommitRequested { id, .. }
             | Fact::CommitConfirmed { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
             Fact::ConsumerStarted { .. } | Fact::ProcessKilled | Fact::InternalRecordsCommitted { .. } => (None, FactKind::Detail),
             Fact::BrokerFenced { broker, .. }

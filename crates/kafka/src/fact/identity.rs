@@ -101,12 +101,11 @@ impl Fact {
             Fact::LeaderElected { partition: _, from: _, to: _, leader_epoch, unclean: _ } => *leader_epoch = 0,
             Fact::TopicCreated { topic: _, id, partitions: _, replication_factor: _ } => id.0 = 0,
             Fact::DirectoryFailed { broker: _, directory: _, partitions } => partitions.clear(),
+            Fact::OffsetsRequested { id: _, max_block } | Fact::CommitRequested { id: _, max_block } => *max_block = None,
             Fact::DataLost { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::RequestFailed { request: _, partition: _, error: _ }
             | Fact::TransactionBegun { id: _ }
-            | Fact::OffsetsRequested { id: _ }
             | Fact::OffsetsConfirmed { id: _ }
-            | Fact::CommitRequested { id: _ }
             | Fact::CommitConfirmed { id: _ }
             | Fact::ConsumerStarted { group: _, assigned: _ }
             | Fact::Subscribed { group: _, topics: _ }

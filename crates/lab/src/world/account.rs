@@ -59,8 +59,10 @@ struct PartitionAccount {
     history: History,
     /// The waits that have ended without a read. Only the report knows whether their records were committed.
     abandoned: Vec<WorstCase>,
-    /// The waits of simulated consumers that were closed, redefined or unsubscribed before they had a position here.
+    /// The waits of simulated consumers that were closed, redefined or unsubscribed, or lost their topic, before they had a position here.
     unstarted: Vec<WorstCase>,
+    /// The simulated consumers that have assigned the partition without a group. One that has stopped has the end of the log at that time.
+    without_group: SortedMap<NodeId, Option<i64>>,
 }
 
 /// A partition of a deleted topic. Records can have waited in it until the deletion.
@@ -69,8 +71,6 @@ struct DeletedPartition {
     partition: TopicPartition,
     account: PartitionAccount,
     at: Micros,
-    /// The consumers that had not been assigned a partition by then.
-    starting: Vec<NodeId>,
 }
 
 /// The figures that go into a report.
@@ -158,8 +158,8 @@ pub struct ClientAccounting {
     subscriptions: subscriptions::Subscriptions,
     /// The entries of `committing` that are for the offsets of a transaction, and not for its end.
     adding_offsets: BTreeSet<(NodeId, Rc<str>)>,
-    /// The longest of each producer's commits that have ended.
-    longest_commits: SortedMap<NodeId, Micros>,
+    /// The `max.block.ms` of each simulated producer's latest commit.
+    commit_limits: SortedMap<NodeId, Micros>,
     /// The time until which a fault delays a request.
     delayed_until: Micros,
     unsimulated: BTreeSet<Rc<str>>,
@@ -470,13 +470,14 @@ impl ClientAccounting {
             Fact::ConfigNotSimulated { name, .. } => _ = self.unsimulated.insert(name.clone()),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
+            Fact::RecordsRemoved { partition, from, .. } => self.on_records_removed(at, partition, *from),
             Fact::TopicDeleted { topic } => {
+                self.note_unstarted_readers(at, topic);
                 let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);
                 self.deleted.extend(deleted.map(|(partition, of)| DeletedPartition {
                     partition: partition.clone(),
                     account: of.clone(),
                     at,
-                    starting: self.starting.keys().copied().collect(),
                 }));
                 self.partitions.retain(|partition, _| partition.topic != *topic);
             }

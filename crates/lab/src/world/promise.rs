@@ -121,9 +121,10 @@ impl Promise {
         use Finding as F;
         match self {
             Promise::NothingLost => (&[F::Lost, F::Discarded, F::LostInCompaction], &F::LOSS_DOUBTS),
-            Promise::NothingReadLost => {
-                (&[F::LostAfterRead], &[F::LostInCompaction, F::Unreplicated, F::UnreplicatedRead, F::DivergedReplicas])
-            }
+            Promise::NothingReadLost => (
+                &[F::LostAfterRead],
+                &[F::LostInCompaction, F::DeletedAfterCompaction, F::Unreplicated, F::UnreplicatedRead, F::DivergedReplicas],
+            ),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::UnknownContents]),
             Promise::KeyOrder => (
                 &[F::Gap, F::OutOfOrder],
@@ -133,6 +134,7 @@ impl Promise {
                 &[F::Skipped],
                 &[
                     F::PossibleSkip,
+                    F::RemovedUnread,
                     F::SharedClientId,
                     F::Unread,
                     F::Undelivered,
@@ -154,6 +156,7 @@ impl Promise {
                     F::WrittenToDeletedTopic,
                     F::HangingTransaction,
                     F::UnknownKeys,
+                    F::DeletedAfterCompaction,
                     F::SeparateCommit,
                     F::PossibleOmission,
                     F::PassedOpenOutput,

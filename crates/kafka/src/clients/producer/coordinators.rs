@@ -55,12 +55,14 @@ impl Producer {
         {
             let (before, adds_offsets) = (transactions.status, matches!(call, TransactionCall::SendOffsets(_)));
             if transactions.begin_call(number, call) && adds_offsets {
-                out.fact(Fact::OffsetsRequested { id: transactions.id.clone() });
+                out.fact(Fact::OffsetsRequested { id: transactions.id.clone(), max_block: Some(self.config.max_block) });
             }
             match transactions.status {
                 status if status == before => {}
                 TransactionStatus::InTransaction => out.fact(Fact::TransactionBegun { id: transactions.id.clone() }),
-                TransactionStatus::Committing => out.fact(Fact::CommitRequested { id: transactions.id.clone() }),
+                TransactionStatus::Committing => {
+                    out.fact(Fact::CommitRequested { id: transactions.id.clone(), max_block: Some(self.config.max_block) })
+                }
                 _ => {}
             }
         }

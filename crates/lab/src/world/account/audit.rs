@@ -23,6 +23,7 @@ use groups::GroupProgress;
 use partition::PartitionAudit;
 use records::{Attempt, Identity, Origin, Records, StoredCopy};
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::rc::Rc;
 use transactions::{Decision, ProducerTransaction, TransactionOutcome, Transactions};
 
@@ -103,6 +104,11 @@ impl Audit {
 
     pub(super) fn was_compacted(&self, partition: &TopicPartition) -> bool {
         self.existing(partition).is_some_and(|of| !of.compacted.is_empty())
+    }
+
+    /// The first of these offsets whose record compaction has removed.
+    pub(super) fn first_compacted(&self, partition: &TopicPartition, offsets: Range<i64>) -> Option<i64> {
+        Some(self.existing(partition)?.compacted.within(offsets).lowest()?.offset)
     }
 
     pub(super) fn has_transactions(&self, partition: &TopicPartition) -> bool {

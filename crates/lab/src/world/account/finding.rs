@@ -80,6 +80,8 @@ pub enum Finding {
     UnknownContents,
     /// A compacted partition has records whose keys were not recorded, and a new leader, which may have missed a tombstone or a marker.
     UnknownKeys,
+    /// Compaction removed a tombstone or an aborted record, another broker led the partition later, and then the topic was deleted.
+    DeletedAfterCompaction,
     /// Requests failed, and the records do not show whether a retry changed their order.
     UncertainOrder,
     /// An application has sent an acknowledged record again, and that copy has replaced a later value of its key.
@@ -107,6 +109,8 @@ pub enum Finding {
     PossibleSkip,
     /// A group had not read records when the run ended.
     Unread,
+    /// Retention or `delete-records` removed records that a running group had not read. It has not passed them, or had no position yet.
+    RemovedUnread,
     /// An external consumer without a group passed records without reading them.
     PassedWithoutGroup,
     /// A share group acquired records that none of its members has received.
@@ -163,13 +167,14 @@ pub enum Finding {
 
 impl Finding {
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
-    pub(crate) const LOSS_DOUBTS: [Finding; 6] = [
+    pub(crate) const LOSS_DOUBTS: [Finding; 7] = [
         Finding::UncertainLoss,
         Finding::Unreplicated,
         Finding::DivergedReplicas,
         Finding::WrittenToDeletedTopic,
         Finding::HangingTransaction,
         Finding::UnknownKeys,
+        Finding::DeletedAfterCompaction,
     ];
 
     /// Whether this doubt rests on a sign of harm: an acknowledged record may be lost, or may not have taken effect exactly once,
@@ -182,6 +187,7 @@ impl Finding {
             || matches!(
                 self,
                 PossibleSkip
+                    | Finding::RemovedUnread
                     | PossibleOmission
                     | PassedOpenOutput
                     | PossibleRepeat

@@ -291,6 +291,15 @@ impl ClientAccounting {
             }
             self.check_first_position(at, &ReportedClient::Group(group.clone()), partition, next);
         }
+        // A record that was compacted before the group came to it has waited too.
+        let client = ReportedClient::Group(group.clone());
+        if let Some(of) = self.partitions.get_mut(partition)
+            && let Some((Some(from), since)) = of.readers.get(&client).map(|reader| (reader.next, reader.since))
+            && let Some(offset) = self.audit.first_compacted(partition, from..next)
+            && let Some(stored) = of.history.stored_by(offset)
+        {
+            of.abandoned.push(WorstCase::of_wait(partition, offset, &client, stored.at.max(since)..at, None));
+        }
         if let Some(reader) = self.group_reader(group, partition) {
             reader.next = reader.next.max(Some(next));
         }

@@ -1,7 +1,8 @@
 //! Follows what simulated consumers want to read, and since when. A coordinator knows that only of its current members.
 
+use super::reads::MAX_START_DURATION;
 use super::report::{ClientWait, ReportedClient};
-use super::{ClientAccounting, PartitionAccount, ReaderProgress, WorstCase};
+use super::{ClientAccounting, Finding, PartitionAccount, ReaderProgress, WorstCase};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
 use std::collections::BTreeSet;
@@ -39,10 +40,16 @@ impl Subscriptions {
         self.consumers.values().any(|(other, wanted)| other == group && wanted.contains(topic))
     }
 
-    /// Whether some consumer has subscribed to the partition for `reader`, or has assigned it.
-    fn wants(&self, reader: &ReportedClient, partition: &TopicPartition) -> bool {
-        matches!(reader, ReportedClient::Group(group) if self.is_wanted(group, &partition.topic))
-            || self.assignments.values().any(|of| of.reader == *reader && of.partitions.contains(partition))
+    /// The readers for which some consumer has subscribed to the partition or has assigned it, each with the time since which it wants it.
+    fn readers(&self, partition: &TopicPartition) -> SortedMap<ReportedClient, Micros> {
+        let groups = self.consumers.values().filter(|(_, topics)| topics.contains(&partition.topic));
+        let groups = groups.filter_map(|(group, _)| Some((ReportedClient::Group(group.clone()), self.since(group, partition)?)));
+        let assignments = self.assignments.values().filter(|of| of.partitions.contains(partition));
+        groups.chain(assignments.map(|of| (of.reader.clone(), of.since))).collect()
+    }
+
+    pub(super) fn wants(&self, reader: &ReportedClient, partition: &TopicPartition) -> bool {
+        self.readers(partition).contains_key(reader)
     }
 
     /// Replaces the partitions that a consumer assigns itself. Returns its former assignment, unless that is the same and goes on.
@@ -94,8 +101,11 @@ impl ClientAccounting {
     pub(super) fn on_consumer_started(&mut self, at: Micros, node: NodeId, group: Option<&Rc<str>>, assigned: &[TopicPartition]) {
         let former = self.subscriptions.assign(at, node, group, assigned);
         self.starting.insert(node, self.subscriptions.assignments.get(&node).map_or(at, |assignment| assignment.since));
-        let Some(Assignment { reader, partitions, since }) = former else { return };
-        partitions.iter().for_each(|partition| self.note_unstarted(&reader, partition, since..at));
+        former.iter().for_each(|former| self.end_assignment(at, node, former));
+        for partition in assigned.iter().filter(|_| group.is_none()) {
+            self.partitions.entry(partition.clone()).or_default().without_group.insert(node, None);
+        }
+        let Some(Assignment { reader, partitions, .. }) = former else { return };
         if matches!(reader, ReportedClient::Group(_)) {
             partitions.iter().for_each(|partition| self.unsubscribe(at, &reader, partition));
         } else {
@@ -105,12 +115,52 @@ impl ClientAccounting {
 
     /// Handles the close of a consumer. Its group is done with the partitions that it has fully read and that no other consumer wants.
     pub(super) fn on_consumer_closed(&mut self, at: Micros, node: NodeId) {
-        if let Some(Assignment { reader, partitions, since }) = self.subscriptions.assignments.remove(&node) {
-            partitions.iter().for_each(|partition| self.note_unstarted(&reader, partition, since..at));
+        if let Some(assignment) = self.subscriptions.assignments.remove(&node) {
+            self.end_assignment(at, node, &assignment);
         }
         let Some((group, topics)) = self.subscriptions.replace(node, None) else { return };
         self.note_unstarted_topics(at, &group, &topics);
         readers(&mut self.partitions, &group, &topics).for_each(|reader| reader.is_done |= reader.waits_since.is_none());
+    }
+
+    fn end_assignment(&mut self, at: Micros, node: NodeId, Assignment { reader, partitions, since }: &Assignment) {
+        for partition in partitions {
+            self.note_unstarted(reader, partition, *since..at);
+            if let Some(of) = self.partitions.get_mut(partition).filter(|_| *reader == ReportedClient::Consumer(node)) {
+                of.without_group.insert(node, Some(of.end));
+            }
+        }
+    }
+
+    /// Records the waits of the readers that have no position yet in a topic that is being deleted.
+    pub(super) fn note_unstarted_readers(&mut self, at: Micros, topic: &Topic) {
+        for partition in self.partitions_of(std::slice::from_ref(topic)) {
+            self.subscriptions
+                .readers(&partition)
+                .into_iter()
+                .for_each(|(reader, since)| self.note_unstarted(&reader, &partition, since..at));
+        }
+    }
+
+    /// Handles the removal of a log's records from the offset `from` on. A reader that has no position yet will begin after them.
+    pub(super) fn on_records_removed(&mut self, at: Micros, partition: &TopicPartition, from: i64) {
+        let Some((of, stored)) = self.partitions.get(partition).and_then(|of| Some((of, of.history.stored_by(from)?))) else { return };
+        let mut readers = self.subscriptions.readers(partition);
+        let assigned = of
+            .readers
+            .iter()
+            .filter(|(_, reader)| reader.released_at.is_none() && reader.owner.is_some_and(|owner| self.outside.contains(&owner)));
+        readers.extend(assigned.map(|(client, reader)| (client.clone(), reader.since)));
+        for (client, since) in readers {
+            let has_commit = matches!(&client, ReportedClient::Group(group) if of.committed.contains_key(group));
+            if has_commit || of.readers.get(&client).is_some_and(|reader| reader.next.is_some()) {
+                continue;
+            }
+            let wait = WorstCase::of_wait(partition, from, &client, stored.at.max(since)..at, None);
+            let is_late = matches!(client, ReportedClient::Group(_)) && wait.duration() > MAX_START_DURATION;
+            self.tallies.findings.add(Finding::RemovedUnread, u64::from(is_late), Some(wait.clone()));
+            self.tallies.findings.add_wait(Finding::DelayedJoin, wait);
+        }
     }
 
     /// Ends the wait of a group's records in a partition, unless some consumer still wants them.

@@ -162,9 +162,9 @@ impl ClientAccounting {
             let first_unaborted = |offset| of.history.first_outside(offset, &outcomes[0]);
             for wait in &of.unstarted {
                 tallies.findings.add_wait(Finding::DelayedJoin, wait.clone());
-                let group = wait.client.clone().filter(|client| matches!(client, ReportedClient::Group(_)) && !of.has_started(client));
-                if let Some(group) = group.filter(|_| wait.duration() > MAX_START_DURATION) {
-                    tallies.add_never_started(group, partition, now);
+                let is_late = matches!(wait.client, Some(ReportedClient::Group(_))) && wait.duration() > MAX_START_DURATION;
+                if let Some(client) = wait.client.clone().filter(|client| (is_late || deleted_at.is_some()) && !of.has_started(client)) {
+                    tallies.add_never_started(client, partition, now);
                 }
             }
             for wait in &of.abandoned {
@@ -249,8 +249,7 @@ impl ClientAccounting {
             };
             // A consumer that has had its assignment and was closed is not expected to come back.
             let is_expected = world.is_up(*node) || self.killed.contains_key(node) || self.starting.contains_key(node);
-            let deleted = self.deleted.iter().filter(|of| of.starting.contains(node)).map(|of| (&of.partition, &of.account));
-            for (partition, of) in self.partitions.iter().filter(|_| is_expected).chain(deleted) {
+            for (partition, of) in self.partitions.iter().filter(|_| is_expected) {
                 if of.end > 0 && is_wanted(partition) && !of.has_started(&client) {
                     unstarted.push((client.clone(), partition.clone()));
                 }
@@ -292,9 +291,10 @@ impl ClientAccounting {
     }
 }
 
-/// Whether a link is cut, or so slow that timeouts may expire.
+/// Whether a link is cut, or so slow or lossy that timeouts may expire.
 fn is_blocked(link: &NetworkLink) -> bool {
-    link.cut || link.latency > SECOND
+    let (lost, sent) = link.loss;
+    link.cut || link.latency.saturating_add(link.jitter) > SECOND || lost > sent / 4
 }
 
 fn are_apart(world: &World, one: NodeId, other: NodeId) -> bool {
@@ -343,6 +343,11 @@ impl Summary<'_> {
                 .count(partition, world.ledger.producer_of(partition, position).map(ReportedClient::Producer), |tally| tally.lost += 1);
             self.lost.push((partition.clone(), position));
         }
+    }
+
+    /// Whether a simulated consumer that has not been closed reads a partition for this group.
+    pub(super) fn is_wanted(&self, group: &ReportedClient, partition: &TopicPartition) -> bool {
+        self.account.subscriptions.wants(group, partition)
     }
 
     pub(super) fn is_external(&self, node: NodeId) -> bool {

@@ -159,11 +159,13 @@ impl ClientAccounting {
                     self.count_error(node, error.name());
                 }
             }
-            Fact::CommitRequested { id } => {
+            Fact::CommitRequested { id, max_block } => {
+                self.commit_limits.extend(max_block.map(|limit| (node, limit)));
                 self.adding_offsets.remove(&(node, id.clone()));
                 self.committing.entry((node, id.clone())).or_insert(at);
             }
-            Fact::OffsetsRequested { id } => {
+            Fact::OffsetsRequested { id, max_block } => {
+                self.commit_limits.extend(max_block.map(|limit| (node, limit)));
                 self.adding_offsets.insert((node, id.clone()));
                 self.committing.entry((node, id.clone())).or_insert(at);
             }
@@ -211,13 +213,18 @@ impl ClientAccounting {
         let mut waits = Vec::new();
         for ((node, _), from) in self.committing.iter().filter(|((node, id), _)| which(*node, id)) {
             self.tallies.add_producer_wait(Finding::CommitDelay, *node, *from..when.at, Some(when.fact));
-            let longest = self.longest_commits.entry(*node).or_default();
-            *longest = (*longest).max(when.at - from);
+            let has_timed_out = self.exceeds_max_block(*node, when.at - from);
+            self.tallies.findings.add(Finding::TransactionFailed, u64::from(has_timed_out), None);
             waits.push(ClientWait::new(None, *from, when.at));
         }
         self.committing.retain(|(node, id), _| !which(*node, id));
         self.adding_offsets.retain(|(node, id)| !which(*node, id));
         waits
+    }
+
+    /// After `max.block.ms`, a commit throws a `TimeoutException`, even if it succeeds later.
+    fn exceeds_max_block(&self, producer: NodeId, wait: Micros) -> bool {
+        self.commit_limits.get(&producer).is_some_and(|limit| wait >= *limit)
     }
 
     /// Handles the acknowledgement of `count` records. It ends the producer's series of failures in this partition.
@@ -268,10 +275,7 @@ impl ClientAccounting {
             tallies.add_ack_wait(node, if world.is_up(node) { wait.ongoing() } else { wait }, None);
         }
         self.committing.iter().for_each(|((node, _), from)| tallies.add_producer_wait(Finding::CommitDelay, *node, *from..now, None));
-        // After `max.block.ms`, the call throws a `TimeoutException`, even if the commit succeeds later.
-        let ongoing = self.committing.iter().map(|((node, _), from)| (*node, now - from));
-        let mut waits = ongoing.chain(self.longest_commits.iter().map(|(node, wait)| (*node, *wait)));
-        let has_timed_out = waits.any(|(node, wait)| world.producer(node).is_some_and(|of| wait >= of.client.config().max_block));
+        let has_timed_out = self.committing.iter().any(|((node, _), from)| self.exceeds_max_block(*node, now - from));
         tallies.findings.add(Finding::TransactionFailed, u64::from(has_timed_out), None);
         let delayed = self.delayed_starts.iter().filter(|node| self.outside.contains(node));
         let delayed = delayed.filter(|node| self.tallies.clients.contains_key(&ReportedClient::Producer(**node)));

@@ -54,6 +54,11 @@ impl Compaction {
         known_keys.filter_map(|versions| versions.last().copied()).filter(|last| !read.has(*last)).map(Into::into).collect()
     }
 
+    /// The `removed` records that are the latest of a key with several. Each is a tombstone that a follower may have missed, or is lost.
+    pub(super) fn removed_latest(&self, removed: &RecordSet) -> RecordSet {
+        self.versions.iter().filter_map(|versions| versions.last().copied()).filter(|last| removed.has(*last)).map(Into::into).collect()
+    }
+
     /// The `acknowledged` records that are the latest of their key, and that `log` lacks after compaction. That is normal only for a
     /// tombstone that has taken all earlier values with it. A follower that has missed a tombstone keeps such a value, and one that has
     /// missed an abort marker lets the aborted record replace a committed one.

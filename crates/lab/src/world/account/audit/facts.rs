@@ -119,7 +119,7 @@ impl Audit {
             Fact::TransactionBegun { id } => {
                 self.producer_transactions.insert((node, id.clone()), ProducerTransaction::default());
             }
-            Fact::CommitRequested { id } => {
+            Fact::CommitRequested { id, .. } => {
                 let transaction = self.producer_transactions.get_mut(&(node, id.clone()))?;
                 transaction.is_commit_requested = true;
                 for (partition, offsets) in &transaction.acknowledged {

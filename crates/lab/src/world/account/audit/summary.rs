@@ -436,6 +436,12 @@ impl<'a> Fates<'a> {
             return;
         }
         if self.deleted_at.is_some() {
+            // The logs are gone, so it is not known whether a later leader had missed a tombstone or an abort marker.
+            let mut missable = self.compaction.removed_latest(&self.audit.compacted);
+            missable.add_all(&self.aborted.intersection(&self.audit.compacted));
+            let latest_epoch = self.audit.leaders.values().flatten().max().filter(|_| self.audit.leaders.len() > 1);
+            let missable: RecordSet = missable.ranges().filter(|range| Some(&range.epoch) < latest_epoch).collect();
+            summary.tallies.findings.add(Finding::DeletedAfterCompaction, missable.len(), case(&missable));
             return;
         }
         let of_leader = self.leader_log(world).map(lost_in);

@@ -202,9 +202,11 @@ impl OutsideNode {
                 // A transaction with nothing but offsets must not pass for the aborted one before it.
                 let before = self.transactions.insert(id.clone(), TransactionState::CommitRequested);
                 let begun = before.is_none().then(|| Fact::TransactionBegun { id: id.clone() });
-                return begun.into_iter().chain([Fact::CommitRequested { id: id.clone() }]).collect();
+                return begun.into_iter().chain([Fact::CommitRequested { id: id.clone(), max_block: None }]).collect();
             }
-            Request::Group(GroupRequest::TxnOffsetCommit { id, .. }) => return vec![Fact::OffsetsRequested { id: id.clone() }],
+            Request::Group(GroupRequest::TxnOffsetCommit { id, .. }) => {
+                return vec![Fact::OffsetsRequested { id: id.clone(), max_block: None }];
+            }
             Request::Transaction(TransactionRequest::EndTxn { id, .. } | TransactionRequest::InitProducerId { id, .. }) => {
                 self.transactions.remove(id);
             }

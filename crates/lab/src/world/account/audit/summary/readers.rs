@@ -16,7 +16,9 @@ impl Fates<'_> {
     pub(super) fn summarize_readers_without_group(&self, summary: &mut Summary) {
         let world = summary.world;
         for (node, UngroupedReads { records: read, position, passed, .. }) in &self.audit.reads_without_group {
+            let assignment = summary.partition_account(&self.partition, self.deleted_at).and_then(|of| of.without_group.get(node)).copied();
             let finding = match world.consumer(*node) {
+                _ if assignment.is_some() => Finding::SkippedWithoutGroup,
                 Some(consumer) if consumer.group.is_none() => Finding::SkippedWithoutGroup,
                 None if summary.is_external(*node) && !read.is_empty() => Finding::PassedWithoutGroup,
                 _ => continue,
@@ -24,7 +26,7 @@ impl Fates<'_> {
             let mut missed = self.not_compacted(world, passed.intersection(&self.stored).without(&self.open).without(read));
             missed.add_all(&self.compaction.unread_updates(read).within(0..position.unwrap_or(0)));
             let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).chain(*position).min();
-            missed.add_all(&self.losses.acknowledged.within(first.unwrap_or(0)..i64::MAX).without(read));
+            missed.add_all(&self.losses.acknowledged.within(first.unwrap_or(0)..assignment.flatten().unwrap_or(i64::MAX)).without(read));
             let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
             let case = case.map(|case| WorstCase { client: Some(ReportedClient::Consumer(*node)), ..case });
             summary.tallies.findings.add(finding, missed.len(), case);
@@ -69,6 +71,7 @@ impl Fates<'_> {
         summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
         let left_over = self.left_by_unknown_reader(&client, progress, summary);
         let account = summary.partition_account(partition, self.deleted_at);
+        let wanted_to = account.and_then(|of| of.readers.get(&client)?.unsubscribed_at_offset).unwrap_or(i64::MAX);
         let wait = left_over.lowest().zip(account).and_then(|(first, of)| {
             let time = of.history.stored_by(first.offset)?.at..of.readers.get(&client)?.first.map_or(now, |read| read.at);
             Some(WorstCase::of_wait(partition, first.offset, &client, time, None))
@@ -85,7 +88,7 @@ impl Fates<'_> {
         let mut skipped = unread.within(0..position);
         // A member may have received another copy of an undelivered record.
         let missed = self.read_elsewhere.get(group).map_or_else(|| undelivered.clone(), |copies| undelivered.without(copies));
-        skipped.add_all(&from_start(&self.losses.acknowledged).without(&read.without(&missed)));
+        skipped.add_all(&from_start(&self.losses.acknowledged).within(0..wanted_to).without(&read.without(&missed)));
         let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
         let delegated = self.possibly_read_for(progress, &skipped, summary);
         summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
@@ -107,6 +110,11 @@ impl Fates<'_> {
         let is_in_flight = is_reading && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
         if !behind.is_empty() && !is_in_flight {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
+        }
+        // Only a fetch that was answered before the removal can still deliver these records.
+        let removed = behind.within(0..self.audit.log_starts.last().map_or(0, |(_, offset)| *offset));
+        if !removed.is_empty() && !is_in_flight && (summary.is_wanted(&client, partition) || progress.is_running(&self.audit.departed)) {
+            summary.tallies.findings.add(Finding::RemovedUnread, removed.len(), case(&removed, &|_| None));
         }
         // A client drops the records in its buffer when it goes back, and can't fetch them again once they are lost.
         if !progress.rewinds.is_empty() && has_external_member(progress, summary) {

@@ -1,0 +1,116 @@
+//! Tests that a later event, such as a deletion or a new definition of a client, does not change the verdict on what came before it.
+
+use crate::verdicts::{assert_verdict, run};
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
+
+const CLUSTER: &str = "cluster brokers=3 log.retention.check.interval.ms=5000 log.cleaner.backoff.ms=500";
+const COMPACTED: &str = "cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000";
+
+#[test]
+fn removing_a_backlog_does_not_hide_a_reader_that_could_not_start() {
+    // Why: the reader began at the new start of the log, so the run passed although it failed with a longer retention.
+    let scenario = |consumer: &str| {
+        format!(
+            "{CLUSTER} · topic t replicas=1,2,3 retention.ms=30000 · producer p · produce p t count=5 \
+             · consumer c {consumer} auto.offset.reset=earliest · isolate c · wait 2m · heal c · wait 3s · produce p t · wait 12s"
+        )
+    };
+    assert_verdict(&scenario("topics=t group=g"), "read-all", (NotTested, Some(Finding::RemovedUnread)));
+    assert_verdict(&scenario("topics=t group=g"), "read-within 20s", (NotTested, Some(Finding::DelayedJoin)));
+    assert_verdict(&scenario("assign=t-0"), "read-within 20s", (NotTested, Some(Finding::DelayedJoin)));
+}
+
+#[test]
+fn records_that_are_removed_before_their_group_is_back_fail_the_run() {
+    // Why: the skip is certain, although the group has not passed the records yet.
+    let scenario = |end: &str| {
+        format!(
+            "{CLUSTER} · topic t replicas=1,2,3 retention.ms=30000 · producer p · consumer c topics=t group=g auto.offset.reset=earliest \
+             · produce p t · wait 12s · {end} c · produce p t count=5 · wait 2m"
+        )
+    };
+    assert_eq!(assert_verdict(&scenario("kill"), "read-all", (NotTested, Some(Finding::RemovedUnread))), 5);
+    assert_eq!(["kill", "close"].map(|end| run(&scenario(end)).review().has_passed()), [false, true]);
+}
+
+#[test]
+fn deleting_a_topic_does_not_hide_a_group_that_never_began_to_read_it() {
+    // Why: only consumers without any assignment were noticed.
+    let scenario = format!(
+        "{CLUSTER} · topic t replicas=1 · topic u replicas=2 · producer p · consumer c topics=u group=g auto.offset.reset=earliest \
+         · produce p u · wait 10s · produce p t count=3 · isolate c · subscribe c topics=u,t · wait 60s · delete t"
+    );
+    assert_verdict(&scenario, "read-all", (NotTested, Some(Finding::NeverStarted)));
+}
+
+#[test]
+fn deleting_a_topic_does_not_hide_a_missed_tombstone() {
+    // Why: tests delete their topics when they end, and the logs that showed the loss were gone.
+    let scenario = |leader_change: &str| {
+        format!(
+            "{CLUSTER} · topic t replicas=1,2 {COMPACTED} · producer p · produce p t key=gone value=1 · wait 3s · stop 2 · produce p t key=gone \
+             · {} · wait 2s · start 2 · wait 8s · {leader_change} · wait 3s · delete t",
+            ["wait 2s · produce p t key=b value=1 · wait 1s"; 4].join(" · ")
+        )
+    };
+    assert_verdict(&scenario("stop 1"), "nothing-lost", (NotTested, Some(Finding::DeletedAfterCompaction)));
+    assert_verdict(&scenario("stop 2"), "nothing-lost", (Kept, None));
+}
+
+#[test]
+fn compaction_does_not_hide_the_lag_of_a_share_group() {
+    // Why: only the records that were still in the log counted.
+    let scenario = format!(
+        "{CLUSTER} · topic t replicas=1,2,3 {COMPACTED} · config group=g share.auto.offset.reset=earliest · producer p \
+         · share c topics=t group=g · produce p t key=a value=1 · wait 12s · close c · produce p t key=k value=1 · wait 60s \
+         · produce p t key=k value=2 · wait 2s · produce p t key=z value=2 · wait 3s · share c topics=t group=g · wait 10s"
+    );
+    assert_verdict(&scenario, "read-within 20s", (Broken, Some(Finding::ReadDelay)));
+}
+
+#[test]
+fn a_commit_is_judged_by_the_limit_of_the_process_that_made_it() {
+    // Why: the limit of the last producer with that name was applied to all commits.
+    let scenario = |first: u32, second: u32| {
+        format!(
+            "{CLUSTER} · topic t replicas=1,2,3 · producer p transactional.id=x max.block.ms={first} · begin p · produce p t \
+             · on EndTxn x delay request 8s · commit p · wait 15s · close p · producer p transactional.id=x max.block.ms={second} · wait 2s"
+        )
+    };
+    assert_verdict(&scenario(3_000, 60_000), "write-within 20s", (Broken, Some(Finding::TransactionFailed)));
+    assert_verdict(&scenario(60_000, 3_000), "write-within 20s", (Kept, None));
+}
+
+#[test]
+fn a_consumer_without_a_group_keeps_its_skips_when_it_is_defined_again() {
+    // Why: only the last definition decided whether the consumer had a group.
+    let scenario = format!(
+        "{CLUSTER} · topic t replicas=1,2,3 · topic u replicas=1 · producer p · consumer c assign=t-0 auto.offset.reset=earliest · produce p t \
+         · wait 1s · freeze c · produce p t · wait 1s · produce p t count=3 · delete-records t-0 4 · thaw c · wait 3s · close c \
+         · consumer c topics=u group=g · wait 5s"
+    );
+    assert_verdict(&scenario, "read-within 20s", (Broken, Some(Finding::SkippedWithoutGroup)));
+}
+
+#[test]
+fn a_reader_does_not_miss_a_record_that_is_written_and_lost_after_it_has_gone() {
+    // Why: nothing waits for a closed consumer without a group, or for a group that has unsubscribed.
+    for (consumer, leave) in [("assign=t-0", "close c"), ("topics=t group=g", "subscribe c topics=u")] {
+        let scenario = format!(
+            "{CLUSTER} · topic t replicas=1,2,3 · topic u replicas=2 · producer p acks=1 · consumer c {consumer} · wait 8s · produce p t \
+             · wait 6s · {leave} · wait 15s · cut 1 2 · cut 1 3 · produce p t · kill 1 · wait 20s"
+        );
+        assert_verdict(&scenario, "nothing-lost", (Broken, Some(Finding::Lost)));
+        assert_verdict(&scenario, "read-within 20s", (Kept, None));
+    }
+}
+
+#[test]
+fn a_leader_whose_links_lose_their_packets_is_cut_off() {
+    // Why: the run ended just before the election that loses these records.
+    let links = ["2", "3", "3001"].map(|other| format!("slow 1 {other} latency=1ms loss=1/1")).join(" · ");
+    let scenario =
+        format!("{CLUSTER} · topic t replicas=1,2,3 · producer p acks=1 · produce p t · {links} · produce p t count=3 · wait 5s");
+    assert_verdict(&scenario, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+}
