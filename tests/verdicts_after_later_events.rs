@@ -16,7 +16,7 @@ fn removing_a_backlog_does_not_hide_a_reader_that_could_not_start() {
              · consumer c {consumer} auto.offset.reset=earliest · isolate c · wait 2m · heal c · wait 3s · produce p t · wait 12s"
         )
     };
-    assert_verdict(&scenario("topics=t group=g"), "read-all", (NotTested, Some(Finding::RemovedUnread)));
+    assert_verdict(&scenario("topics=t group=g"), "read-all", (NotTested, Some(Finding::RemovedBeforeStart)));
     assert_verdict(&scenario("topics=t group=g"), "read-within 20s", (NotTested, Some(Finding::DelayedJoin)));
     assert_verdict(&scenario("assign=t-0"), "read-within 20s", (NotTested, Some(Finding::DelayedJoin)));
 }

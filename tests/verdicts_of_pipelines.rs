@@ -103,3 +103,53 @@ fn outputs_that_differ_do_not_hide_a_second_processing() {
            · begin ty · produce ty out value=A2 · produce ty out value=B · offsets ty c2 · commit ty · wait 1s";
     assert_verdict(&rivals, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }
+
+const CONSUMER: &str = "consumer c topics=in group=g auto.offset.reset=earliest enable.auto.commit=false isolation.level=read_committed";
+
+/// The lines with which the pipeline writes one output, and commits what it has read.
+fn process(output: &str) -> String {
+    format!("wait 1s · begin p · produce p out {output} · offsets p c · commit p · wait 1s")
+}
+
+#[test]
+fn input_that_the_log_loses_is_not_taken_for_the_record_that_replaces_it() {
+    // Why: only offsets were compared. A dropped record seemed to be committed, and a new one seemed to be processed twice.
+    let start = format!(
+        "cluster brokers=3 · topic out replicas=2,3 · producer p transactional.id=x · consumer w topics=out group=w · wait 8s · broker 4 \
+         · broker 5 · topic in replicas=4,5 unclean.leader.election.enable=true · producer s · {CONSUMER} · wait 10s · produce s in value=a \
+         · wait 3s · {} · stop 5 · wait 2s · produce s in value=b",
+        process("value=a")
+    );
+    let dropped = format!("wait 1s · close c · kill 4 · start 5 · wait 30s · {CONSUMER} · wait 10s");
+    let processed = format!("produce s in value=b2 · {} · kill 4 · start 5 · wait 40s", process("value=b"));
+    for middle in [dropped, processed] {
+        let scenario = format!("{start} · {middle} · produce s in value=c · {}", process("value=c"));
+        assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    }
+}
+
+#[test]
+fn output_that_compaction_undoes_is_lost() {
+    // Why: the new leader had missed the pipeline's tombstone, and only `nothing-lost` said so.
+    let scenario = format!(
+        "cluster brokers=3 log.cleaner.backoff.ms=1000 · topic in replicas=1,3 · topic out replicas=1,2,3 cleanup.policy=compact \
+         segment.ms=1000 min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000 · producer s · producer p transactional.id=x · {CONSUMER} \
+         · wait 8s · produce s in value=a · {} · produce s in value=delete · stop 2 · wait 3s · {} · {} · start 2 · wait 10s \
+         · reassign out-0 2,1,3 · wait 2s · elect preferred out-0 · wait 3s",
+        process("key=a value=a"),
+        process("key=a"),
+        ["wait 1s · produce s out key=f value=x · wait 4s"; 6].join(" · ")
+    );
+    assert_verdict(&scenario, "effect-once", (Broken, Some(Finding::LostOutput)));
+}
+
+#[test]
+fn input_that_is_removed_before_the_pipeline_starts_gets_no_all_clear() {
+    // Why: only `read-all` noticed it, so that `promise effect-once` made the run pass.
+    let scenario = format!(
+        "cluster brokers=3 log.retention.check.interval.ms=5000 · topic in retention.ms=30000 · topic out · producer s \
+         · producer p transactional.id=x · {CONSUMER} · isolate c · produce s in value=a · wait 60s · heal c · wait 10s · produce s in value=b · {}",
+        process("value=b")
+    );
+    assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::RemovedUnread)));
+}

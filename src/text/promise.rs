@@ -280,6 +280,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Retention or `delete-records` removed %1 before group %3 had read it.",
             "그룹 %3|이 읽기 전에 보존 정책이나 `delete-records`로 %1|이 삭제됐습니다.",
         ),
+        Finding::RemovedBeforeStart => (
+            "%1 was removed after group %3 had waited %2 for its first position. Only with `latest` has it missed nothing.",
+            "그룹 %3|이 첫 위치를 %2 동안 기다리는 사이에 %1|이 삭제됐습니다. `latest`가 아니라면 이 레코드를 놓친 것입니다.",
+        ),
         Finding::DeletedAfterCompaction => (
             "A later leader may have missed %1, which compaction removed. The topic was deleted before its logs could be compared.",
             "컴팩션으로 삭제된 %1|을 이후의 리더가 놓쳤을 수 있습니다. 로그를 비교하기 전에 토픽이 삭제됐습니다.",
@@ -289,8 +293,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",
         ),
         Finding::FetchedBeforeRestart => (
-            "Group %3 rejoined or went back, and then went on after %1, which it had not committed. The cluster can't see whether it had processed what it had fetched until then.",
-            "그룹 %3|이 다시 참여하거나 이전 위치로 되돌아간 다음, 커밋하지 않은 %1 뒤에서부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
+            "Group %3 restarted, rejoined or went back, and then went on after %1, which it had not committed. The cluster can't see whether it had processed what it had fetched until then.",
+            "그룹 %3|이 재시작하거나, 다시 참여하거나, 이전 위치로 되돌아간 다음, 커밋하지 않은 %1 뒤에서부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
         ),
         Finding::FetchedAndLost => (
             "Group %3 fetched %1 before it was lost, and has also gone back. The cluster can't see whether the application got that record.",

@@ -32,7 +32,8 @@ impl RunReview {
     /// Checks `promises` against the run. If `promises` is empty, checks the default promises, which apply to every application.
     pub fn new(promises: &[Promise], account: &ClientAccounting, world: &World) -> RunReview {
         let (has_own_promises, report) = (!promises.is_empty(), account.report(world));
-        let promises = if has_own_promises { promises } else { &Promise::DEFAULTS };
+        let distinct = promises.iter().enumerate().filter(|(at, promise)| !promises[..*at].contains(promise));
+        let promises = if has_own_promises { distinct.map(|(_, promise)| promise.clone()).collect() } else { Promise::DEFAULTS.to_vec() };
         let mut verdicts: Vec<PromiseVerdict> = promises.iter().map(|promise| promise.evaluate(&report, world)).collect();
         verdicts.retain(|of| {
             has_own_promises || of.outcome != Outcome::NotTested || of.finding.is_some() || of.promise == Promise::NothingLost

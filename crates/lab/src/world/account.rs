@@ -470,7 +470,7 @@ impl ClientAccounting {
             Fact::ConfigNotSimulated { name, .. } => _ = self.unsimulated.insert(name.clone()),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
             Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
-            Fact::RecordsRemoved { partition, from, .. } => self.on_records_removed(at, partition, *from),
+            Fact::RecordsRemoved { partition, from, to, .. } => self.on_records_removed(at, partition, *from..*to),
             Fact::TopicDeleted { topic } => {
                 self.note_unstarted_readers(at, topic);
                 let deleted = self.partitions.iter().filter(|(partition, _)| partition.topic == *topic);

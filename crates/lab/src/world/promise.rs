@@ -103,6 +103,8 @@ impl Promise {
     /// Whether the run has this finding, to a degree that matters for the promise.
     fn is_found(&self, finding: Finding, report: &ClientImpactReport) -> bool {
         let findings = &report.findings;
+        let is_about_loss = Finding::LOSS_DOUBTS.contains(&finding)
+            || matches!(finding, Finding::LostInCompaction | Finding::RemovedUnread | Finding::RemovedBeforeStart);
         match (self.wait_limit(), finding) {
             (Some((wait, limit)), _) if wait == finding => findings.longest(wait) > limit,
             (
@@ -110,8 +112,8 @@ impl Promise {
                 Finding::CommitDelay | Finding::HeldBack | Finding::DelayedJoin | Finding::PartlyOffline | Finding::PossibleRestart,
             ) => findings.longest(finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
-            // Without a pipeline, `nothing-lost` alone reports a possible loss.
-            _ if *self == Promise::EffectOnce && Finding::LOSS_DOUBTS.contains(&finding) && self.checked_count(report) == 0 => false,
+            // Without a pipeline, `nothing-lost` and `read-all` alone report a possible loss.
+            _ if *self == Promise::EffectOnce && is_about_loss && self.checked_count(report) == 0 => false,
             _ => findings.count(finding) > 0,
         }
     }
@@ -140,6 +142,7 @@ impl Promise {
                     F::Undelivered,
                     F::NeverStarted,
                     F::LateStart,
+                    F::RemovedBeforeStart,
                     F::PossibleSkipAtRestart,
                     F::FetchedBeforeRestart,
                     F::FetchedAndLost,
@@ -162,7 +165,10 @@ impl Promise {
                     F::PassedOpenOutput,
                     F::PossibleRepeat,
                     F::PossibleSkip,
+                    F::RemovedUnread,
                     F::AbortedInput,
+                    F::LostInCompaction,
+                    F::RemovedBeforeStart,
                     F::PlainCommit,
                     F::UncertainEffect,
                     F::SharedClientId,

@@ -111,6 +111,8 @@ pub enum Finding {
     Unread,
     /// Retention or `delete-records` removed records that a running group had not read. It has not passed them, or had no position yet.
     RemovedUnread,
+    /// The same for records from before a group's start, while it waited for its first position. It may not have wanted them.
+    RemovedBeforeStart,
     /// An external consumer without a group passed records without reading them.
     PassedWithoutGroup,
     /// A share group acquired records that none of its members has received.

@@ -184,6 +184,12 @@ impl Audit {
                     }
                 }
             }
+            Fact::ResetRequested { group, offsets } => {
+                for (partition, offset) in offsets {
+                    let of = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(&partition.partition));
+                    of.and_then(|of| of.groups.get_mut(group)).into_iter().for_each(|progress| progress.on_reset_requested(*offset));
+                }
+            }
             Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),
             Fact::ShareRecordsDelivered { group, partition, ranges, end, isolation } => {
                 if ranges.iter().any(|range| self.group(group, partition).read.overlaps(*range)) {

@@ -48,6 +48,8 @@ pub(super) struct UngroupedReads {
     pub(super) position: Option<i64>,
     /// The records that the consumer has passed by moving its position forward.
     pub(super) passed: RecordSet,
+    /// The last offset that the consumer had fetched when it disconnected, if it did not go back to its first one afterwards.
+    fetched_before_restart: Option<i64>,
     /// Whether the consumer has read a deleted topic with the same name. It is then expected to read the new one from its beginning.
     has_read_former_topic: bool,
 }
@@ -70,6 +72,11 @@ impl UngroupedReads {
         self.first_position.get_or_insert((offset, when));
         let from = self.position.replace(offset).unwrap_or(if self.has_read_former_topic { 0 } else { offset });
         self.passed.add_all(&appended.within(from..offset));
+    }
+
+    /// Handles the first position after a disconnect.
+    pub(super) fn on_reconnected(&mut self, offset: i64) {
+        self.fetched_before_restart = self.records.within(0..offset).last().map(|last| last.offset);
     }
 
     /// Forgets a first position that turns out to be out of range.
@@ -124,6 +131,8 @@ pub(super) struct GroupProgress {
     pub(super) transactional_commits: Vec<TransactionalCommit>,
     /// The commits outside of transactions that have moved the offset forward. Their producer id is -1.
     pub(super) plain_commits: Vec<TransactionalCommit>,
+    /// The offset that an operator has asked to commit while the group had no consumer.
+    requested_reset: Option<i64>,
     /// Whether the owner has disconnected since its latest read.
     is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
@@ -178,6 +187,7 @@ impl GroupProgress {
             self.move_to(offset, when);
         }
         reads.fetches.iter().for_each(|(ranges, when)| self.on_read(node, ranges, *when));
+        self.fetched_before_restart = self.fetched_before_restart.or(reads.fetched_before_restart);
     }
 
     /// Whether a consumer outside of the group must have made `reads` for it, given that the group now commits `offset`.
@@ -191,8 +201,13 @@ impl GroupProgress {
     pub(super) fn on_disconnected(&mut self, node: NodeId) {
         if self.members.last() == Some(&node) {
             self.is_owner_gone = true;
-            self.interrupt(Interruption::Disconnected);
+            // A consumer with `assign` gets no new assignment that would show its restart.
+            self.interrupt(if self.is_manual { Interruption::Rejoined } else { Interruption::Disconnected });
         }
+    }
+
+    pub(super) fn on_reset_requested(&mut self, offset: i64) {
+        self.requested_reset = Some(offset).filter(|_| self.is_owner_gone || (self.is_empty && !self.is_manual));
     }
 
     /// Handles a consumer whose process has ended or begun.
@@ -306,7 +321,12 @@ impl GroupProgress {
         } else if offset > self.position || self.start.is_none() {
             self.move_to(offset, when);
         }
-        self.prefetch.on_commit(offset, producer_id.is_some(), when);
+        // An operator's commit does not show that the consumers which have gone had processed what they had fetched.
+        if self.requested_reset.take() == Some(offset) && producer_id.is_none() {
+            self.interrupt(Interruption::Dropped);
+        } else {
+            self.prefetch.on_commit(offset, producer_id.is_some(), when);
+        }
         let from = self.committed_or_start().unwrap_or(offset);
         if producer_id.is_some() || (from < offset && self.plain_commits.len() < MAX_PLAIN_COMMITS) {
             let commits = if producer_id.is_some() { &mut self.transactional_commits } else { &mut self.plain_commits };

@@ -63,7 +63,9 @@ impl PartitionAudit {
     }
 
     pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
-        self.departed.remove(&node);
+        if self.departed.remove(&node) {
+            self.reads_without_group.get_mut(&node).into_iter().for_each(|reads| reads.on_reconnected(offset));
+        }
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_position(node, offset, when));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
             self.reads_without_group.entry(node).or_default().on_position(offset, when, &self.appended);

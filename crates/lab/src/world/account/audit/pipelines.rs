@@ -11,6 +11,7 @@ use super::transactions::{Decision, TransactionOutcome, TransactionalBatch};
 use crate::kafka::record::{RecordDigest, TopicPartition};
 use crate::world::account::finding::{Finding, Findings, WorstCase};
 use crate::world::account::report::ReportedClient;
+use crate::world::record_set::RecordSet;
 use sizes::TransactionSizes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -31,6 +32,8 @@ pub(super) struct Input<'a> {
     pub(super) progress: &'a GroupProgress,
     /// Whether a consumer whose group is unknown has read the same records. It may have repeated aborted work.
     has_unattributed_reads: bool,
+    /// The records that the group has read and the log has lost. Other records can have their offsets now.
+    lost_reads: RecordSet,
     records: Rc<InputRecords>,
     /// The ids of the producers that have committed its offsets.
     pub(super) producers: BTreeSet<i64>,
@@ -44,6 +47,7 @@ impl<'a> Input<'a> {
         group: &'a Rc<str>,
         progress: &'a GroupProgress,
         has_unattributed_reads: bool,
+        lost_reads: RecordSet,
         records: Rc<InputRecords>,
     ) -> Input<'a> {
         let producers: BTreeSet<i64> = progress.transactional_commits.iter().map(|commit| commit.producer_id).collect();
@@ -53,7 +57,7 @@ impl<'a> Input<'a> {
         let transactional = progress.transactional_commits.iter().filter(|commit| !commit.offsets.is_empty());
         let mut advances: Vec<_> = plain.chain(transactional.map(|commit| (commit.producer_id, commit))).collect();
         advances.sort_by_cached_key(|(_, commit)| commit.when.fact);
-        Input { partition, group, progress, has_unattributed_reads, records, producers, advances }
+        Input { partition, group, progress, has_unattributed_reads, lost_reads, records, producers, advances }
     }
 
     fn has_key(&self, key: u64) -> bool {

@@ -9,7 +9,7 @@ use std::ops::Range;
 pub(super) enum Interruption {
     /// An external client has lost all connections. It may or may not come back as a new process.
     Disconnected,
-    /// It has also been assigned the partition again. With a cooperative protocol, it can still be the same process.
+    /// It has also been assigned the partition again, or assigns it itself. It can still be the same process.
     Rejoined,
     /// The partition has a new owner, or its owner has gone back.
     Dropped,

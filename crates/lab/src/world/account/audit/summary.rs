@@ -96,11 +96,13 @@ impl Audit {
                     .filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member && !progress.is_share_group);
                 for (group, progress) in groups {
                     let has_unattributed_reads = !fates.unattributed_reads(progress, summary).is_empty();
-                    inputs.push(Input::new(fates.partition.clone(), group, progress, has_unattributed_reads, records.clone()));
+                    let lost_reads = progress.read.intersection(&fates.losses.gone);
+                    inputs.push(Input::new(fates.partition.clone(), group, progress, has_unattributed_reads, lost_reads, records.clone()));
                 }
-                if !fates.losses.acknowledged.is_empty() {
+                let lost: RecordSet = fates.losses.acknowledged.ranges().chain(fates.compaction.lost.ranges()).collect();
+                if !lost.is_empty() {
                     let outputs: RecordSet = fates.audit.transactions.batches.iter().map(|batch| batch.offsets).collect();
-                    let lost = fates.losses.acknowledged.intersection(&outputs);
+                    let lost = lost.intersection(&outputs);
                     lost_outputs.extend(
                         lost.lowest().map(|first| (lost.len(), WorstCase::of_record(&fates.partition, first.offset, None, summary.now))),
                     );

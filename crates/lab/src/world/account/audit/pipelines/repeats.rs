@@ -5,6 +5,7 @@ use crate::world::account::audit::groups::{GroupProgress, TransactionalCommit};
 use crate::world::account::audit::transactions::{TransactionOutcome, TransactionalBatch};
 use crate::world::account::finding::{Finding, Findings};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::rc::Rc;
 
 impl<'a> Pipelines<'a> {
@@ -137,6 +138,10 @@ fn find_overlapping_commits(
     for commit in plain_commits.iter().filter(|_| !transactional_commits.is_empty()) {
         input.report(findings, Finding::PlainCommit, commit.offsets.clone(), commit);
     }
+    let mut report = |finding, offsets: Range<i64>, commit: &TransactionalCommit| {
+        let may_be_new = !duplicating.contains(&commit.producer_id) && !input.lost_reads.within(offsets.clone()).is_empty();
+        input.report(findings, if may_be_new { Finding::UncertainEffect } else { finding }, offsets, commit);
+    };
     // No transaction has processed the input before the group's first position.
     let (start, mut committed_to, mut read_since) = (input.progress.start.unwrap_or(0), 0, None);
     for commit in transactional_commits {
@@ -145,7 +150,7 @@ fn find_overlapping_commits(
         let is_read_again = *has_overlapping_readers || input.has_gone_back_in(read_since.unwrap_or(0)..commit.when.fact);
         let went_back = if is_read_again && has_effect(commit) { Finding::EffectTwice } else { Finding::UncertainEffect };
         // The group's offset has moved back since an earlier commit.
-        input.report(findings, went_back, before.max(start)..after.min(committed_to), commit);
+        report(went_back, before.max(start)..after.min(committed_to), commit);
         if after > committed_to {
             (committed_to, read_since) = (after, commit.read_in.map(|read_in| read_in + 1));
         }
@@ -153,14 +158,14 @@ fn find_overlapping_commits(
         if after < before {
             let repeated = commit.reading_from.max(start)..after;
             let (finding, offsets) = if repeated.is_empty() { (Finding::UncertainEffect, after..before) } else { (went_back, repeated) };
-            input.report(findings, finding, offsets, commit);
+            report(finding, offsets, commit);
         } else if commit.is_reread || (commit.follows_other_producer && *has_overlapping_readers) {
             let finding = if duplicating.contains(&commit.producer_id) { Finding::EffectTwice } else { Finding::UncertainEffect };
-            input.report(findings, finding, reread, commit);
+            report(finding, reread, commit);
         } else if commit.follows_other_producer && duplicating.contains(&commit.producer_id) {
             // With new input, the outputs may be equal by nature.
             let finding = if advancing.contains(&commit.when.fact) { Finding::UncertainEffect } else { Finding::EffectTwice };
-            input.report(findings, finding, reread, commit);
+            report(finding, reread, commit);
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
 use crate::world::account::summary::Summary;
-use crate::world::record_set::RecordSet;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::rc::Rc;
 
 impl Fates<'_> {
@@ -96,6 +96,8 @@ impl Fates<'_> {
         summary.tallies.findings.add(Finding::Skipped, skipped.len(), case(&skipped, &jump));
         if !progress.transactional_commits.is_empty() {
             summary.tallies.findings.add(Finding::SkippedInput, skipped.len(), case(&skipped, &jump));
+            let dropped = self.lost_before_commit(progress, summary);
+            summary.tallies.findings.add(Finding::UncertainEffect, dropped.len(), case(&dropped, &|_| None));
         }
         summary.tallies.count(partition, Some(client.clone()), |tally| tally.skipped += skipped.len());
 
@@ -133,6 +135,18 @@ impl Fates<'_> {
         summary.coverage.transactional_inputs += expected.within(0..committed).len();
         let aborted = self.aborted.intersection(&progress.read).within(0..committed);
         summary.tallies.findings.add(Finding::AbortedInput, aborted.len(), case(&aborted, &|_| None));
+    }
+
+    /// The lost input that a pipeline has read, but that none of its transactions is known to have committed. A commit of the same offset
+    /// may be for the record that has taken its place.
+    fn lost_before_commit(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+        let account = summary.partition_account(&self.partition, self.deleted_at);
+        let is_committed = |position: &OffsetAndEpoch| {
+            let lost_in = account.and_then(|of| of.history.lost_at(*position)).map_or(u64::MAX, |lost| lost.fact);
+            let mut commits = progress.transactional_commits.iter();
+            commits.any(|commit| commit.offsets.contains(&position.offset) && commit.when.fact < lost_in)
+        };
+        self.losses.acknowledged.intersection(&progress.read).iter().filter(|position| !is_committed(position)).map(Into::into).collect()
     }
 
     /// Finds the `expected` records that only a consumer which has since ended or gone back has fetched. It may have processed them, but
