@@ -1,5 +1,6 @@
 //! Tests the search with power losses that destroy only a part of what was not flushed. Real Kafka 4.4.0 does the same harm.
 
+use crate::search_scope::of_node;
 use crate::search_verdicts::{remedies, remedy, search, spec};
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind};
@@ -35,4 +36,14 @@ fn an_aborted_record_can_outlive_its_marker_unless_both_are_flushed() {
     let report = search_power_loss(ABORTED, Promise::NoAbortedRead);
     assert_eq!(found_fault(&report), "power-loss 1 keep=orders-0:1");
     assert_ne!(remedy(&remedies(&report), "flush.messages=1").replay, SearchOutcome::Broken);
+}
+
+#[test]
+fn records_that_were_flushed_by_chance_are_no_all_clear() {
+    // Why: every batch of the stream had several records and was flushed. A record that is sent alone is not.
+    let scenario =
+        |count| format!("cluster brokers=3\ntopic t replicas=1 flush.messages={count}\nproducer p linger.ms=100\nwait 2s\nrate p t 50/s\n");
+    let outcome = |count| search(of_node(&scenario(count), Promise::NothingLost, FaultKind::PowerLoss, "1", 15)).outcome();
+    assert_ne!(outcome(2), SearchOutcome::Kept);
+    assert_eq!(outcome(1), SearchOutcome::Kept);
 }

@@ -375,6 +375,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 ack를 받은 레코드가 유실됨. 이미 읽은 뒤였지만, 더 느린 컨슈머라면 읽지 못함",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::FlushedByChance { fault, partition } => say(
+            lang,
+            "“%0” hit all replicas of %1, whose records happened to be flushed. With flush.messages above 1, other traffic can lose one",
+            "‘%0’ 때 %1의 복제본이 모두 꺼졌지만 레코드가 우연히 플러시되어 있었음. flush.messages가 1보다 크면 다른 트래픽에서는 유실될 수 있음",
+            &[Arg::Text(fault), Arg::Text(partition)],
+        ),
         NotTestedReason::RetentionExceeded { faults, setting } => say(
             lang,
             "%0, a consumer fell behind, and %1 was exceeded. Only the time of Kafka’s periodic check decides whether that does harm",

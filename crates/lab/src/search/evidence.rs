@@ -1,5 +1,6 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
+use super::fault::FaultKind;
 use super::run::{Injection, SearchRun};
 use super::traffic::LateWrite;
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
@@ -78,6 +79,11 @@ pub enum NotTestedReason {
     /// These faults lost an acknowledged record. No group skipped it only because it had been read just before.
     LostAfterRead {
         faults: Vec<String>,
+    },
+    /// This fault cut the power of all replicas of a partition that does not flush every record. Its records were flushed by chance.
+    FlushedByChance {
+        fault: String,
+        partition: String,
     },
     /// With these faults, records waited for a reader for longer than this setting allows, but no periodic check fell into that time.
     RetentionExceeded {
@@ -271,6 +277,7 @@ impl Evidence {
     fn near_miss_in(&self, run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
         let (faults, has_reset) = (fault_names(run), run.risky_resets > self.initial_resets);
         match promise {
+            Promise::NothingLost => self.flushed_by_chance(run).or_else(|| overrun_in(run, promise)),
             Promise::ReadOnce if has_reset => Some(NotTestedReason::ResetToEarliest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if has_reset => Some(NotTestedReason::ResetToLatest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
@@ -284,6 +291,21 @@ impl Evidence {
             }
             _ => overrun_in(run, promise),
         }
+    }
+
+    /// Finds a power loss of all replicas of a written partition whose brokers acknowledge records before they flush them.
+    fn flushed_by_chance(&self, run: &SearchRun) -> Option<NotTestedReason> {
+        let (world, power_losses) = (&run.world, run.injections.iter().filter(|of| of.fault.kind == FaultKind::PowerLoss));
+        power_losses.flat_map(|of| self.written.iter().map(|name| (&of.fault, name))).find_map(|(fault, name)| {
+            let (topic, index) = name.rsplit_once('-')?;
+            let partition = TopicPartition::new(&topic.into(), index.parse().ok()?);
+            let is_at_risk = |id: &i32| {
+                fault.nodes.contains(&NodeId(*id))
+                    && world.brokers.get(id).is_some_and(|of| of.read_log_config(&partition.topic).flush.messages > 1)
+            };
+            let replicas = &world.metadata()?.partition(&partition)?.replicas;
+            replicas.iter().all(is_at_risk).then(|| NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: name.clone() })
+        })
     }
 
     pub(super) fn merge(&mut self, other: Evidence) {

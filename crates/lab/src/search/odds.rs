@@ -177,11 +177,13 @@ impl OddsSampler {
             // Writing into a String cannot fail.
             attempt.applied.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
             _ = writeln!(scenario, "{}", When { at: attempt.world.now, steps: None });
-            let acknowledged = acknowledged_count(&attempt.world).saturating_sub(acknowledged_count(&self.base));
+            // The count falls if a topic is deleted or lost.
+            let at_end = acknowledged_count(&attempt.world);
+            let acknowledged = at_end.max(attempt.acknowledged_before_failure).saturating_sub(acknowledged_count(&self.base));
             let is_lost_in_compaction =
                 attempt.lost_at.is_none() && attempt.history.as_ref().is_some_and(|history| history.has_new_loss(&attempt.world));
             let lost_at = attempt.lost_at.or(is_lost_in_compaction.then_some(attempt.world.now)).map(|at| at - EPOCH);
-            let has_stopped_writing = acknowledged > 0 && acknowledged_count(&attempt.world) == attempt.acknowledged_before_failure;
+            let has_stopped_writing = acknowledged > 0 && at_end == attempt.acknowledged_before_failure;
             let is_stalled = !attempt.is_done || has_stopped_writing;
             self.outcomes.push(TrialOutcome { number, lost_at, is_lost_in_compaction, acknowledged, is_stalled, scenario });
             self.trial = None;
