@@ -114,3 +114,26 @@ fn a_leader_whose_links_lose_their_packets_is_cut_off() {
         format!("{CLUSTER} · topic t replicas=1,2,3 · producer p acks=1 · produce p t · {links} · produce p t count=3 · wait 5s");
     assert_verdict(&scenario, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
 }
+
+#[test]
+fn a_teardown_before_the_election_is_no_all_clear() {
+    // Why: the same test lost its records if it did not delete its topic.
+    let scenario = format!(
+        "{CLUSTER} · topic t replicas=3,1,2 · producer p acks=1 · produce p t · wait 1s · cut 3 1 · cut 3 2 · produce p t count=2 · kill 3 \
+         · delete t · wait 20s"
+    );
+    assert_eq!(assert_verdict(&scenario, "nothing-lost", (NotTested, Some(Finding::DeletedUnreplicated))), 2);
+    assert_verdict(&scenario, "online-within 30s", (NotTested, Some(Finding::DeletedOffline)));
+    assert_verdict(&scenario.replace("cut 3 1 · cut 3 2 · produce p t count=2", "wait 1s"), "nothing-lost", (Kept, None));
+}
+
+#[test]
+fn a_deleted_group_is_not_blamed_for_later_records() {
+    // Why: test suites delete their groups between tests, and were told that these had skipped records or were still behind.
+    let reused = include_str!("runs/group-deleted-and-reused.txt");
+    assert_eq!(assert_verdict(reused, "read-all", (NotTested, Some(Finding::PassedWhileDeleted))), 5);
+    assert!(run(reused).review().has_passed());
+    for promise in ["read-all", "read-within 30s"] {
+        assert_verdict(include_str!("runs/group-per-test.txt"), promise, (Kept, None));
+    }
+}

@@ -138,7 +138,7 @@ macro_rules! kinds {
 
 kinds! { Fact, FACTS, fact_name:
     RecordSent RecordAcknowledged BatchSent BatchAcknowledged RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset PartitionsRevoked PartitionsAssigned
-    PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty OffsetsCommitted RecordsShared Appended DuplicateFound ProduceRefused
+    PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty GroupDeleted OffsetsCommitted RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced InternalRecordsCommitted HighWatermarkLearned BecameLeader BecameFollower LeaderReplicaDeleted RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
     SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
     BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
@@ -153,6 +153,13 @@ kinds! { WaitReason, WAITS, waiting_name:
 
 /// Scenarios that together produce every kind of fact and every waiting state.
 const SCENES: &[&str] = &[
+    // An admin client deletes the group `g`.
+    "cluster brokers=1 seed=1
+     topic t
+     reset g t-0@0
+     outside 1 connect admin 1
+     outside 1 request 0 DeleteGroups BwoBZw
+     wait 1s",
     // Faults of an application.
     "cluster brokers=1 seed=1
      consumer own assign=t-0 group=g

@@ -229,6 +229,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             "그룹 %0 리밸런스 완료: 세대 %1, 멤버 %2개",
             &[Code(group), Text(generation), Text(members)],
         ),
+        Fact::GroupDeleted { group } => consumer("deletes group %0 and its offsets", "그룹 %0 및 그 오프셋 삭제", &[Code(group)]),
         Fact::GroupEmpty { group } => consumer("marks group %0 as empty", "그룹 %0에 멤버 없음", &[Code(group)]),
         Fact::OffsetsCommitted { group, offsets, .. } => {
             let offsets = format_list(offsets.iter().map(|(partition, offset)| format_position(partition, *offset)));

@@ -284,6 +284,15 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%1 was removed after group %3 had waited %2 for its first position. Only with `latest` has it missed nothing.",
             "그룹 %3|이 첫 위치를 %2 동안 기다리는 사이에 %1|이 삭제됐습니다. `latest`가 아니라면 이 레코드를 놓친 것입니다.",
         ),
+        Finding::PassedWhileDeleted => (
+            "Group %3 did not read %0 record|s that came after its deletion, from %1 on. A new group with that name may not want them.",
+            "그룹 %3|은 삭제된 뒤에 쓰인 레코드 %0개(%1부터)를 읽지 않았습니다. 이름만 같은 새 그룹이라면 필요 없는 레코드일 수 있습니다.",
+        ),
+        Finding::DeletedUnreplicated => (
+            "The topic was deleted while its leader was missing and %1 was not replicated. The election might have lost it.",
+            "리더가 없고 %1|이 복제되지 않은 상태에서 토픽이 삭제됐습니다. 리더 선출로 유실됐을 수 있는 레코드입니다.",
+        ),
+        Finding::DeletedOffline => ("%1 had been offline for %2 when it was deleted.", "%1|은 %2 동안 오프라인인 상태에서 삭제됐습니다."),
         Finding::DeletedAfterCompaction => (
             "A later leader may have missed %1, which compaction removed. The topic was deleted before its logs could be compared.",
             "컴팩션으로 삭제된 %1|을 이후의 리더가 놓쳤을 수 있습니다. 로그를 비교하기 전에 토픽이 삭제됐습니다.",
@@ -399,7 +408,7 @@ fn nothing_to_check_template(promise: &Promise) -> Template {
         Promise::NothingLost | Promise::WriteWithin(_) => ("No record was acknowledged.", "ack를 받은 레코드가 없습니다."),
         Promise::StoredOnce => ("No record is stored.", "저장된 레코드가 없습니다."),
         Promise::KeyOrder => {
-            ("No producer stored two records with the same key.", "같은 키로 레코드를 둘 이상 저장한 프로듀서가 없습니다.")
+            ("No log has two records with the same producer and key.", "프로듀서와 키가 같은 레코드가 둘 이상 남아 있는 로그가 없습니다.")
         }
         Promise::NothingReadLost | Promise::ReadWithin(_) => ("No record was read.", "읽은 레코드가 없습니다."),
         Promise::ReadAll | Promise::ReadOnce => ("No consumer group read anything.", "레코드를 읽은 컨슈머 그룹이 없습니다."),

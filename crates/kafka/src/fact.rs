@@ -359,6 +359,8 @@ pub enum Fact {
     OffsetsConfirmed { id: Rc<str> },
     /// A simulated consumer wants to read these topics for a group, from its start or after a `subscribe` command.
     Subscribed { group: Rc<str>, topics: Vec<Topic> },
+    /// The coordinator deleted a consumer group and its offsets, because an admin client had asked for it.
+    GroupDeleted { group: Rc<str> },
 }
 
 /// The entity that a fact is about.
@@ -525,6 +527,7 @@ impl Fact {
             | Fact::ProtocolChanged { group, .. }
             | Fact::RebalanceStarted { group, .. }
             | Fact::GroupStable { group, .. }
+            | Fact::GroupDeleted { group }
             | Fact::GroupEmpty { group } => (Some(FactSubject::Group(group)), FactKind::Cluster),
             Fact::OffsetsCommitted { group, .. }
             | Fact::ReadsForGroup { group, .. }

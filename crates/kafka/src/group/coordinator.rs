@@ -339,7 +339,10 @@ impl GroupCoordinator {
         let (groups, mut cx) = self.groups_and_context(now, out);
         match purpose {
             AppendPurpose::NewGroup | AppendPurpose::Emptied | AppendPurpose::Deleted(None) => {}
-            AppendPurpose::Deleted(Some((ticket, _))) => cx.respond(ticket, GroupResponse::DeleteGroup { error: ErrorCode::None }),
+            AppendPurpose::Deleted(Some((ticket, _))) => {
+                cx.emit_fact(Fact::GroupDeleted { group: name.clone() });
+                cx.respond(ticket, GroupResponse::DeleteGroup { error: ErrorCode::None });
+            }
             AppendPurpose::DeletedOffsets { ticket, response, offsets } => {
                 for of in &offsets {
                     apply_offset(groups, &name, partition, of, None, &mut cx);

@@ -358,6 +358,9 @@ impl ClientAccounting {
         if let Fact::TopicCreated { topic, .. } = &entry.fact {
             self.on_topic_created(when, topic);
         }
+        if let Fact::TopicDeleted { topic } = &entry.fact {
+            self.note_outages_at_deletion(when, topic);
+        }
         self.holes.on_fact(number, entry);
         self.leaders.on_fact(when, entry);
         self.coordinator_state.on_fact(&entry.fact);
@@ -435,6 +438,7 @@ impl ClientAccounting {
                     self.on_group_left(at, group);
                 }
             }
+            Fact::GroupDeleted { group } => self.on_group_deleted(at, group),
             Fact::MemberJoined { group, .. } => _ = self.empty_groups.remove(group),
             Fact::ResetRequested { group, offsets } => self.on_reset_requested(group, offsets),
             Fact::OffsetsCommitted { group, offsets, producer_id } => self.on_committed(at, group, offsets, producer_id.is_some()),
@@ -489,6 +493,16 @@ impl ClientAccounting {
         self.rename_earlier_losses(partition, overwrite);
         if self.audit.on_overwrite(partition, overwrite) {
             self.rename(partition, overwrite);
+        }
+    }
+
+    /// A deletion ends the run for its topic, so a partition without a leader leaves the same doubts as at the end of the run.
+    fn note_outages_at_deletion(&mut self, when: FactAt, topic: &Topic) {
+        for outage in self.leaders.outages(when.at).filter(|outage| outage.partition.topic == *topic) {
+            let at_risk = self.audit.unreplicated(&outage.partition);
+            let case = at_risk.lowest().map(|first| WorstCase::of_record(&outage.partition, first.offset, Some(when), when.at));
+            self.tallies.findings.add(Finding::DeletedUnreplicated, at_risk.len(), case);
+            self.tallies.findings.add(Finding::DeletedOffline, 1, Some(outage));
         }
     }
 

@@ -142,6 +142,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::GroupStable { group, generation, protocol, members } => {
             write!(f, "GroupStable group={group} generation={generation} protocol={protocol} members={members}")
         }
+        Fact::GroupDeleted { group } => write!(f, "GroupDeleted group={group}"),
         Fact::GroupEmpty { group } => write!(f, "GroupEmpty group={group}"),
         Fact::OffsetsCommitted { group, offsets, .. } => {
             let offsets: Vec<String> = offsets.iter().map(|(p, o)| format!("{p}@{o}")).collect();

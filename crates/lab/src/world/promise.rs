@@ -104,7 +104,10 @@ impl Promise {
     fn is_found(&self, finding: Finding, report: &ClientImpactReport) -> bool {
         let findings = &report.findings;
         let is_about_loss = Finding::LOSS_DOUBTS.contains(&finding)
-            || matches!(finding, Finding::LostInCompaction | Finding::RemovedUnread | Finding::RemovedBeforeStart);
+            || matches!(
+                finding,
+                Finding::LostInCompaction | Finding::RemovedUnread | Finding::RemovedBeforeStart | Finding::PassedWhileDeleted
+            );
         match (self.wait_limit(), finding) {
             (Some((wait, limit)), _) if wait == finding => findings.longest(wait) > limit,
             (
@@ -143,6 +146,7 @@ impl Promise {
                     F::NeverStarted,
                     F::LateStart,
                     F::RemovedBeforeStart,
+                    F::PassedWhileDeleted,
                     F::PossibleSkipAtRestart,
                     F::FetchedBeforeRestart,
                     F::FetchedAndLost,
@@ -155,6 +159,7 @@ impl Promise {
                     F::MissingOutput,
                     F::UncertainLoss,
                     F::Unreplicated,
+                    F::DeletedUnreplicated,
                     F::DivergedReplicas,
                     F::WrittenToDeletedTopic,
                     F::HangingTransaction,
@@ -169,6 +174,7 @@ impl Promise {
                     F::AbortedInput,
                     F::LostInCompaction,
                     F::RemovedBeforeStart,
+                    F::PassedWhileDeleted,
                     F::PlainCommit,
                     F::UncertainEffect,
                     F::SharedClientId,
@@ -191,6 +197,7 @@ impl Promise {
                     F::NeverStarted,
                     F::LateStart,
                     F::PassedWithoutGroup,
+                    F::PassedWhileDeleted,
                     F::RestartedBeforeCommit,
                     F::PossibleSkipAtRestart,
                     F::PossibleRestart,
@@ -200,7 +207,7 @@ impl Promise {
                     F::ReadOfFormerTopic,
                 ],
             ),
-            Promise::OnlineWithin(_) => (&[F::Offline], &[F::PartlyOffline, F::StillOffline]),
+            Promise::OnlineWithin(_) => (&[F::Offline], &[F::PartlyOffline, F::StillOffline, F::DeletedOffline]),
             Promise::Answer { .. } => (&[], &[]),
         }
     }

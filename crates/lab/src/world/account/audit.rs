@@ -184,6 +184,21 @@ impl Audit {
         progress.position = progress.position.min(offset);
     }
 
+    /// Handles the deletion of a group. `end` is the end of the partition's log. Returns false if a consumer with `assign` reads on.
+    pub(super) fn on_group_deleted(&mut self, group: &Rc<str>, partition: &TopicPartition, end: i64) -> bool {
+        let PartitionAudit { groups, departed, .. } = self.partition(partition);
+        let Some(progress) = groups.get_mut(group).filter(|progress| !progress.is_running(departed)) else { return false };
+        if progress.while_deleted.last().is_none_or(|offsets| offsets.end < i64::MAX) {
+            progress.while_deleted.push(end..i64::MAX);
+        }
+        true
+    }
+
+    /// The acknowledged records of a partition that are above its high watermark.
+    pub(super) fn unreplicated(&self, partition: &TopicPartition) -> RecordSet {
+        self.existing(partition).map(|of| of.acknowledged.within(of.high_watermark..i64::MAX)).unwrap_or_default()
+    }
+
     /// Handles the last member leaving a group voluntarily. What its client id reads later is not read for the group. `stays` selects
     /// the consumers that read for it without being members.
     pub(super) fn on_group_left(&mut self, group: &Rc<str>, stays: impl Fn(&NodeId) -> bool) {

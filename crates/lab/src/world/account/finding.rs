@@ -66,6 +66,8 @@ pub enum Finding {
     Unreplicated,
     /// The same for records that a consumer has read.
     UnreplicatedRead,
+    /// A topic was deleted while acknowledged records were above the high watermark of a partition without a leader.
+    DeletedUnreplicated,
     /// Replicas hold different records with the same offset and leader epoch.
     DivergedReplicas,
     /// The leader of a deleted topic acknowledged records, and a new topic with the same name has records at their offsets.
@@ -113,6 +115,8 @@ pub enum Finding {
     RemovedUnread,
     /// The same for records from before a group's start, while it waited for its first position. It may not have wanted them.
     RemovedBeforeStart,
+    /// A group missed records that were written between its deletion and its next position.
+    PassedWhileDeleted,
     /// An external consumer without a group passed records without reading them.
     PassedWithoutGroup,
     /// A share group acquired records that none of its members has received.
@@ -159,6 +163,8 @@ pub enum Finding {
     PartlyOffline,
     /// Partitions have no leader at the end.
     StillOffline,
+    /// Partitions had no leader when their topic was deleted.
+    DeletedOffline,
     /// A partition was offline for longer than promised, and an external client may have held records back meanwhile.
     HiddenWait,
     /// The longest time that a write or a commit of an external client may have taken, if it waited inside the client.
@@ -169,9 +175,10 @@ pub enum Finding {
 
 impl Finding {
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
-    pub(crate) const LOSS_DOUBTS: [Finding; 7] = [
+    pub(crate) const LOSS_DOUBTS: [Finding; 8] = [
         Finding::UncertainLoss,
         Finding::Unreplicated,
+        Finding::DeletedUnreplicated,
         Finding::DivergedReplicas,
         Finding::WrittenToDeletedTopic,
         Finding::HangingTransaction,

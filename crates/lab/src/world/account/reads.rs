@@ -73,7 +73,7 @@ pub(super) struct ReaderProgress {
     pub(super) owner: Option<NodeId>,
     /// When that member released the partition.
     pub(super) released_at: Option<Micros>,
-    /// The end of the log when the simulated consumers of a group stopped subscribing to the topic.
+    /// The end of the log when the simulated consumers of a group stopped subscribing to the topic, or the group was deleted.
     pub(super) unsubscribed_at_offset: Option<i64>,
     /// The time of that unsubscription.
     pub(super) unsubscribed_at: Micros,
@@ -84,7 +84,7 @@ impl ReaderProgress {
         ReaderProgress { since, ..ReaderProgress::default() }
     }
 
-    /// Handles a simulated consumer that wants the partition. What was written while none wanted it is not late.
+    /// Handles a consumer that wants the partition. What was written while none wanted it is not late.
     pub(super) fn on_wanted(&mut self, at: Micros) {
         if self.unsubscribed_at_offset.take().is_some() && self.unsubscribed_at < at {
             self.since = at;
@@ -217,6 +217,7 @@ impl ClientAccounting {
     fn add_earlier_reads(&mut self, node: NodeId, group: &Rc<str>, partition: &TopicPartition, own: &ReaderProgress) {
         let (client, of) = (ReportedClient::Group(group.clone()), self.partitions.entry(partition.clone()).or_default());
         let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(own.since));
+        reader.on_wanted(own.since);
         reader.next = reader.next.max(own.next);
         let Some(FactAt { at, fact }) = own.first else { return };
         let offsets = own.read_offsets();
@@ -683,7 +684,9 @@ impl ClientAccounting {
                 readers.entry(client.clone()).or_insert_with(|| ReaderProgress { unsubscribed_at_offset, ..ReaderProgress::new(since) });
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
             reader.released_at = None;
-            reader.unsubscribed_at_offset.take_if(|_| self.outside.contains(&node));
+            if self.outside.contains(&node) {
+                reader.on_wanted(at);
+            }
             let next = reader.next;
             if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
                 self.release(at, former, |other| other == partition);

@@ -132,6 +132,19 @@ impl ClientAccounting {
         }
     }
 
+    /// Handles the deletion of a group. It does not wait for later records, unless it begins to read again.
+    pub(super) fn on_group_deleted(&mut self, at: Micros, group: &Rc<str>) {
+        let client = ReportedClient::Group(group.clone());
+        let is_subscribed = |of: &PartitionAccount| of.readers.get(&client).is_some_and(|reader| reader.unsubscribed_at_offset.is_none());
+        let read =
+            Vec::from_iter(self.partitions.iter().filter(|(_, of)| is_subscribed(of)).map(|(partition, of)| (partition.clone(), of.end)));
+        for (partition, end) in read {
+            if self.audit.on_group_deleted(group, &partition, end) {
+                self.unsubscribe(at, &client, &partition);
+            }
+        }
+    }
+
     /// Records the waits of the readers that have no position yet in a topic that is being deleted.
     pub(super) fn note_unstarted_readers(&mut self, at: Micros, topic: &Topic) {
         for partition in self.partitions_of(std::slice::from_ref(topic)) {

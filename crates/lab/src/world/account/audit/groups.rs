@@ -121,6 +121,8 @@ pub(super) struct GroupProgress {
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
     /// The fact numbers of the reads that began below the end of the previous one.
     pub(super) rewinds: Vec<u64>,
+    /// The offsets from the end of the log at each deletion of the group to its next position. The last range can still be open.
+    pub(super) while_deleted: Vec<Range<i64>>,
     /// An operator's resets, each as its offset and what the group had read by then.
     pub(super) resets: Vec<(i64, RecordSet)>,
     /// Whether two consumers may have read the same record.
@@ -255,6 +257,7 @@ impl GroupProgress {
     }
 
     fn move_to(&mut self, offset: i64, when: FactAt) {
+        self.while_deleted.last_mut().filter(|offsets| offsets.end == i64::MAX).into_iter().for_each(|offsets| offsets.end = offset);
         if self.start.is_none() {
             self.started_in = when.fact;
         } else if offset > self.position {

@@ -92,7 +92,13 @@ impl Fates<'_> {
         let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
         let delegated = self.possibly_read_for(progress, &skipped, summary);
         summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
-        let skipped = skipped.without(&delegated);
+        let mut skipped = skipped.without(&delegated);
+        // A later test may use the group's name again, or an operator may have deleted the group by mistake.
+        for offsets in &progress.while_deleted {
+            let passed = skipped.within(offsets.clone());
+            summary.tallies.findings.add(Finding::PassedWhileDeleted, passed.len(), case(&passed, &jump));
+            skipped = skipped.without(&passed);
+        }
         summary.tallies.findings.add(Finding::Skipped, skipped.len(), case(&skipped, &jump));
         if !progress.transactional_commits.is_empty() {
             summary.tallies.findings.add(Finding::SkippedInput, skipped.len(), case(&skipped, &jump));
