@@ -552,7 +552,8 @@ fn a_record_that_a_share_group_acquired_waits_until_a_member_has_it() {
 fn a_jump_over_records_that_were_only_fetched_ahead_gets_no_all_clear() {
     // Why: the application had processed three of ten fetched records when it ended. An operator's reset passed for its own commit, and
     // a consumer with `assign` for one that had only reconnected.
-    for recording in [include_str!("runs/reset-after-prefetch.txt"), include_str!("runs/assign-restart-at-end.txt")] {
+    let (reset, restart) = (include_str!("runs/reset-after-prefetch.txt"), include_str!("runs/assign-restart-at-end.txt"));
+    for recording in [reset, restart, include_str!("runs/commit-end-at-start.txt"), include_str!("runs/assign-restart-shared-id.txt")] {
         assert_verdict(recording, "read-all", (NotTested, Some(Finding::FetchedBeforeRestart)));
     }
 }

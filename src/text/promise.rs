@@ -302,7 +302,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",
         ),
         Finding::FetchedBeforeRestart => (
-            "Group %3 restarted, rejoined or went back, and then went on after %1, which it had not committed. The cluster can't see whether it had processed what it had fetched until then.",
+            "Group %3 restarted, rejoined or went back, and then went on after %1, which its reader had not committed. The cluster can't see whether it had processed what it had fetched until then.",
             "그룹 %3|이 재시작하거나, 다시 참여하거나, 이전 위치로 되돌아간 다음, 커밋하지 않은 %1 뒤에서부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
         ),
         Finding::FetchedAndLost => (

@@ -86,6 +86,9 @@ impl Audit {
             Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: Some(ErrorCode::OffsetOutOfRange) } => {
                 self.partition(partition).reads_without_group.get_mut(&node)?.on_out_of_range();
             }
+            Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: None } => {
+                self.partition(partition).on_disconnected(node);
+            }
             Fact::RequestFailed { request, partition, .. } => {
                 if matches!(request, Api::Produce | Api::InitProducerId | Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn) {
                     self.last_trouble = when.fact;
@@ -227,10 +230,7 @@ impl Audit {
             Fact::Disconnected => {
                 self.last_exits.insert(node, when.fact);
                 self.last_trouble = if self.senders.contains(&node) { when.fact } else { self.last_trouble };
-                for of in self.all_partitions() {
-                    of.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
-                    of.departed.insert(node);
-                }
+                self.all_partitions().for_each(|of| of.on_disconnected(node));
             }
             Fact::ConnectionLost { .. } if self.senders.contains(&node) => self.last_trouble = when.fact,
             Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,

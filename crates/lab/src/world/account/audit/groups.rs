@@ -235,7 +235,7 @@ impl GroupProgress {
         }
         // The group of a consumer with `assign` is empty even while that consumer runs.
         if is_other_owner || (self.is_empty && !self.is_manual) {
-            self.interrupt(Interruption::Dropped);
+            self.interrupt(Interruption::Reassigned);
         } else if self.is_owner_gone {
             self.interrupt(Interruption::Rejoined);
         }

@@ -62,6 +62,11 @@ impl PartitionAudit {
         read.any(|read| ranges.iter().any(|range| read.overlaps(*range)))
     }
 
+    pub(super) fn on_disconnected(&mut self, node: NodeId) {
+        self.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
+        self.departed.insert(node);
+    }
+
     pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
         if self.departed.remove(&node) {
             self.reads_without_group.get_mut(&node).into_iter().for_each(|reads| reads.on_reconnected(offset));

@@ -11,8 +11,10 @@ pub(super) enum Interruption {
     Disconnected,
     /// It has also been assigned the partition again, or assigns it itself. It can still be the same process.
     Rejoined,
-    /// The partition has a new owner, or its owner has gone back.
+    /// The owner has gone back, or its process has ended.
     Dropped,
+    /// The partition has a new owner. What that one commits says nothing about the buffer of the previous one.
+    Reassigned,
 }
 
 /// Offsets that were fetched before an interruption, and have been neither committed nor fetched again.
@@ -60,8 +62,12 @@ impl Prefetch {
     }
 
     pub(super) fn on_commit(&mut self, offset: i64, is_transactional: bool, when: FactAt) {
-        for of in self.abandoned.iter_mut().filter(|of| of.passed_in.is_none()) {
-            let is_from_buffer = of.interruption != Interruption::Dropped && Some(offset) <= of.resumed_at;
+        for of in self
+            .abandoned
+            .iter_mut()
+            .filter(|of| of.passed_in.is_none() && (is_transactional || of.interruption != Interruption::Reassigned))
+        {
+            let is_from_buffer = of.interruption < Interruption::Dropped && Some(offset) <= of.resumed_at;
             if of.passed().is_empty() || is_from_buffer {
                 of.offsets.start = of.offsets.start.max(offset);
             } else if is_transactional && offset >= of.passed().end {

@@ -244,7 +244,11 @@ impl OutsideNode {
         if !self.reads.is_empty() {
             self.group = Some(group.clone());
             if generation < 0 && self.members.is_empty() {
-                let partitions = offsets.iter().map(|(partition, _)| partition.clone()).filter(|of| self.reads.contains_key(of)).collect();
+                let partitions = offsets
+                    .iter()
+                    .map(|(partition, _)| partition.clone())
+                    .filter(|of| self.reads.get(of).is_some_and(|read| !read.has_left))
+                    .collect();
                 facts.push(Fact::ReadsForGroup { group: group.clone(), partitions });
             }
         }
@@ -357,7 +361,8 @@ impl OutsideNode {
         }
     }
 
-    /// Records that a request failed. Returns a `RequestFailed` fact for each batch of a produce request.
+    /// Records that a request failed. Returns a `RequestFailed` fact for each batch of a produce request, and for each partition of a fetch
+    /// that a consumer with `assign` has given up.
     pub(super) fn on_request_failed(&mut self, now: Micros, request: &Request, trouble: OutsideFailure) -> Vec<Fact> {
         self.setup.on_unanswered(now, request);
         match request {
@@ -369,11 +374,19 @@ impl OutsideNode {
                 return batches.iter().map(|(partition, _)| told(partition)).collect();
             }
             Request::Fetch(fetch) => {
+                // A consumer with `assign` leaves no group. If another client has the same id, only its closed connection shows its end.
+                let may_have_ended = trouble == OutsideFailure::GivenUp && self.members.is_empty();
+                let mut facts = Vec::new();
                 for asked in &fetch.partitions {
-                    if let Some(read) = self.reads.get_mut(&asked.partition) {
-                        read.failure = Some(trouble);
+                    let Some(read) = self.reads.get_mut(&asked.partition) else { continue };
+                    read.failure = Some(trouble);
+                    if may_have_ended && !read.has_left {
+                        // Without a group, a new position would end the wait of unread records.
+                        read.furthest = if self.group.is_some() { -1 } else { read.furthest };
+                        facts.push(Fact::RequestFailed { request: Api::Fetch, partition: Some(asked.partition.clone()), error: None });
                     }
                 }
+                return facts;
             }
             _ => {}
         }

@@ -169,7 +169,7 @@ impl Fates<'_> {
             let case = shown.map(|shown| WorstCase::of_record(&self.partition, shown.offset, passed_in(shown.offset), summary.now));
             summary.tallies.findings.add(finding, records.len(), case.map(|case| WorstCase { client: Some(group.clone()), ..case }));
         };
-        report(Finding::SkippedInput, &|of| of.passed_in.is_some() && of.interruption == Interruption::Dropped);
+        report(Finding::SkippedInput, &|of| of.passed_in.is_some() && of.interruption >= Interruption::Dropped);
         report(Finding::UncertainEffect, &|of| of.passed_in.is_some() && of.interruption < Interruption::Dropped);
         report(Finding::FetchedBeforeRestart, &|of| has_external_member && of.interruption >= Interruption::Rejoined);
     }
