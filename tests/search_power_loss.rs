@@ -1,6 +1,5 @@
 //! Tests the search with power losses that destroy only a part of what was not flushed. Real Kafka 4.4.0 does the same harm.
 
-use crate::search_scope::of_node;
 use crate::search_verdicts::{remedies, remedy, search, spec};
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind};
@@ -43,7 +42,8 @@ fn records_that_were_flushed_by_chance_are_no_all_clear() {
     // Why: every batch of the stream had several records and was flushed. A record that is sent alone is not.
     let scenario =
         |count| format!("cluster brokers=3\ntopic t replicas=1 flush.messages={count}\nproducer p linger.ms=100\nwait 2s\nrate p t 50/s\n");
-    let outcome = |count| search(of_node(&scenario(count), Promise::NothingLost, FaultKind::PowerLoss, "1", 15)).outcome();
+    let lasts = || vec![FaultDuration::For(15 * SECOND), FaultDuration::Forever];
+    let outcome = |count| search(SearchSpec { lasts: lasts(), ..spec(&scenario(count), &[FaultKind::PowerLoss], 1) }).outcome();
     assert_ne!(outcome(2), SearchOutcome::Kept);
     assert_eq!(outcome(1), SearchOutcome::Kept);
 }

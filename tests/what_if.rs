@@ -559,3 +559,26 @@ fn a_row_is_in_doubt_if_another_instant_can_lose_more() {
     let power_loss = BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(10 * SECOND) };
     assert!(doubt(offsets, power_loss, &[1, 3001, 3002]).contains("__consumer_offsets"));
 }
+
+#[test]
+fn a_row_is_in_doubt_if_a_consumer_has_no_position_yet() {
+    // Why: the group waited half a minute for its first position or began after the waiting records, and the row showed 26 ms.
+    let start = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 5/s\nwait 1s\n";
+    for consumer in ["consumer c topics=t group=g", "share c topics=t group=g", "after 20s consumer c topics=t group=g"] {
+        let doubt = |wait| {
+            describe_loss_doubt(
+                Lang::En,
+                &outcome(&run_scenario(&format!("{start}{consumer}\nwait {wait}\n")), BrokerFailure::default(), &[3]),
+            )
+        };
+        assert!(doubt("1s").is_some_and(|doubt| doubt.text().contains("no position")), "{consumer}");
+        assert_eq!(doubt("40s"), None, "{consumer}");
+    }
+}
+
+#[test]
+fn a_topic_that_flushes_every_record_survives_a_power_loss_without_doubt() {
+    // Why: the topic's configuration was read from the broker that was down, which has no metadata.
+    let lab = run_scenario("cluster brokers=3\ntopic t replicas=1 flush.messages=1\nproducer p\nrate p t 1/s\nwait 3s\n");
+    assert_eq!(outcome(&lab, BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(10 * SECOND) }, &[1]).timing_risk, None);
+}

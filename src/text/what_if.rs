@@ -107,6 +107,13 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "%0에는 `acks=0`으로 쓰므로, 다른 시점에 장애가 나면 레코드가 사라질 수 있습니다.",
             &[Arg::Code(topic)],
         ))
+    } else if let Some(partition) = &outcome.unpositioned {
+        Some(say(
+            lang,
+            "Not tested: a consumer of %0 had no position yet. Its wait for one is not counted, and it may pass over records.",
+            "확인하지 못함: %0의 컨슈머에게 아직 읽을 위치가 없었습니다. 위치를 기다린 시간은 세지 않았고, 레코드를 건너뛸 수도 있습니다.",
+            &[Arg::Code(partition)],
+        ))
     } else if let Some(idle) = unwritable.find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten)) {
         let (en, ko) = ("Not tested: writes to %0, which has no traffic here.", "확인하지 못함: 여기서는 트래픽이 없는 %0에 쓰기.");
         Some(say(lang, en, ko, &[Arg::Code(idle)]))

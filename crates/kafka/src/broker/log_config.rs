@@ -5,7 +5,7 @@ use crate::config::{self, Config, Scope};
 use crate::log::FlushPolicy;
 use crate::log::cleaner::CompactionConfig;
 use crate::log::retention::RetentionConfig;
-use crate::metadata::{ConfigResource, ConfigurationsImage};
+use crate::metadata::{ConfigResource, ConfigurationsImage, MetadataImage};
 use crate::record::{Topic, compare_topics};
 use crate::sim::{Micros, SortedMap};
 use std::hash::{Hash, Hasher};
@@ -58,12 +58,17 @@ impl Broker {
 
     /// Computes a topic's log configuration without the cache.
     pub fn read_log_config(&self, topic: &Topic) -> LogConfig {
+        self.log_config_with(&self.image, topic)
+    }
+
+    /// The log configuration that this broker gives a topic once it has the metadata in `image`.
+    pub fn log_config_with(&self, image: &MetadataImage, topic: &Topic) -> LogConfig {
         let mut config = (*self.settings.topic_defaults).clone();
         for key in config::keys(Scope::Topic) {
-            let dynamic = key.synonym.and_then(|synonym| self.image.broker_config(Some(self.id), synonym));
+            let dynamic = key.synonym.and_then(|synonym| image.broker_config(Some(self.id), synonym));
             config.set.extend(dynamic.map(|value| (Rc::from(key.name), Rc::from(value))));
         }
-        let own = self.image.configs.get(&ConfigResource::Topic(topic.clone()));
+        let own = image.configs.get(&ConfigResource::Topic(topic.clone()));
         config.set.extend(own.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())));
         LogConfig::new(&config)
     }

@@ -301,7 +301,7 @@ impl Evidence {
             let partition = TopicPartition::new(&topic.into(), index.parse().ok()?);
             let is_at_risk = |id: &i32| {
                 fault.nodes.contains(&NodeId(*id))
-                    && world.brokers.get(id).is_some_and(|of| of.read_log_config(&partition.topic).flush.messages > 1)
+                    && world.brokers.get(id).is_some_and(|of| world.log_config(of, &partition.topic).flush.messages > 1)
             };
             let replicas = &world.metadata()?.partition(&partition)?.replicas;
             replicas.iter().all(is_at_risk).then(|| NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: name.clone() })

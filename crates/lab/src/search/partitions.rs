@@ -229,7 +229,7 @@ impl<'a> Classifier<'a> {
             ];
             values.map(|(value, unreached)| (0..unreached).contains(&value).then_some(value))
         };
-        let limits = |topic| (topic, brokers.values().map(|broker| limits(broker.read_log_config(topic))).collect());
+        let limits = |topic| (topic, brokers.values().map(|broker| limits(world.log_config(broker, topic))).collect());
         Classifier {
             limits: user_topics(world).map(limits).collect(),
             unreached_age,

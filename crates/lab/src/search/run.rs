@@ -561,7 +561,7 @@ impl SearchRun {
         self.report().partitions.iter().find_map(|(partition, tally)| {
             let wait_ms = tally.unread.as_ref()?.duration() / MILLISECOND;
             let deletes = |broker: &Broker| {
-                let (log, config) = (broker.log(partition)?, broker.read_log_config(&partition.topic));
+                let (log, config) = (broker.log(partition)?, world.log_config(broker, &partition.topic));
                 let is_too_large =
                     wait_ms * MILLISECOND > PROMPT_DURATION && config.retention_bytes() >= 0 && config.retention_bytes() < log_size(log);
                 config.retention_ms().filter(|ms| *ms < wait_ms).map(|_| "retention.ms").or(is_too_large.then_some("retention.bytes"))

@@ -237,7 +237,7 @@ fn batch_duration(world: &World, producer: &ProducerNode) -> Micros {
 
 /// Whether `flush.messages` exceeds 1 for a topic, and is low enough for the default traffic to reach it.
 fn flushes_in_groups(world: &World, topic: &Rc<str>) -> bool {
-    world.brokers.values().any(|broker| (2..=RECORDS_PER_PARTITION_WITH_ACKS_1).contains(&broker.read_log_config(topic).flush.messages))
+    world.brokers.values().any(|broker| (2..=RECORDS_PER_PARTITION_WITH_ACKS_1).contains(&world.log_config(broker, topic).flush.messages))
 }
 
 /// Returns the classes of partitions that a producer writes to, each with one of its partitions. The producer writes to `topic`, or else to

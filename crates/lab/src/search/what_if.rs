@@ -125,6 +125,8 @@ pub struct FailureImpact {
     pub early_acks: Option<Rc<str>>,
     /// The same for acks=0.
     pub no_acks: Option<Rc<str>>,
+    /// A partition whose reader had no position when the failure began. The time until its first position is not measured.
+    pub unpositioned: Option<TopicPartition>,
     /// A partition that may lose records with other timing, for example if the wrong replica is back first when the failure ends.
     pub timing_risk: Option<TopicPartition>,
 }
@@ -205,6 +207,7 @@ pub struct Fork {
     has_election_race: bool,
     early_acks: Option<Rc<str>>,
     no_acks: Option<Rc<str>>,
+    unpositioned: Option<TopicPartition>,
     timing_risk: Option<TopicPartition>,
 }
 
@@ -239,7 +242,7 @@ fn find_timing_risk(base: &World, world: &World, failure: BrokerFailure, failed:
             (has_lost_isr && world.allows_unclean_elections(&partition.topic) && state.replicas.iter().any(lacks_record))
                 || (destroys_data && (has_lost_isr || has_lost_quorum) && state.isr.iter().any(lacks_record));
         // At another instant, the latest record is not flushed yet.
-        let flushes_late = || world.brokers.values().any(|broker| broker.read_log_config(&partition.topic).flush.messages > 1);
+        let flushes_late = || world.brokers.values().any(|broker| world.log_config(broker, &partition.topic).flush.messages > 1);
         (failure.duration.is_some() && may_elect_wrong_replica)
             || (failure.mode == FailureMode::PowerLoss && has_records && has_lost_isr && flushes_late())
     })
@@ -276,6 +279,7 @@ impl Fork {
             BTreeSet::from_iter(written).into_iter().find(loses_leader).cloned()
         };
         let mut fork = Fork {
+            unpositioned: account.partition_without_position(base),
             timing_risk: find_timing_risk(base, &world, failure, nodes),
             world,
             account,
@@ -300,6 +304,9 @@ impl Fork {
         let facts = self.world.drain_facts();
         self.account.on_facts(&self.world, &facts);
         for entry in facts {
+            if matches!(entry.fact, Fact::ConsumerStarted { .. } | Fact::Subscribed { .. }) && self.unpositioned.is_none() {
+                self.unpositioned = self.account.partition_without_position(&self.world);
+            }
             if let Fact::LeaderElected { partition, unclean: true, .. } = &entry.fact
                 && !is_internal(&partition.topic)
                 && self.world.ledger.acknowledged_count(partition) == 0
@@ -338,6 +345,7 @@ impl Fork {
                         has_election_race: self.has_election_race,
                         early_acks: self.early_acks.clone(),
                         no_acks: self.no_acks.clone(),
+                        unpositioned: self.unpositioned.clone(),
                         timing_risk: self.timing_risk.clone(),
                     });
                 }

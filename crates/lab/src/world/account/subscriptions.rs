@@ -5,6 +5,7 @@ use super::report::{ClientWait, ReportedClient};
 use super::{ClientAccounting, Finding, PartitionAccount, ReaderProgress, WorstCase};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
+use crate::world::World;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::rc::Rc;
@@ -81,6 +82,15 @@ impl Subscriptions {
 }
 
 impl ClientAccounting {
+    /// A partition in which a simulated consumer, or its group, has no position yet although it wants to read it.
+    pub(crate) fn partition_without_position(&self, world: &World) -> Option<TopicPartition> {
+        let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
+        topics.flat_map(|topic| world.partitions(topic)).find(|partition| {
+            let position = |client| self.partitions.get(partition)?.readers.get(client)?.next;
+            self.subscriptions.readers(partition).keys().any(|client| position(client).is_none())
+        })
+    }
+
     pub(super) fn on_subscribed(&mut self, at: Micros, node: NodeId, group: &Rc<str>, topics: &[Topic]) {
         for topic in topics {
             self.subscriptions.since.entry((group.clone(), topic.clone())).or_default().get_or_insert(at);

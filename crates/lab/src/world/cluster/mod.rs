@@ -20,7 +20,7 @@ mod uneven;
 
 use super::command::{Configs, NewCluster, NodeName, Outside};
 use super::trace::{TraceCause, TraceEntry};
-use crate::kafka::broker::Broker;
+use crate::kafka::broker::{Broker, LogConfig};
 use crate::kafka::clients::admin::AdminClient;
 use crate::kafka::config::{Config, Scope};
 use crate::kafka::controller::Controller;
@@ -199,6 +199,11 @@ impl Cluster {
         let set = self.metadata().and_then(|image| image.topic_config(topic, name).or_else(|| image.broker_config(None, name)));
         let set = set.and_then(|value| value.parse().ok());
         set.unwrap_or_else(|| self.brokers.values().next().map_or(1, |b| b.settings.min_insync_replicas))
+    }
+
+    /// The log configuration of a topic on a broker. A broker that is down has no metadata, so that of the controller is used.
+    pub(crate) fn log_config(&self, broker: &Broker, topic: &Rc<str>) -> LogConfig {
+        self.metadata().map_or_else(|| broker.read_log_config(topic), |image| broker.log_config_with(image, topic))
     }
 
     /// Whether some controller would hold an unclean election in a topic.
