@@ -119,8 +119,8 @@ pub fn build_members_view(compared: &mut ProtocolComparison, lab: &Lab, group: &
     let all = || tiles.iter().flat_map(|tile| &tile.reads);
     let partitions: BTreeSet<&TopicPartition> = all().map(|reads| &reads.partition).collect();
     let topics: BTreeSet<&str> = partitions.iter().map(|partition| &*partition.topic).collect();
-    let mut glances: BTreeMap<MemberCategory, usize> =
-        BTreeMap::from([(MemberCategory::Partitions(0), 0), (MemberCategory::LagGrowing, 0)]);
+    let mut glances: BTreeMap<MemberCategory, usize> = BTreeMap::new();
+    glances.extend([(MemberCategory::Partitions(0), 0), (MemberCategory::LagGrowing, 0)]);
     for tile in tiles.iter().filter(|tile| tile.up) {
         *glances.entry(MemberCategory::Partitions(tile.reads.len())).or_default() += 1;
         *glances.entry(MemberCategory::LagGrowing).or_default() += usize::from(tile.is_lag_growing());

@@ -221,7 +221,8 @@ fn batch_lifecycle(world: &World, node: NodeId, report: &BatchReport, room: usiz
     let is_open = report.ended_at.is_none();
     // Show as many of the latest requests as fit on the axis.
     let shown = &report.attempts[report.attempts.len().saturating_sub((room / 6).max(1))..];
-    let mut steps = BTreeSet::from([(report.created_at, BatchEvent::Created)]);
+    let mut steps = BTreeSet::new();
+    steps.insert((report.created_at, BatchEvent::Created));
     for one in shown {
         steps.insert((one.sent_at, BatchEvent::Sent));
         steps.extend(one.failed.map(|(at, ..)| (at, BatchEvent::Refused)));

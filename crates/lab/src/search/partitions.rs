@@ -189,7 +189,7 @@ impl<'a> Classifier<'a> {
         let mut assigned = BTreeSet::new();
         for (node, consumer) in world.consumers().filter(|(node, _)| with_readers && world.is_up(**node)) {
             let group = consumer.group.as_ref().and_then(|group| world.brokers.get(&world.coordinator(group)?)?.groups.describe(group));
-            let offsets: BTreeMap<_, _> = group.into_iter().flat_map(|group| group.committed).collect();
+            let offsets: SortedMap<_, _> = group.into_iter().flat_map(|group| group.committed).collect();
             for (partition, position) in consumer.client.positions() {
                 let committed = offsets.get(partition).map(|committed| Some(committed.offset) == position.valid_offset());
                 add(partition.clone(), node, committed, false);
@@ -215,7 +215,7 @@ impl<'a> Classifier<'a> {
             let names = Command::parse(&format!("isolate {}", word.rsplit('=').next().unwrap_or(word))).map(|command| command.nodes());
             (word.to_owned(), names.iter().flatten().flat_map(|name| world.nodes(name)).collect())
         };
-        let brokers: BTreeMap<u64, &Broker> = world.brokers.iter().map(|(id, broker)| (configuration_hash(world, *id), broker)).collect();
+        let brokers: SortedMap<u64, &Broker> = world.brokers.iter().map(|(id, broker)| (configuration_hash(world, *id), broker)).collect();
         let limits = |of: LogConfig| {
             let values = [
                 (of.flush.messages, unreached_size),

@@ -121,7 +121,8 @@ impl PastedCluster {
         self.remark(ImportNote::Profile(profile));
         // The oldest profile has the shorter timeouts of Kafka 2.3, but only 2.5 and later print their version.
         let changed: BTreeSet<&str> = profile.default_overrides().iter().map(|(name, _)| *name).collect();
-        let mut by_name: BTreeMap<&str, Vec<&ShownConfig>> = changed.iter().map(|name| (*name, Vec::new())).collect();
+        let mut by_name = BTreeMap::<&str, Vec<&ShownConfig>>::new();
+        by_name.extend(changed.iter().map(|name| (*name, Vec::new())));
         shown.iter().for_each(|one| by_name.entry(&one.name).or_default().push(one));
         let mut assumed = BTreeSet::new();
         for (name, all) in by_name {

@@ -241,7 +241,8 @@ impl TopicAudit {
             fates.iter().filter(|(_, of)| of.has_falling_epochs(summary.world)).map(|(index, _)| *index).collect();
         let is_acknowledged = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|of| of.acknowledged.has(copy.position));
         let mut reorderings = self.records.reorderings(&counts, &is_acknowledged, &with_falling_epochs);
-        let mut known: BTreeSet<_> = reorderings.iter().map(|found| (found.copy.partition, found.copy.position)).collect();
+        let mut known = BTreeSet::new();
+        known.extend(reorderings.iter().map(|found| (found.copy.partition, found.copy.position)));
         let mut old_values = self.records.repeated_old_values(&counts, &is_acknowledged);
         for (index, of) in fates.iter().filter(|(_, of)| !of.losses.gone.is_empty()) {
             let of_groups = of.audit.groups.values().map(|group| &group.read);
