@@ -574,6 +574,8 @@ fn a_row_is_in_doubt_if_a_consumer_has_no_position_yet() {
         assert!(doubt("1s").is_some_and(|doubt| doubt.text().contains("no position")), "{consumer}");
         assert_eq!(doubt("40s"), None, "{consumer}");
     }
+    let grown = run_scenario(&format!("{start}consumer c topics=t group=g\nwait 10s\npartitions t 4\n"));
+    assert!(outcome(&grown, BrokerFailure::default(), &[1]).unpositioned.is_some());
 }
 
 #[test]
@@ -581,4 +583,14 @@ fn a_topic_that_flushes_every_record_survives_a_power_loss_without_doubt() {
     // Why: the topic's configuration was read from the broker that was down, which has no metadata.
     let lab = run_scenario("cluster brokers=3\ntopic t replicas=1 flush.messages=1\nproducer p\nrate p t 1/s\nwait 3s\n");
     assert_eq!(outcome(&lab, BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(10 * SECOND) }, &[1]).timing_risk, None);
+}
+
+#[test]
+fn a_share_group_reads_again_what_it_had_read_before_the_failure() {
+    // Why: the fork did not know the earlier read, so the row had no `+`.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nshare c topics=t group=g\nwait 15s\nproduce p t\nwait 1s\nsend p t\nwait on RecordsRead\n",
+    );
+    let impact = outcome(&lab, BrokerFailure { mode: FailureMode::Crash, duration: Some(10 * SECOND) }, &[1]);
+    assert!(tally_of(&impact.report, "g").read_twice > 0);
 }

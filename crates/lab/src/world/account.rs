@@ -25,7 +25,7 @@ pub use lane::ActivityTimeline;
 pub use report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientStats, ClientWait, Coverage, Note, ReportedClient, Reread};
 
 use super::command::SubscriptionSpec;
-use super::fate::Losses;
+use super::fate::{Losses, OffsetAndEpoch};
 use super::overwrite::Overwrite;
 use super::topic_ids::TopicIds;
 use super::trace::TraceEntry;
@@ -243,6 +243,14 @@ impl ClientAccounting {
                 let shared = world.share_partition(&share.group, &partition).filter(|shared| shared.is_loaded);
                 let mut reader = ReaderProgress::new(world.now);
                 reader.next = shared.map(|shared| shared.records().last().map_or(shared.start_offset(), |record| record.offset + 1));
+                // A record whose acknowledgement is lost is delivered again.
+                let log = world.leader(&partition).and_then(|leader| world.brokers.get(&leader)?.log(&partition));
+                for offset in shared.into_iter().flat_map(|of| of.records()).filter(|of| of.delivery_count > 0).map(|of| of.offset) {
+                    let epoch = log.and_then(|log| log.batches(offset, offset + 1).next()).map_or(-1, |batch| batch.leader_epoch);
+                    if world.ledger.fate(&partition, OffsetAndEpoch { epoch, offset }).read {
+                        reader.records.add(OffsetAndEpoch { epoch, offset });
+                    }
+                }
                 account.partition(world, &partition).readers.insert(ReportedClient::Group(share.group.clone()), reader);
             }
         }
