@@ -119,8 +119,7 @@ pub fn combined_cause_chain(lab: &Lab, questions: &[WhyTarget]) -> Vec<CauseStep
     let given = |id: u64| search.command(id).map(|recorded| ((recorded.step, id, Order::Command), CauseStep::from_command(lab, recorded)));
     let commands =
         questions.iter().filter_map(|question| if let WhyTarget::Origin(Origin::Command(id)) = question { given(*id) } else { None });
-    let mut shown = BTreeMap::<SortKey, CauseStep>::new();
-    shown.extend(commands);
+    let mut shown: BTreeMap<SortKey, CauseStep> = commands.collect();
     let mut seen = BTreeSet::new();
     let mut next = asked.clone();
     while !next.is_empty() && seen.len() < MAX_FACTS {
