@@ -134,6 +134,7 @@ impl Controller {
     /// Creates a controller that has never run. Its log starts with the bootstrap record from formatting the storage (`BootstrapMetadata`),
     /// which sets the cluster's `min.insync.replicas` only with ELR. Without that value, each broker uses its own.
     pub fn new(id: i32, voters: Vec<i32>, settings: ControllerSettings) -> Controller {
+        // Without ELR, the record sets nothing. It is still written, so that the offsets of the metadata log do not depend on ELR.
         let min_isr = settings.elr_enabled.then(|| Rc::from(settings.min_insync_replicas.to_string()));
         let mut controller = Controller {
             id,

@@ -19,7 +19,8 @@ const INSTEAD_OF: &str = " instead of ";
 /// The one difference between a run and its twin.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
-    /// Overrides a setting, such as `acks=all`, or several that are separated by spaces. If `of` names a client or topic, the override applies only there.
+    /// Overrides a setting, such as `acks=all`, or several that are separated by spaces. If `of` names a client or topic, the
+    /// override applies only there.
     Setting { of: Option<Rc<str>>, setting: Rc<str> },
     /// Makes the members of a group use another protocol.
     Protocol { group: Rc<str>, protocol: GroupProtocol },

@@ -123,9 +123,9 @@ pub struct FailureImpact {
     pub has_election_race: bool,
     /// A topic that loses a leader, and that a producer writes to with acks=1. A failure at another instant can lose its records.
     pub early_acks: Option<Rc<str>>,
-    /// The same for acks=0.
+    /// A topic that loses a leader, and that a producer writes to with acks=0.
     pub no_acks: Option<Rc<str>>,
-    /// A partition whose reader had no position when the failure began. The time until its first position is not measured.
+    /// A partition whose reader had no position when the failure began, or started during it. Its wait for a position is not measured.
     pub unpositioned: Option<TopicPartition>,
     /// A partition that may lose records with other timing, for example if the wrong replica is back first when the failure ends.
     pub timing_risk: Option<TopicPartition>,
@@ -211,7 +211,7 @@ pub struct Fork {
     timing_risk: Option<TopicPartition>,
 }
 
-/// Whether a majority of the controllers is running outside of `nodes`, or there is no quorum of controllers.
+/// Whether a majority of the controllers is running outside of `nodes`. Always true with ZooKeeper.
 fn keeps_quorum(world: &World, nodes: &[i32]) -> bool {
     let left = world.controllers.keys().filter(|id| !nodes.contains(&world.process_of(NodeId(**id)).0) && world.is_running(**id));
     world.controllers.is_empty() || left.count() * 2 > world.controllers.len()

@@ -61,7 +61,8 @@ struct PartitionAccount {
     abandoned: Vec<WorstCase>,
     /// The waits of simulated consumers that were closed, redefined or unsubscribed, or lost their topic, before they had a position here.
     unstarted: Vec<WorstCase>,
-    /// The simulated consumers that have assigned the partition without a group. One that has stopped has the end of the log at that time.
+    /// The simulated consumers that have assigned the partition without a group, each with the log end offset at the time
+    /// when it stopped wanting the partition.
     without_group: SortedMap<NodeId, Option<i64>>,
 }
 
@@ -504,7 +505,7 @@ impl ClientAccounting {
         }
     }
 
-    /// A deletion ends the run for its topic, so a partition without a leader leaves the same doubts as at the end of the run.
+    /// Records the doubts about the partitions that have no leader when their topic is deleted. No election will resolve them.
     fn note_outages_at_deletion(&mut self, when: FactAt, topic: &Topic) {
         for outage in self.leaders.outages(when.at).filter(|outage| outage.partition.topic == *topic) {
             let at_risk = self.audit.unreplicated(&outage.partition);
