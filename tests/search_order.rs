@@ -94,6 +94,19 @@ fn a_partitioner_that_ignores_keys_gets_no_all_clear_for_their_order() {
 }
 
 #[test]
+fn a_topic_that_has_just_grown_gets_no_all_clear_for_the_order_of_keys() {
+    // Why: a crash makes the producer fetch metadata and move its keys, but the traffic of the search names its partition.
+    let outcome = |wait: &str| {
+        let scenario = format!(
+            "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p metadata.max.age.ms=20000\nproduce p t\npartitions t 2\nwait {wait}\n"
+        );
+        search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome()
+    };
+    assert_eq!(outcome("1s"), SearchOutcome::NotTested(NotTestedReason::KeysWillMove { producer: "p".into(), topic: "t".into() }));
+    assert_eq!(outcome("30s"), SearchOutcome::Kept);
+}
+
+#[test]
 fn a_producer_that_gives_up_early_writes_again() {
     // Why: its first records fail before the ISR has shrunk, so a short delivery timeout once seemed to prevent the loss.
     let scenario = UNCLEAN.replace("producer p1", "producer p1 request.timeout.ms=2000 delivery.timeout.ms=5000");

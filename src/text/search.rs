@@ -377,7 +377,7 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::FlushedByChance { fault, partition } => say(
             lang,
-            "“%0” hit all replicas of %1, whose records happened to be flushed. With flush.messages above 1, other traffic can lose one",
+            "with “%0”, all replicas of %1 had lost power, and its records happened to be flushed. With flush.messages above 1, other traffic can lose one",
             "‘%0’ 때 %1의 복제본이 모두 꺼졌지만 레코드가 우연히 플러시되어 있었음. flush.messages가 1보다 크면 다른 트래픽에서는 유실될 수 있음",
             &[Arg::Text(fault), Arg::Text(partition)],
         ),
@@ -416,6 +416,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "after “%0”, a producer gave up on a record. With more traffic, a later record can succeed and leave a gap",
             "‘%0’ 뒤에 프로듀서가 레코드를 포기함. 트래픽이 더 많으면 나중 레코드만 성공해 빈틈이 생길 수 있음",
             &[Arg::Text(&format_list(faults))],
+        ),
+        NotTestedReason::KeysWillMove { producer, topic } => say(
+            lang,
+            "%0 does not know the new partitions of %1 yet. When it learns of them, its keys move, and their records can arrive in any order",
+            "%0|은 아직 %1의 새 파티션을 모름. 알게 되면 키가 다른 파티션으로 옮겨 가, 그 레코드가 순서 없이 도착할 수 있음",
+            &[Arg::Text(producer), Arg::Text(topic)],
         ),
         NotTestedReason::KeysIgnored { producer } => say(
             lang,

@@ -156,7 +156,8 @@ impl ClientMetadata {
         (known.leader >= 0).then_some((NodeId(known.leader), known.leader_epoch))
     }
 
-    pub(crate) fn partition_count(&self, topic: &Topic) -> Option<i32> {
+    /// How many partitions of a topic the client knows, or `None` if it has no metadata of the topic.
+    pub fn partition_count(&self, topic: &Topic) -> Option<i32> {
         self.topic(topic).map(|view| view.partitions.len() as i32)
     }
 

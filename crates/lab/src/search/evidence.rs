@@ -2,7 +2,7 @@
 
 use super::fault::FaultKind;
 use super::run::{Injection, SearchRun};
-use super::traffic::LateWrite;
+use super::traffic::{LateWrite, user_topics};
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::runner::ScenarioResult;
@@ -14,6 +14,7 @@ use crate::world::command::{Command, Promise};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 /// The result of a search, or of one of its runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,7 +81,7 @@ pub enum NotTestedReason {
     LostAfterRead {
         faults: Vec<String>,
     },
-    /// This fault cut the power of all replicas of a partition that does not flush every record. Its records were flushed by chance.
+    /// With this fault, all replicas of a partition that does not flush every record have lost power. Its records were flushed by chance.
     FlushedByChance {
         fault: String,
         partition: String,
@@ -114,6 +115,11 @@ pub enum NotTestedReason {
     /// This producer spreads the records of a key over several partitions. The traffic of the search names its partitions.
     KeysIgnored {
         producer: String,
+    },
+    /// This producer does not know all partitions of this topic yet. A fault makes it fetch metadata, and its keys then move.
+    KeysWillMove {
+        producer: String,
+        topic: String,
     },
     /// The scenario's waiting lines change the cluster more often than the search repeats its traffic.
     TooManyChanges,
@@ -198,6 +204,9 @@ pub struct Evidence {
     /// A producer whose partitioner ignores keys, and that wrote to a topic with several partitions.
     #[serde(default)]
     key_ignoring_producer: Option<String>,
+    /// A producer that does not know all partitions of a topic when the search begins.
+    #[serde(default)]
+    moving_keys: Option<NotTestedReason>,
     /// The largest number of records that were sent with acks=0 and not stored, in any one run.
     missing_without_ack: u64,
 }
@@ -208,7 +217,7 @@ impl Evidence {
         let mut answered = script.iter().flat_map(|script| &script.steps).zip(answers);
         let refused = answered.find(|(step, answer)| !answer.is_empty() && changes_cluster(&step.command, world));
         let refused = refused.map(|(step, answer)| RefusedLine { command: step.command.to_string(), error: answer.join(" ") });
-        Evidence { refused, ..Evidence::default() }
+        Evidence { refused, moving_keys: find_moving_keys(world), ..Evidence::default() }
     }
 
     pub(super) fn on_run_without_faults(&mut self, run: &SearchRun) {
@@ -277,13 +286,14 @@ impl Evidence {
     fn near_miss_in(&self, run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
         let (faults, has_reset) = (fault_names(run), run.risky_resets > self.initial_resets);
         match promise {
-            Promise::NothingLost => self.flushed_by_chance(run).or_else(|| overrun_in(run, promise)),
+            Promise::NothingLost => flushed_by_chance(run).or_else(|| overrun_in(run, promise)),
             Promise::ReadOnce if has_reset => Some(NotTestedReason::ResetToEarliest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if has_reset => Some(NotTestedReason::ResetToLatest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
             Promise::StoredOnce if run.retries.can_duplicate => Some(NotTestedReason::UnrecognizedRetry { faults }),
+            Promise::KeyOrder if self.moving_keys.is_some() => self.moving_keys.clone(),
             Promise::KeyOrder if run.retries.can_reorder => Some(NotTestedReason::UnorderedRetry { faults }),
             // After a fault that lasts for good, no later record may succeed either.
             Promise::KeyOrder if run.retries.has_failure && (run.active.is_empty() || run.retries.has_ack_after_failure) => {
@@ -291,21 +301,6 @@ impl Evidence {
             }
             _ => overrun_in(run, promise),
         }
-    }
-
-    /// Finds a power loss of all replicas of a written partition whose brokers acknowledge records before they flush them.
-    fn flushed_by_chance(&self, run: &SearchRun) -> Option<NotTestedReason> {
-        let (world, power_losses) = (&run.world, run.injections.iter().filter(|of| of.fault.kind == FaultKind::PowerLoss));
-        power_losses.flat_map(|of| self.written.iter().map(|name| (&of.fault, name))).find_map(|(fault, name)| {
-            let (topic, index) = name.rsplit_once('-')?;
-            let partition = TopicPartition::new(&topic.into(), index.parse().ok()?);
-            let is_at_risk = |id: &i32| {
-                fault.nodes.contains(&NodeId(*id))
-                    && world.brokers.get(id).is_some_and(|of| world.log_config(of, &partition.topic).flush.messages > 1)
-            };
-            let replicas = &world.metadata()?.partition(&partition)?.replicas;
-            replicas.iter().all(is_at_risk).then(|| NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: name.clone() })
-        })
     }
 
     pub(super) fn merge(&mut self, other: Evidence) {
@@ -378,6 +373,32 @@ fn are_doubts_inherent(run: &SearchRun, promise: &Promise) -> bool {
         _ => run.active_faults().any(hits_client),
     };
     !run.active.is_empty() && promise.doubts(&run.report()).all(is_inherent)
+}
+
+/// Finds a written partition whose replicas have all lost power, together or one after the other, and acknowledge records before they flush
+/// them.
+fn flushed_by_chance(run: &SearchRun) -> Option<NotTestedReason> {
+    let faults = || run.injections.iter().map(|of| &of.fault).filter(|fault| fault.kind == FaultKind::PowerLoss);
+    let (world, fault) = (&run.world, faults().next_back()?);
+    let is_at_risk = |partition: &TopicPartition| {
+        let has_lost_power = |id: &i32| faults().any(|fault| fault.nodes.contains(&NodeId(*id)));
+        let is_exposed = |id: &i32| has_lost_power(id) && world.brokers.get(id).is_some_and(|of| world.flushes_late(of, &partition.topic));
+        let state = world.metadata().and_then(|image| image.partition(partition));
+        state.is_some_and(|state| state.replicas.iter().all(is_exposed)) && world.ledger.acknowledged_count(partition) > 0
+    };
+    let partition = user_topics(world).flat_map(|topic| world.partitions(topic)).find(is_at_risk)?;
+    Some(NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: partition.to_string() })
+}
+
+/// Finds a running producer whose metadata lacks partitions that were added to a topic. The default traffic names its partitions, so it
+/// can't show that a key moves.
+fn find_moving_keys(world: &World) -> Option<NotTestedReason> {
+    world.producers().filter(|(node, _)| world.is_up(**node)).find_map(|(_, of)| {
+        let has_grown = |topic: &&Rc<str>| {
+            of.client.metadata().partition_count(topic).is_some_and(|known| known < world.partitions(topic).len() as i32)
+        };
+        Some(NotTestedReason::KeysWillMove { producer: of.name.to_string(), topic: user_topics(world).find(has_grown)?.to_string() })
+    })
 }
 
 /// The partitions that a producer with these `acks` has written to lately, each with that producer. They can repeat. With acks=1, only a

@@ -206,6 +206,11 @@ impl Cluster {
         self.metadata().map_or_else(|| broker.read_log_config(topic), |image| broker.log_config_with(image, topic))
     }
 
+    /// Whether a broker can acknowledge a record of a topic before it has flushed it.
+    pub(crate) fn flushes_late(&self, broker: &Broker, topic: &Rc<str>) -> bool {
+        self.log_config(broker, topic).flush.messages > 1
+    }
+
     /// Whether some controller would hold an unclean election in a topic.
     pub(crate) fn allows_unclean_elections(&self, topic: &Rc<str>) -> bool {
         let name = "unclean.leader.election.enable";
