@@ -25,7 +25,7 @@ fn apply_line(lab: &mut Lab, line: &str) {
 }
 
 fn outcome(lab: &Lab, failure: BrokerFailure, brokers: &[i32]) -> FailureImpact {
-    let mut fork = Fork::new(lab.world(), lab.compaction_history(lab.world()), failure, brokers);
+    let mut fork = Fork::new(lab.world(), lab.earlier_run(lab.world()), failure, brokers);
     loop {
         if let Some(outcome) = fork.advance(100_000) {
             return outcome;
@@ -68,13 +68,12 @@ fn a_row_predicts_the_real_outcome() {
         let mut rng = Rng::stream(seed, "what if");
         let mode = [FailureMode::Crash, FailureMode::PowerLoss, FailureMode::DiskLoss, FailureMode::CutOff][rng.below(4) as usize];
         let failure = BrokerFailure { mode, duration: [Some(20 * SECOND), Some(60 * SECOND), None][rng.below(3) as usize] };
-        let mut table = WhatIfTable::new(Rc::new(lab.world().clone()), failure);
+        let table = WhatIfTable::new(Rc::new(lab.world().clone()), failure);
         if table.rows.is_empty() {
             continue;
         }
-        let row = rng.below(table.rows.len() as u64) as usize;
-        while table.advance([row], 10_000) {}
-        let (brokers, outcome) = (table.rows[row].nodes(), table.rows[row].outcome.clone().expect("an outcome"));
+        let brokers = table.rows[rng.below(table.rows.len() as u64) as usize].nodes();
+        let outcome = outcome(&lab, failure, &brokers);
         let began = lab.fact_count_at_playhead();
         let report = apply_failure(&mut lab, failure, &brokers, outcome.report.until);
         assert_eq!(report, outcome.report, "seed {seed}, {failure:?} of {brokers:?}\n{}", storm.script);
@@ -593,4 +592,29 @@ fn a_share_group_reads_again_what_it_had_read_before_the_failure() {
     );
     let impact = outcome(&lab, BrokerFailure { mode: FailureMode::Crash, duration: Some(10 * SECOND) }, &[1]);
     assert!(tally_of(&impact.report, "g").read_twice > 0);
+}
+
+#[test]
+fn a_row_counts_the_wait_for_a_first_position() {
+    // Why: the group read nothing for more than half a minute, and the row showed 26 ms or no wait at all.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 5/s\nwait 30s\n\
+         consumer c topics=t group=g auto.offset.reset=earliest\nwait 1s\n",
+    );
+    let failure = BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(120 * SECOND) };
+    for broker in [2, 3] {
+        assert!(seconds(&tally_of(&outcome(&lab, failure, &[broker]).report, "g").unread) > 30, "{broker}");
+    }
+}
+
+#[test]
+fn a_row_counts_the_skips_and_the_reordering_after_a_topic_has_grown() {
+    // Why: the fork did not know of the growth, so the row had no `+` although the report of the same run had two broken promises.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nconsumer c1 topics=orders group=g\nwait 10s\n\
+         rate p1 orders 5/s key=a,b,c\nwait 10s\npartitions orders 4\n",
+    );
+    let impact = outcome(&lab, BrokerFailure::default(), &[1]);
+    let group = tally_of(&impact.report, "g");
+    assert!(group.skipped > 0 && group.out_of_order > 0, "{group:?}");
 }

@@ -31,7 +31,7 @@ impl ImpactTracker {
         let is_same = self.since.as_ref().is_some_and(|known| Rc::ptr_eq(known, since));
         if !is_same || self.cursor.is_stale(facts) {
             let before = lab.world_before(command)?;
-            let mut account = ClientAccounting::begin_with_history(&before, lab.compaction_history(&before));
+            let mut account = ClientAccounting::begin_after(&before, lab.earlier_run(&before));
             let cursor = FactCursor::before(before.fact_count);
             let dropped = before.fact_count..facts.first_number();
             if !dropped.is_empty() {

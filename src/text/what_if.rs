@@ -110,8 +110,8 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
     } else if let Some(partition) = &outcome.unpositioned {
         Some(say(
             lang,
-            "Not tested: a consumer of %0 had no position yet. Its wait for one is not counted, and it may pass over records.",
-            "확인하지 못함: %0의 컨슈머에게 아직 읽을 위치가 없었습니다. 위치를 기다린 시간은 세지 않았고, 레코드를 건너뛸 수도 있습니다.",
+            "Not tested: a consumer of %0 had no position yet, so it may pass over records that are not counted here.",
+            "확인하지 못함: %0의 컨슈머에게 아직 읽을 위치가 없었으므로, 여기서 세지 않은 레코드를 건너뛸 수 있습니다.",
             &[Arg::Code(partition)],
         ))
     } else if let Some(idle) = unwritable.find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten)) {

@@ -4,7 +4,7 @@ use super::why::{CauseStep, WhyTarget, combined_cause_chain};
 use super::{Lab, RecordedCommand, Replay};
 use crate::kafka::record::TopicPartition;
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport, CompactionHistory, Finding};
+use crate::world::account::{ClientAccounting, ClientImpactReport, EarlierRun, Finding};
 use crate::world::command::{Command, Promise};
 use crate::world::error::LineError;
 use crate::world::promise::{Outcome, PromiseVerdict};
@@ -125,13 +125,15 @@ impl Lab {
 
     /// Returns the client accounting for the part of the run after the earlier world `before`.
     pub fn account_since(&self, before: &World) -> ClientAccounting {
-        let account = ClientAccounting::begin_with_history(before, self.compaction_history(before));
+        let account = ClientAccounting::begin_after(before, self.earlier_run(before));
         self.with_facts(account, before.fact_count..u64::MAX)
     }
 
-    /// Takes the history of the run up to `world`, which is one of its states.
-    pub fn compaction_history(&self, world: &World) -> Option<CompactionHistory> {
-        CompactionHistory::new(world, || self.with_facts(ClientAccounting::begin(&World::new()), 0..world.fact_count))
+    /// Accounts for the run up to `world`, which is one of its states. Returns `None` at the beginning, and if a long recording would have to
+    /// be replayed. Only a loss by compaction is worth that.
+    pub fn earlier_run(&self, world: &World) -> Option<EarlierRun> {
+        let is_wanted = world.fact_count > 0 && (self.run.dropped_facts == 0 || world.may_compact());
+        is_wanted.then(|| EarlierRun::new(world, self.with_facts(ClientAccounting::begin(&World::new()), 0..world.fact_count)))
     }
 
     /// Passes the facts with these numbers to an accounting.

@@ -10,7 +10,7 @@ use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::lab::runner;
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
-use crate::world::account::CompactionHistory;
+use crate::world::account::EarlierRun;
 use crate::world::apply::CommandId;
 use crate::world::command::{Command, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
@@ -125,7 +125,7 @@ struct Trial {
     /// Whether a topic with such a record was deleted. The world forgets the loss then.
     is_loss_final: bool,
     lost_at: Option<Micros>,
-    history: Option<CompactionHistory>,
+    history: Option<EarlierRun>,
 }
 
 /// Runs a plan repeatedly, each time starting at the end of a scenario.
@@ -134,7 +134,7 @@ pub struct OddsSampler {
     scenario: String,
     base: World,
     lost: LostRecords,
-    history: Option<CompactionHistory>,
+    history: Option<EarlierRun>,
     plan: Routine,
     shard: Shard,
     trial: Option<Trial>,
@@ -148,7 +148,7 @@ impl OddsSampler {
     /// Fails if a line of the scenario is invalid or refused.
     pub fn new(scenario: &str, plan: &OddsPlan, share: Shard) -> Result<OddsSampler, SearchError> {
         let result = runner::run(scenario);
-        let history = CompactionHistory::new(&result.world, || result.account());
+        let history = result.world.may_compact().then(|| EarlierRun::new(&result.world, result.account()));
         let base = result.into_world()?;
         let (lost, plan) = (base.lost_records(), plan.routine(&base));
         Ok(OddsSampler { scenario: scenario.to_owned(), lost, history, base, plan, shard: share, trial: None, outcomes: Vec::new() })

@@ -11,7 +11,7 @@ use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::Lab;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport, CompactionHistory};
+use crate::world::account::{ClientAccounting, ClientImpactReport, EarlierRun};
 use crate::world::command::{Command, NodeName};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -125,7 +125,7 @@ pub struct FailureImpact {
     pub early_acks: Option<Rc<str>>,
     /// A topic that loses a leader, and that a producer writes to with acks=0.
     pub no_acks: Option<Rc<str>>,
-    /// A partition whose reader had no position when the failure began, or started during it. Its wait for a position is not measured.
+    /// A partition whose reader had no position when the failure began, or started during it. Records that it begins after are not counted as skipped.
     pub unpositioned: Option<TopicPartition>,
     /// A partition that may lose records with other timing, for example if the wrong replica is back first when the failure ends.
     pub timing_risk: Option<TopicPartition>,
@@ -182,7 +182,7 @@ pub struct WhatIfTable {
     start_time: Micros,
     /// The world in which the failures begin.
     base: Rc<World>,
-    history: Option<CompactionHistory>,
+    earlier_run: Option<EarlierRun>,
     /// The fork being simulated, with the index of its row.
     fork: Option<(usize, Fork)>,
 }
@@ -242,15 +242,15 @@ fn find_timing_risk(base: &World, world: &World, failure: BrokerFailure, failed:
             (has_lost_isr && world.allows_unclean_elections(&partition.topic) && state.replicas.iter().any(lacks_record))
                 || (destroys_data && (has_lost_isr || has_lost_quorum) && state.isr.iter().any(lacks_record));
         // At another instant, the latest record is not flushed yet.
-        let flushes_late = || world.brokers.values().any(|broker| world.log_config(broker, &partition.topic).flush.messages > 1);
+        let flushes_late = || world.brokers.values().any(|broker| world.flushes_late(broker, &partition.topic));
         (failure.duration.is_some() && may_elect_wrong_replica)
             || (failure.mode == FailureMode::PowerLoss && has_records && has_lost_isr && flushes_late())
     })
 }
 
 impl Fork {
-    pub fn new(base: &World, history: Option<CompactionHistory>, failure: BrokerFailure, nodes: &[i32]) -> Fork {
-        let (mut world, account) = (base.clone(), ClientAccounting::begin_with_history(base, history));
+    pub fn new(base: &World, earlier_run: Option<EarlierRun>, failure: BrokerFailure, nodes: &[i32]) -> Fork {
+        let (mut world, account) = (base.clone(), ClientAccounting::begin_after(base, earlier_run));
         for command in failure.commands(base, nodes) {
             let given = world.apply(&command);
             debug_assert!(given.is_ok(), "{command}: {given:?}");
@@ -401,12 +401,12 @@ impl WhatIfTable {
                 }
             }
         }
-        WhatIfTable { failure, rows, assumed: Vec::new(), start_time: base.now, base, history: None, fork: None }
+        WhatIfTable { failure, rows, assumed: Vec::new(), start_time: base.now, base, earlier_run: None, fork: None }
     }
 
     /// An empty table for the playhead of a run. If no producer sends continuously, they start to, and the failures begin two seconds later.
     pub fn with_traffic(lab: &Lab, failure: BrokerFailure) -> WhatIfTable {
-        let (world, mut history) = (lab.world(), lab.compaction_history(lab.world()));
+        let (world, mut earlier_run) = (lab.world(), lab.earlier_run(lab.world()));
         let is_online = |replicas: &[i32]| replicas.iter().any(|id| world.is_up(NodeId(*id)));
         let mut assumed =
             if has_stream(world) { Vec::new() } else { stream_commands(streaming_producers(world, is_online), ASSUMED_RECORDS_PER_SECOND) };
@@ -414,9 +414,10 @@ impl WhatIfTable {
         assumed.retain(|stream| base.apply(stream).is_ok());
         while !assumed.is_empty() && base.step_until(world.now + ASSUMED_LEAD) {
             let facts = base.drain_facts();
-            history.iter_mut().for_each(|history| history.on_facts(&base, &facts));
+            earlier_run.iter_mut().for_each(|earlier| earlier.on_facts(&base, &facts));
         }
-        WhatIfTable { assumed, history, start_time: world.now, ..WhatIfTable::new(Rc::new(base), failure) }
+        let earlier_run = earlier_run.map(|earlier| earlier.extended_to(&base));
+        WhatIfTable { assumed, earlier_run, start_time: world.now, ..WhatIfTable::new(Rc::new(base), failure) }
     }
 
     /// The brokers that are down before the failures begin.
@@ -436,7 +437,7 @@ impl WhatIfTable {
         let Some(at) = wanted.into_iter().find(is_open) else { return false };
         // Start a new fork if a different row now has priority.
         if self.fork.as_ref().is_none_or(|(of, _)| *of != at) {
-            self.fork = Some((at, Fork::new(&self.base, self.history.clone(), self.failure, &self.rows[at].nodes())));
+            self.fork = Some((at, Fork::new(&self.base, self.earlier_run.clone(), self.failure, &self.rows[at].nodes())));
         }
         if let Some((_, fork)) = &mut self.fork
             && let Some(outcome) = fork.advance(steps)

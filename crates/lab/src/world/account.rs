@@ -5,8 +5,8 @@
 //! a run is based on it.
 
 mod audit;
-mod compaction_history;
 mod coordinator_state;
+mod earlier_run;
 mod finding;
 mod history;
 mod holes;
@@ -19,7 +19,7 @@ mod subscriptions;
 mod summary;
 mod writes;
 
-pub use compaction_history::CompactionHistory;
+pub use earlier_run::EarlierRun;
 pub use finding::{Finding, Findings, WorstCase};
 pub use lane::ActivityTimeline;
 pub use report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientStats, ClientWait, Coverage, Note, ReportedClient, Reread};
@@ -177,13 +177,13 @@ pub struct ClientAccounting {
     has_silent_failure: bool,
     /// What was already lost when accounting began.
     lost_before: SortedMap<TopicPartition, Losses>,
-    compaction_history: Option<CompactionHistory>,
+    earlier_run: Option<EarlierRun>,
 }
 
 impl ClientAccounting {
-    /// Like [`ClientAccounting::begin`], but also counts the earlier records that compaction loses from now on.
-    pub fn begin_with_history(world: &World, compaction_history: Option<CompactionHistory>) -> ClientAccounting {
-        ClientAccounting { compaction_history, ..ClientAccounting::begin(world) }
+    /// Like [`ClientAccounting::begin`], but also counts the harm from now on that shows only together with the `earlier_run`.
+    pub fn begin_after(world: &World, earlier_run: Option<EarlierRun>) -> ClientAccounting {
+        ClientAccounting { earlier_run, ..ClientAccounting::begin(world) }
     }
 
     /// Starts accounting at the world's current time, for all clients that are producing or consuming.
@@ -338,7 +338,7 @@ impl ClientAccounting {
         if self.awaited_first_fact.take().is_some_and(|first| first < number) {
             self.tallies.findings.add(Finding::BeginningDiscarded, 1, None);
         }
-        self.compaction_history.iter_mut().for_each(|history| history.on_fact(number, entry));
+        self.earlier_run.iter_mut().for_each(|earlier| earlier.on_fact(number, entry));
         self.topic_ids.on_fact(&entry.fact);
         if self.topic_ids.is_about_deleted_log(&entry.fact) {
             return;

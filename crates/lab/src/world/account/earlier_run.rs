@@ -1,25 +1,34 @@
-//! Lets an accounting that begins in the middle of a run see what compaction loses of earlier records.
+//! Lets an accounting that begins in the middle of a run count the harm that shows only if the beginning is known.
 
 use super::finding::Finding;
+use super::report::{ClientImpactReport, ClientStats, ClientWait};
 use super::{ClientAccounting, Tallies};
 use crate::kafka::record::is_internal;
+use crate::sim::Micros;
 use crate::world::World;
 use crate::world::trace::TraceEntry;
+use std::rc::Rc;
 
-/// The accounting of a whole run with a compacted topic. A tombstone that has expired leaves no trace in the logs, so only the run's facts
-/// show that a replica has missed it.
+/// The kinds of harm that can depend on earlier records, reads or subscriptions. For example, a tombstone that has expired leaves no trace
+/// in the logs, so only the run's facts show that a replica has missed it.
+const HARMS: [Finding; 6] =
+    [Finding::LostInCompaction, Finding::Skipped, Finding::StoredTwice, Finding::ReadTwice, Finding::OutOfOrder, Finding::Gap];
+
+/// The accounting of a run from its beginning, which goes on beside one that begins later.
 #[derive(Clone, Debug)]
-pub struct CompactionHistory {
+pub struct EarlierRun {
     account: Box<ClientAccounting>,
-    /// How many records compaction had lost when the history was taken.
-    lost_before: u64,
+    /// The report at the time when the later accounting began.
+    before: Rc<ClientImpactReport>,
 }
 
-impl CompactionHistory {
-    /// Takes the history of `world`, or returns `None` if it needs none. `whole_run` returns the accounting of all its facts.
-    pub(crate) fn new(world: &World, whole_run: impl FnOnce() -> ClientAccounting) -> Option<CompactionHistory> {
-        let account = Box::new(world.may_compact().then(whole_run)?);
-        Some(CompactionHistory { lost_before: account.report(world).findings.count(Finding::LostInCompaction), account })
+impl EarlierRun {
+    /// Takes the accounting of all facts up to the present state of `world`.
+    pub(crate) fn new(world: &World, mut account: ClientAccounting) -> EarlierRun {
+        // An earlier wait would hide a shorter one that follows.
+        account.tallies.clients.iter_mut().for_each(|(_, tally)| tally.unread = None);
+        account.tallies.partitions.iter_mut().for_each(|(_, tally)| tally.unread = None);
+        EarlierRun { before: Rc::new(account.report(world)), account: Box::new(account) }
     }
 
     /// Processes the facts that have just been drained from `world`.
@@ -31,19 +40,58 @@ impl CompactionHistory {
         self.account.on_fact(number, entry);
     }
 
-    /// Whether compaction has lost a record since the history was taken.
-    pub(crate) fn has_new_loss(&self, world: &World) -> bool {
-        self.account.report(world).findings.count(Finding::LostInCompaction) > self.lost_before
+    /// Makes the present state of `world` the beginning of the later accounting.
+    pub(crate) fn extended_to(self, world: &World) -> EarlierRun {
+        EarlierRun::new(world, *self.account)
     }
 
-    /// Adds the records that compaction has lost since the history was taken, unless `tallies` counts them already.
-    pub(super) fn add_new_losses(&self, world: &World, tallies: &mut Tallies) {
-        let (findings, finding) = (self.account.report(world).findings, Finding::LostInCompaction);
-        let count = findings.count(finding).saturating_sub(self.lost_before + tallies.findings.count(finding));
-        if let Some(case) = findings.worst(finding).filter(|_| count > 0) {
-            tallies.partition(&case.partition).lost += count;
-            tallies.findings.add(finding, count, Some(case.clone()));
+    /// Whether compaction has lost a record since the later accounting began.
+    pub(crate) fn has_new_loss(&self, world: &World) -> bool {
+        self.account.report(world).findings.count(Finding::LostInCompaction) > self.before.findings.count(Finding::LostInCompaction)
+    }
+
+    /// Adds the harm and the waits for reads since the later accounting began, unless its `tallies` count them already.
+    pub(super) fn add_new_harm(&self, world: &World, now: Micros, tallies: &mut Tallies) {
+        let (whole, before, nothing) = (self.account.report_until(world, now), &self.before, ClientStats::default());
+        for harm in HARMS {
+            let count = whole.findings.count(harm).saturating_sub(before.findings.count(harm) + tallies.findings.count(harm));
+            let case = whole.findings.worst(harm);
+            if let Some(case) = case.filter(|_| count > 0 && harm == Finding::LostInCompaction) {
+                tallies.partition(&case.partition).lost += count;
+            }
+            tallies.findings.add(harm, count, case.cloned());
         }
+        for of in &whole.clients {
+            let later = of.tally.harm_since(before.client(&of.client).unwrap_or(&nothing), before.until);
+            later.iter().for_each(|later| tallies.clients.entry(of.client.clone()).or_default().raise_to(later));
+        }
+        for (partition, tally) in &whole.partitions {
+            let later = tally.harm_since(before.partition(partition).unwrap_or(&nothing), before.until);
+            later.iter().for_each(|later| tallies.partition(partition).raise_to(later));
+        }
+    }
+}
+
+impl ClientStats {
+    /// The harm that these statistics have in addition to those `before`, which are from the time `at`. `None` if there is none.
+    fn harm_since(&self, before: &ClientStats, at: Micros) -> Option<ClientStats> {
+        let later = ClientStats {
+            unread: self.unread.clone().filter(|wait| wait.to > at).map(|wait| ClientWait { from: wait.from.max(at), ..wait }),
+            skipped: self.skipped.saturating_sub(before.skipped),
+            stored_twice: self.stored_twice.saturating_sub(before.stored_twice),
+            read_twice: self.read_twice.saturating_sub(before.read_twice),
+            out_of_order: self.out_of_order.saturating_sub(before.out_of_order),
+            ..ClientStats::default()
+        };
+        (later != ClientStats::default()).then_some(later)
+    }
+
+    fn raise_to(&mut self, other: &ClientStats) {
+        other.unread.iter().for_each(|wait| wait.keep_if_longest(&mut self.unread));
+        self.skipped = self.skipped.max(other.skipped);
+        self.stored_twice = self.stored_twice.max(other.stored_twice);
+        self.read_twice = self.read_twice.max(other.read_twice);
+        self.out_of_order = self.out_of_order.max(other.out_of_order);
     }
 }
 

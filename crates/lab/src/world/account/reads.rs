@@ -473,6 +473,7 @@ impl ClientAccounting {
         let readers: Vec<ReportedClient> = self.readers_of(node, partition, first).collect();
         let (has_group, is_member, was_compacted) = (readers.len() > 1, self.is_member(node), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
+        readers.iter().for_each(|client| self.check_first_read(at, client, partition, first));
         let of = self.partitions.entry(partition.clone()).or_default();
         let has_gone_back = of.readers.get(&ReportedClient::Consumer(node)).is_some_and(|own| first < own.read_to);
         // A response can arrive after the log has lost its records, and has given their offsets to others.
@@ -646,6 +647,24 @@ impl ClientAccounting {
         let Some(reader) = of.readers.get(client).filter(|reader| reader.next.is_none()) else { return };
         if let Some((offset, stored)) = of.history.first_stored_after(reader.since).filter(|(offset, _)| *offset < to) {
             self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, client, stored.at..at, None));
+            self.add_start_stall(client, partition, stored.at..at);
+        }
+    }
+
+    /// Counts the time before a reader's first read, at `offset`. It can begin before the reader has an assignment or a position.
+    fn check_first_read(&mut self, at: Micros, client: &ReportedClient, partition: &TopicPartition, offset: i64) {
+        if let Some(of) = self.partitions.get(partition)
+            && let Some(reader) = of.readers.get(client).filter(|reader| reader.first.is_none())
+            && let Some(stored) = of.history.stored_by(offset)
+        {
+            self.add_start_stall(client, partition, stored.at.max(reader.since)..at);
+        }
+    }
+
+    /// Counts a reader's wait for its first record, unless that is only the usual one for a first rebalance.
+    fn add_start_stall(&mut self, client: &ReportedClient, partition: &TopicPartition, time: Range<Micros>) {
+        if is_independent(&self.groups, client) && time.end - time.start > MAX_START_DURATION {
+            self.tallies.add_stall(client, true, ClientWait::new(Some(partition), time.start, time.end));
         }
     }
 

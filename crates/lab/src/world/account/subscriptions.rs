@@ -91,6 +91,12 @@ impl ClientAccounting {
         })
     }
 
+    /// The time at which a partition got its first record since a simulated consumer began to want it for `reader`.
+    pub(super) fn wanted_record_since(&self, reader: &ReportedClient, partition: &TopicPartition) -> Option<Micros> {
+        let since = *self.subscriptions.readers(partition).get(reader)?;
+        Some(self.partitions.get(partition)?.history.first_stored_after(since)?.1.at)
+    }
+
     pub(super) fn on_subscribed(&mut self, at: Micros, node: NodeId, group: &Rc<str>, topics: &[Topic]) {
         for topic in topics {
             self.subscriptions.since.entry((group.clone(), topic.clone())).or_default().get_or_insert(at);

@@ -48,6 +48,9 @@ impl ClientAccounting {
         self.add_ongoing_read_waits(world, now, &mut tallies);
         for (client, partition) in self.unstarted_consumers(world) {
             tallies.clients.entry(client.clone()).or_default().unstarted += 1;
+            if let Some(from) = self.wanted_record_since(&client, &partition).filter(|from| now - from > MAX_START_DURATION) {
+                tallies.add_stall(&client, true, ClientWait::new(Some(&partition), from, now).ongoing());
+            }
             tallies.add_never_started(client, &partition, now);
         }
         self.add_delayed_starts(world, now, &mut tallies);
@@ -86,7 +89,7 @@ impl ClientAccounting {
 
         let mut summary = Summary { account: self, world, now, tallies, coverage, lost: Vec::new() };
         self.audit.summarize(&mut summary);
-        self.compaction_history.iter().for_each(|history| history.add_new_losses(world, &mut summary.tallies));
+        self.earlier_run.iter().for_each(|earlier| earlier.add_new_harm(world, now, &mut summary.tallies));
         // A partition can lose records from before the accounting began without any client using it since.
         for (partition, losses) in world.ledger.all_losses(world) {
             if !self.audit.covers(partition) {
