@@ -417,3 +417,15 @@ fn a_slower_failover_does_not_pass_for_a_cure() {
     let summary = say::summarize_comparison(Lang::En, &twin(&lab, "broker.session.timeout.ms=30000").compare(&lab));
     assert!(summary.starts_with("lost after ack 0, may still be lost 1"), "{summary}");
 }
+
+#[test]
+fn a_promise_that_only_one_run_breaks_is_a_difference() {
+    // Why: the waits differed by less than a factor of two, so the runs counted as the same.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 10s\nrate p t 2/s key=a\nwait 2s\npower-loss 1\n\
+         wait 60s\npromise write-within 32s\n",
+    );
+    let [a, b] = twin(&lab, "request.timeout.ms=33000").compare(&lab).metrics;
+    assert_eq!([a.broken_promises, b.broken_promises], [0, 1]);
+    assert!(!a.is_similar_to(&b));
+}

@@ -9,7 +9,7 @@ use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::search::what_if::{BrokerFailure, FailureImpact, FailureMode, Fork, QuorumImpact, WhatIfTable};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::text::{Lang, describe_loss_doubt, what_if_caption};
+use kafka_playground::text::{Lang, describe_loss_doubt, describe_shared_harm, what_if_caption};
 use kafka_playground::world::account::{ClientImpactReport, ClientStats, ClientWait, ReportedClient};
 use kafka_playground::world::command::Command;
 use std::collections::{BTreeMap, BTreeSet};
@@ -617,4 +617,35 @@ fn a_row_counts_the_skips_and_the_reordering_after_a_topic_has_grown() {
     let impact = outcome(&lab, BrokerFailure::default(), &[1]);
     let group = tally_of(&impact.report, "g");
     assert!(group.skipped > 0 && group.out_of_order > 0, "{group:?}");
+}
+
+#[test]
+fn a_row_is_in_doubt_if_an_idle_partition_is_offline_during_the_failure() {
+    // Why: without ELR the last replica stays in the ISR, and the partition was online again when the row was measured.
+    let lab =
+        run_scenario("cluster brokers=4 profile=4.0\ntopic t replicas=1,2,3\ntopic idle replicas=4\nproducer p\nrate p t 5/s\nwait 5s\n");
+    let doubt = describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[4]));
+    assert!(doubt.is_some_and(|doubt| doubt.text().contains("idle-0")));
+}
+
+#[test]
+fn the_impact_on_clients_includes_a_slow_commit() {
+    // Why: it said only that every ack had come within 35 ms.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p transactional.id=x\nbegin p\nproduce p t\nisolate p\nafter 20s heal\ncommit p\nwait 30s\n",
+    );
+    let harm = describe_shared_harm(Lang::En, &lab.review().report);
+    assert!(harm.iter().any(|harm| harm.text().starts_with("p waited")), "{harm:?}");
+}
+
+#[test]
+fn records_that_a_consumer_without_a_group_skips_are_reported() {
+    // Why: only the promise `read-within` showed them. Elsewhere they looked like a delay.
+    let lab = run_scenario(
+        "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c assign=t-0\nwait 5s\nproduce p t\nwait 1s\nkill c\nproduce p t count=3\n\
+         start c\nwait 5s\nproduce p t\nwait 1s\n",
+    );
+    let review = lab.review();
+    assert_eq!(tally_of(&review.report, "c").skipped, 3);
+    assert_eq!(Vec::from_iter(review.other_harm.iter().map(|harm| harm.records)), [3]);
 }

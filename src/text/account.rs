@@ -1,5 +1,7 @@
 //! Describes a run's impact on its clients. The wording suits both a run that has happened and a "What if" prediction.
 
+use super::promise::describe_finding;
+use super::report::describe_note;
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names, format_duration_us, format_list};
 use crate::sim::{Micros, SECOND};
@@ -160,6 +162,18 @@ pub fn wait_explanations(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
         ));
     }
     why
+}
+
+/// Describes the harm that the lines of the clients do not show: that to transactions, and to the state of the coordinators.
+pub fn describe_shared_harm(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
+    let name = |node| {
+        let is_node = |of: &&ClientReport| of.client == ReportedClient::Producer(node) || of.client == ReportedClient::Consumer(node);
+        report.clients.iter().find(is_node).map(|of| of.name.clone()).unwrap_or_default()
+    };
+    let is_slow = report.findings.longest(Finding::CommitDelay) >= MIN_REPORTED_WAIT_DURATION;
+    let findings = is_slow.then_some(Finding::CommitDelay).into_iter().chain(Finding::TRANSACTION_HARMS);
+    let notes = report.notes.iter().filter(|note| note.is_about_coordinator()).map(|note| describe_note(lang, note));
+    findings.filter_map(|finding| describe_finding(lang, report, finding, name)).chain(notes).collect()
 }
 
 /// The line that says whether acknowledged records were lost.

@@ -34,7 +34,9 @@ mod what_if;
 mod why;
 mod words;
 
-pub use account::{MIN_REPORTED_WAIT_DURATION, PartitionImpact, ReportLine, client_lines, loss_line, since_label, wait_explanations};
+pub use account::{
+    MIN_REPORTED_WAIT_DURATION, PartitionImpact, ReportLine, client_lines, describe_shared_harm, loss_line, since_label, wait_explanations,
+};
 pub use caption::{caption_reading_time, describe_caption, pace_reason_label, reading_time};
 pub use configs::{ConfigEffect, describe_config_effect};
 pub use errors::{describe_line_error, describe_link_error};

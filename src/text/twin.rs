@@ -41,15 +41,17 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
         is_loss: [false; 2],
     };
     let if_any = |en, ko, of: fn(&RunMetrics) -> u64| (of(a) + of(b) > 0).then(|| count(en, ko, of));
-    let skipped = ComparedStat {
-        is_loss: [a.skipped > 0, b.skipped > 0],
-        ..count("never read by a group", "그룹이 읽지 못한 레코드", |of| of.skipped)
-    };
+    let skipped =
+        ComparedStat { is_loss: [a.skipped > 0, b.skipped > 0], ..count("never read", "끝내 읽지 않은 레코드", |of| of.skipped) };
     let stats = [
         Some(count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged)),
         Some(ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) }),
+        if_any("promises broken", "위반한 조건", |of| of.broken_promises),
+        if_any("promises not tested", "확인하지 못한 조건", |of| of.untested_promises),
         if_any("may still be lost", "아직 유실될 수 있음", |of| of.maybe_lost),
         if_any("lost with acks=0", "acks=0 유실", |of| of.missing_without_ack),
+        if_any("failed writes", "실패한 쓰기", |of| of.failed),
+        if_any("internal partitions with a loss", "유실이 있는 내부 파티션", |of| of.coordinator_losses),
         (a.skipped + b.skipped > 0).then_some(skipped),
         if_any("read", "읽은 레코드", |of| of.read),
         Some(count("stored twice", "중복 저장", |outcome| outcome.stored_twice)),

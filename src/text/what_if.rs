@@ -7,7 +7,7 @@ use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, fo
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
-use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait, Note};
+use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
 
 /// The label for the simulated time to which the "What if" table applies, such as "at 0:04.209".
 pub fn table_time_label(lang: Lang, clock: &str) -> String {
@@ -56,9 +56,8 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
 /// Says why a table row may show too little harm. Returns `None` if there is no such reason.
 pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> {
     let is_unwritten = |tally: &ClientStats| tally.longest_ack_wait.is_none();
-    let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr);
-    let is_about_coordinator = |note: &&Note| matches!(note, Note::CoordinatorStateLost(_) | Note::CoordinatorStateOffline(_));
-    let coordinator_note = outcome.report.notes.iter().find(is_about_coordinator);
+    let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr).chain(&outcome.long_offline);
+    let coordinator_note = outcome.report.notes.iter().find(|note| note.is_about_coordinator());
     if outcome.has_election_race {
         Some(say(
             lang,

@@ -7,7 +7,7 @@ use crate::app::screen::Screen;
 use crate::app::timeline::rhythm;
 use crate::app::ui::{Ui, aria_bool, bold_name, format_run_time, rich, set_if_changed};
 use kafka_playground::scene::summary::{ImpactTracker, describe_faults_at, latest_outage_start};
-use kafka_playground::text::{ReportLine, Rich, Word, client_lines, loss_line, since_label, wait_explanations};
+use kafka_playground::text::{ReportLine, Rich, Word, client_lines, describe_shared_harm, loss_line, since_label, wait_explanations};
 use kafka_playground::world::account::{ClientImpactReport, ReportedClient};
 use report::ReportView;
 use std::rc::Rc;
@@ -102,8 +102,11 @@ pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport, doubt: Option
             if losses.is_trouble || doubt.is_none() {
                 <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.text) }</b></p>
             }
-            if let Some(doubt) = doubt {
-                <p><b>{ rich(&doubt) }</b></p>
+            if let Some(doubt) = &doubt {
+                <p><b>{ rich(doubt) }</b></p>
+            }
+            for harm in describe_shared_harm(ui.lang, report).into_iter().filter(|harm| doubt.as_ref() != Some(harm)) {
+                <p class="bad">{ rich(&harm) }</p>
             }
             <dl>
                 for client in report.top_level_clients() {

@@ -4,11 +4,14 @@ mod records;
 
 use super::Lab;
 use super::group_protocol::client_id_of;
+use super::review::promises;
 use super::why::is_informative;
 use crate::kafka::fact::{Fact, FactKind, FactSubject};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SECOND};
 use crate::world::account::{ClientAccounting, ClientImpactReport, Finding, Note};
+use crate::world::command::Promise;
+use crate::world::promise::Outcome;
 use crate::world::trace::{TraceCause, TraceEntry};
 use crate::world::{Cluster, FIRST_CLIENT, World, canon};
 use records::RecordIndex;
@@ -36,6 +39,9 @@ impl Side {
 /// The summary metrics by which two runs are compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RunMetrics {
+    /// How many of the promises that the run declares are broken, and how many are not tested.
+    pub broken_promises: u64,
+    pub untested_promises: u64,
     pub acknowledged: u64,
     pub read: u64,
     /// Acknowledged records that were lost.
@@ -44,7 +50,11 @@ pub struct RunMetrics {
     pub maybe_lost: u64,
     /// Records that were sent with acks=0 and are not stored.
     pub missing_without_ack: u64,
-    /// Records that a group passed without reading them.
+    /// Records that a producer gave up on, and transactions that failed.
+    pub failed: u64,
+    /// The partitions of internal topics that have lost committed records.
+    pub coordinator_losses: u64,
+    /// Records that a group, or a consumer without one, passed without reading them.
     pub skipped: u64,
     pub stored_twice: u64,
     pub out_of_order: u64,
@@ -58,15 +68,21 @@ pub struct RunMetrics {
     pub unapplied: u64,
     /// The longest time for which a partition had no leader.
     pub leaderless: Micros,
-    /// The longest time without an acknowledgement.
+    /// The longest time without an acknowledgement, of a record or of a commit.
     pub slowest_ack: Micros,
     /// The longest time for which a record waited for its reader, or 0 if that was less than a second.
     pub slowest_read: Micros,
 }
 
 impl RunMetrics {
-    fn new(report: &ClientImpactReport, world: &World) -> RunMetrics {
+    fn new(report: &ClientImpactReport, world: &World, promises: &[Promise]) -> RunMetrics {
+        let count = |outcome| promises.iter().filter(|promise| promise.evaluate(report, world).outcome == outcome).count() as u64;
+        let coordinator_losses = |note: &Note| if let Note::CoordinatorStateLost(partitions) = note { partitions.len() as u64 } else { 0 };
         RunMetrics {
+            broken_promises: count(Outcome::Broken),
+            untested_promises: count(Outcome::NotTested),
+            failed: report.findings.count(Finding::WriteFailed) + report.findings.count(Finding::TransactionFailed),
+            coordinator_losses: report.notes.iter().map(coordinator_losses).sum(),
             unapplied: world.unapplied_commands().count() as u64,
             acknowledged: report.total(|tally| tally.acknowledged),
             read: report.total(|tally| tally.read),
@@ -76,19 +92,19 @@ impl RunMetrics {
             wrong_effects: report.findings.count(Finding::EffectTwice) + report.findings.count(Finding::NoEffect),
             slowest_read: Some(report.findings.longest(Finding::ReadDelay)).filter(|delay| *delay >= SECOND).unwrap_or(0),
             missing_without_ack: report.findings.count(Finding::MissingWithoutAck),
-            skipped: report.findings.count(Finding::Skipped),
+            skipped: report.findings.count(Finding::Skipped) + report.findings.count(Finding::SkippedWithoutGroup),
             stored_twice: report.findings.count(Finding::StoredTwice),
             out_of_order: report.findings.count(Finding::OutOfOrder),
             read_twice: report.findings.count(Finding::ReadTwice) + report.findings.count(Finding::RetryReadAgain),
             leaderless: report.leaderless(),
-            slowest_ack: report.findings.longest(Finding::WriteDelay),
+            slowest_ack: report.findings.longest(Finding::WriteDelay).max(report.findings.longest(Finding::CommitDelay)),
         }
     }
 
-    /// Whether this run has a kind of harm to records that the other one lacks.
+    /// Whether this run has a kind of harm that the other one lacks.
     pub fn has_harm_beyond(&self, other: &RunMetrics) -> bool {
         let harms = |of: &RunMetrics| {
-            let losses = [of.lost, of.lost + of.maybe_lost, of.missing_without_ack, of.skipped];
+            let losses = [of.lost, of.lost + of.maybe_lost, of.missing_without_ack, of.skipped, of.coordinator_losses, of.broken_promises];
             losses.into_iter().chain([of.stored_twice, of.out_of_order, of.read_twice, of.aborted_reads, of.wrong_effects])
         };
         harms(self).zip(harms(other)).any(|(own, others)| own > 0 && others == 0)
@@ -104,10 +120,10 @@ impl RunMetrics {
     }
 }
 
-/// Whether two durations differ by more than random variation: one is at least twice as long and at least 10 ms longer.
+/// Whether two durations differ by more than random variation: one is 5 s longer, or twice as long and at least 10 ms longer.
 pub fn durations_differ_significantly(one: Micros, other: Micros) -> bool {
     let (short, long) = (one.min(other), one.max(other));
-    long >= 2 * short && long - short >= SECOND / 100
+    long - short >= 5 * SECOND || (long >= 2 * short && long - short >= SECOND / 100)
 }
 
 /// The kind of difference between two runs. In the variants, "this run" is the run that contains the fact.
@@ -206,6 +222,8 @@ struct Occurrence {
 #[derive(Clone, Debug, Default)]
 pub struct RunDigest {
     metrics: RunMetrics,
+    /// The promises that the metrics count.
+    promises: Vec<Promise>,
     account: ClientAccounting,
     /// The occurrences of each fact, keyed by the fact's text without times and counters.
     occurrences: BTreeMap<String, Vec<Occurrence>>,
@@ -242,8 +260,10 @@ impl RunDigest {
         if self.next < facts.next_number() {
             return true;
         }
-        if self.until != world.now {
-            (self.until, self.metrics) = (world.now, RunMetrics::new(&self.account.report(world), world));
+        let promises = promises(&run.commands()[..run.applied_count()]);
+        if self.until != world.now || self.promises != promises {
+            self.metrics = RunMetrics::new(&self.account.report(world), world, &promises);
+            (self.until, self.promises) = (world.now, promises);
             self.records.update_lost(world);
         }
         false

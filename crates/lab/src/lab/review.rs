@@ -3,6 +3,7 @@
 use super::why::{CauseStep, WhyTarget, combined_cause_chain};
 use super::{Lab, RecordedCommand, Replay};
 use crate::kafka::record::TopicPartition;
+use crate::sim::Micros;
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, EarlierRun, Finding};
 use crate::world::command::{Command, Promise};
@@ -41,6 +42,9 @@ impl RunReview {
         verdicts.sort_by_cached_key(|verdict| verdict.outcome);
         let others = Promise::DEFAULTS.into_iter().chain([Promise::NothingReadLost, Promise::StoredOnce]);
         let mut other_harm: Vec<_> = others.filter(|other| !promises.contains(other)).map(|other| other.evaluate(&report, world)).collect();
+        // Only `read-within` covers a consumer without a group.
+        let unlimited = Promise::ReadWithin(Micros::MAX).evaluate(&report, world);
+        other_harm.extend((unlimited.finding == Some(Finding::SkippedWithoutGroup)).then_some(unlimited));
         let is_new = |other: &PromiseVerdict| verdicts.iter().all(|verdict| verdict.finding != other.finding);
         other_harm.retain(|other| (other.outcome == Outcome::Broken && is_new(other)) || other.missing_without_ack > 0);
         let unapplied = world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused)));

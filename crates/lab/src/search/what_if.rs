@@ -11,7 +11,7 @@ use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::Lab;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport, EarlierRun};
+use crate::world::account::{ClientAccounting, ClientImpactReport, EarlierRun, Finding};
 use crate::world::command::{Command, NodeName};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -119,6 +119,8 @@ pub struct FailureImpact {
     pub untested: Vec<TopicPartition>,
     /// The partitions whose ISR became too small for writes with `acks=all`.
     pub below_min_isr: BTreeSet<TopicPartition>,
+    /// The partitions that were offline for much longer than any producer waited.
+    pub long_offline: Vec<TopicPartition>,
     /// Whether most controllers lose their disks and come back. Whether the metadata survives is then a matter of chance.
     pub has_election_race: bool,
     /// A topic that loses a leader, and that a producer writes to with acks=1. A failure at another instant can lose its records.
@@ -336,8 +338,10 @@ impl Fork {
                 let healed = self.is_settled();
                 if healed || look_at == self.ends_at {
                     let is_unfinished = !healed && (self.settles_at.is_some() || self.has_removed_members());
+                    let report = self.account.report(&self.world);
                     return Some(FailureImpact {
-                        report: self.account.report(&self.world),
+                        long_offline: self.offline_longer_than((2 * report.findings.longest(Finding::WriteDelay)).max(SECOND)),
+                        report,
                         healed,
                         is_unfinished,
                         untested: self.untested.clone(),
@@ -354,6 +358,11 @@ impl Fork {
             self.collect_facts();
         }
         None
+    }
+
+    fn offline_longer_than(&self, limit: Micros) -> Vec<TopicPartition> {
+        let partitions = user_topics(&self.world).flat_map(|topic| self.world.partitions(topic));
+        partitions.filter(|partition| self.account.longest_outage(partition, self.world.now) > limit).collect()
     }
 
     /// Whether a consumer's group has no coordinator, or has removed the consumer without its knowledge.

@@ -6,9 +6,9 @@ use kafka_playground::lab::review::RunReview;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::promise::{describe_evidence, describe_promise};
 use kafka_playground::text::report::{describe_background, describe_client_errors, describe_unapplied, outcome_word, report_headline};
-use kafka_playground::text::{Lang, Rich, Word, format_duration_us};
+use kafka_playground::text::{Lang, MIN_REPORTED_WAIT_DURATION, Rich, Word, format_duration_us};
 use kafka_playground::world::World;
-use kafka_playground::world::account::ClientWait;
+use kafka_playground::world::account::{ClientWait, Finding};
 use kafka_playground::world::promise::{Outcome, PromiseVerdict};
 use yew::prelude::*;
 
@@ -44,6 +44,8 @@ pub(super) fn build_view(lang: Lang, review: &RunReview, world: &World, name: &s
     };
     let count = |count: u64, name: Word, is_trouble: bool| (count.to_string().into(), name, is_trouble && count > 0);
     let still = report.acks.stalls.iter().chain(&report.reads.stalls).map(ClientWait::duration).max().unwrap_or(0);
+    let still =
+        still.max(Some(report.findings.longest(Finding::CommitDelay)).filter(|wait| *wait >= MIN_REPORTED_WAIT_DURATION).unwrap_or(0));
     ReportView {
         title: report_headline(lang, review).into(),
         about: format!("{name} · {}", format_duration_us(lang, report.until - report.since)).into(),

@@ -187,13 +187,13 @@ fn waits(ui: &Ui, outcome: Option<&FailureImpact>, of: fn(&ClientStats) -> Optio
     html! { <td class="num"><span class={if is_long { "bad" } else { "dim" }}>{ text }</span></td> }
 }
 
-/// Renders the number of acknowledged records that were lost. Appends `+` if a producer also gave up on records, or if records were
+/// Renders the number of acknowledged records that were lost. Appends `+` if a record or a transaction failed, or if records were
 /// skipped, duplicated, reordered, or lost with acks=0. Appends `?` if the number may be too low.
 fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
     let harmed = |tally: &ClientStats| tally.given_up + tally.skipped + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
     let has_more = outcome.report.top_level_clients().any(|client| harmed(&client.tally))
-        || outcome.report.findings.count(Finding::MissingWithoutAck) > 0;
+        || Finding::TRANSACTION_HARMS.into_iter().chain([Finding::MissingWithoutAck]).any(|harm| outcome.report.findings.count(harm) > 0);
     let lost = outcome.report.lost_count();
     html! {
         <td class="num">

@@ -11,8 +11,15 @@ use std::rc::Rc;
 
 /// The kinds of harm that can depend on earlier records, reads or subscriptions. For example, a tombstone that has expired leaves no trace
 /// in the logs, so only the run's facts show that a replica has missed it.
-const HARMS: [Finding; 6] =
-    [Finding::LostInCompaction, Finding::Skipped, Finding::StoredTwice, Finding::ReadTwice, Finding::OutOfOrder, Finding::Gap];
+const HARMS: [Finding; 7] = [
+    Finding::LostInCompaction,
+    Finding::Skipped,
+    Finding::SkippedWithoutGroup,
+    Finding::StoredTwice,
+    Finding::ReadTwice,
+    Finding::OutOfOrder,
+    Finding::Gap,
+];
 
 /// The accounting of a run from its beginning, which goes on beside one that begins later.
 #[derive(Clone, Debug)]

@@ -186,6 +186,10 @@ impl Finding {
         Finding::DeletedAfterCompaction,
     ];
 
+    /// The kinds of harm to transactions and their readers. The statistics of a client do not count them.
+    pub const TRANSACTION_HARMS: [Finding; 5] =
+        [Finding::TransactionFailed, Finding::AbortedRead, Finding::AbortUndone, Finding::EffectTwice, Finding::NoEffect];
+
     /// Whether this doubt rests on a sign of harm: an acknowledged record may be lost, or may not have taken effect exactly once,
     /// or an aborted record is readable.
     pub(crate) fn suggests_harm(self) -> bool {

@@ -99,7 +99,7 @@ pub struct ClientStats {
     pub given_up: u64,
     /// Acknowledged records that were lost.
     pub lost: u64,
-    /// Records that a group passed without reading them.
+    /// Records that a group, or a simulated consumer without one, passed without reading them.
     pub skipped: u64,
     /// The partitions with records that a group or a consumer has not begun to read.
     pub unstarted: u64,
@@ -193,6 +193,13 @@ pub enum Note {
     Reassigning(Vec<TopicPartition>),
     /// These configurations were set, and the simulation ignores them.
     NotSimulated(Vec<String>),
+}
+
+impl Note {
+    /// Whether committed offsets or the state of transactions or share groups are lost or offline.
+    pub fn is_about_coordinator(&self) -> bool {
+        matches!(self, Note::CoordinatorStateLost(_) | Note::CoordinatorStateOffline(_))
+    }
 }
 
 /// The statistics of one producer, group or consumer.

@@ -30,6 +30,9 @@ impl Fates<'_> {
             let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
             let case = case.map(|case| WorstCase { client: Some(ReportedClient::Consumer(*node)), ..case });
             summary.tallies.findings.add(finding, missed.len(), case);
+            if finding == Finding::SkippedWithoutGroup && !missed.is_empty() {
+                summary.tallies.count(&self.partition, Some(ReportedClient::Consumer(*node)), |tally| tally.skipped += missed.len());
+            }
         }
     }
 
