@@ -448,8 +448,9 @@ fn each_broker_gets_its_own_configuration() {
 fn the_cluster_keeps_its_version_and_its_defaults() {
     // Why: ZooKeeper takes twice as long as KRaft to notice a dead broker, so an outage seemed shorter than it is.
     let (zookeeper, session) = ("STATIC_BROKER zookeeper.connect=a:2181,b:2181", "STATIC_BROKER zookeeper.session.timeout.ms=9000");
-    let cases: [(&[&str], &str); 8] = [
+    let cases: [(&[&str], &str); 9] = [
         (&[zookeeper, session], "profile=3.9-zk zookeeper.session.timeout.ms=9000"),
+        (&[zookeeper, "STATIC_BROKER log.message.format.version=0.10.2"], "profile=3.9-zk truncate=hw"),
         (
             &[zookeeper, "DEFAULT inter.broker.protocol.version=2.8-IV1"],
             "profile=2.3-zk replica.lag.time.max.ms=30000 zookeeper.session.timeout.ms=18000",

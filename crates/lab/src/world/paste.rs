@@ -217,6 +217,8 @@ pub struct PastedCluster {
     pub(crate) version: Option<(u32, u32)>,
     /// The lowest configured `inter.broker.protocol.version`. It can be left over from an older version.
     pub(crate) protocol_version: Option<(u32, u32)>,
+    /// The lowest `message.format.version` of a topic or a broker.
+    pub(crate) format_version: Option<(u32, u32)>,
     /// Whether the brokers keep their metadata in ZooKeeper.
     pub(crate) has_zookeeper: bool,
     /// Whether eligible leader replicas (ELR) are enabled, if the text has that line of `kafka-features.sh`.
@@ -634,6 +636,7 @@ impl PastedCluster {
     }
 
     fn topic_config(&mut self, topic: usize, piece: Part<'_>, name: &str, value: &str) -> PasteResult<()> {
+        self.note_format_version(name, value);
         let Some(value) = self.value(Scope::Topic, piece, name, value)? else { return Ok(()) };
         let configs = &mut self.topics[topic].configs;
         if !configs.iter().any(|(other, _)| **other == *name) {

@@ -214,6 +214,7 @@ impl PastedCluster {
             controller_racks: if has_controller_racks { self.controller_racks.clone() } else { Vec::new() },
             racks,
             profile: self.profile(),
+            truncate: self.truncation(),
             elr: self.shown_elr().filter(|is_enabled| !is_enabled && self.profile().has_elr()),
             configs,
             ..NewCluster::default()

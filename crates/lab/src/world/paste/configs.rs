@@ -1,6 +1,7 @@
 //! Finds the version of a pasted cluster and the configuration of each of its brokers, in the output of `kafka-configs.sh --describe`.
 
 use super::{ImportNote, LineStatus, Part, PasteExpected, PasteResult, PastedCluster, Section};
+use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::config::{self, KafkaVersions, Scope};
 use crate::world::command::Profile;
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,6 +49,7 @@ impl PastedCluster {
         let is_set = !matches!(source, "DEFAULT_CONFIG" | "") && value != UNSET;
         if let Section::Broker(_) = section {
             self.config_names.insert(name.into());
+            self.note_format_version(name, value);
         }
         // The synonyms of a broker or a topic end with Kafka's default. ELR keeps a cluster-wide minimum among them (KIP-966).
         let are_all_synonyms = value_from("DEFAULT_CONFIG").is_some();
@@ -94,6 +96,24 @@ impl PastedCluster {
         let value = if value == UNSET { Some(value.into()) } else { self.value(Scope::Broker, piece, name, value)? };
         self.shown_configs.extend(value.map(|value| ShownConfig { broker, name: name.into(), value, is_override }));
         Ok(())
+    }
+
+    pub(super) fn note_format_version(&mut self, name: &str, value: &str) {
+        if matches!(name, "message.format.version" | "log.message.format.version") {
+            self.format_version = self.format_version.into_iter().chain(parse_version(value)).min();
+        }
+    }
+
+    /// How the followers truncate. Records have leader epochs only from format 0.11 on (KIP-101), which protocol 3.0 implies (KIP-724).
+    pub(super) fn truncation(&self) -> TruncationProtocol {
+        match self.protocol_version {
+            Some(version) if version >= (3, 0) => TruncationProtocol::Kip320,
+            _ if !self.has_zookeeper => TruncationProtocol::Kip320,
+            version if version.into_iter().chain(self.format_version).any(|version| version < (0, 11)) => TruncationProtocol::HighWatermark,
+            Some(version) if version < (2, 0) => TruncationProtocol::Kip101,
+            Some((2, 0)) => TruncationProtocol::Kip279,
+            _ => TruncationProtocol::Kip320,
+        }
     }
 
     /// The profile that is closest to the cluster's version. A text that doesn't reveal the version gets the newest one.
