@@ -720,3 +720,10 @@ fn heading_points_along_the_path() {
     assert_eq!(down.heading(0.5), Point::new(0.0, 1.0));
     assert_eq!(down.reversed().heading(0.5), Point::new(0.0, -1.0));
 }
+
+#[test]
+fn a_cluster_with_a_paused_controller_is_not_healthy() {
+    // Why: the page said "All healthy" although no controller answered.
+    let is_healthy = |line: &str| SceneHarness::open(&format!("cluster brokers=3 controllers=1\ntopic t\n{line}\n")).view().is_healthy();
+    assert_eq!([is_healthy("wait 1s"), is_healthy("pause 3001")], [true, false]);
+}

@@ -429,3 +429,14 @@ fn a_promise_that_only_one_run_breaks_is_a_difference() {
     assert_eq!([a.broken_promises, b.broken_promises], [0, 1]);
     assert!(!a.is_similar_to(&b));
 }
+
+#[test]
+fn records_that_retention_removes_unread_are_a_difference() {
+    // Why: the report failed one run and passed the other, but their figures were the same.
+    let lab = run_scenario(
+        "cluster brokers=3 log.retention.check.interval.ms=5000\ntopic t replicas=1,2,3 retention.ms=30000\nproducer p\n\
+         consumer c topics=t group=g auto.offset.reset=earliest\nproduce p t\nwait 12s\nkill c\nproduce p t\nwait 60s\n",
+    );
+    let [a, b] = twin(&lab, "retention.ms=604800000").compare(&lab).metrics;
+    assert!(a.has_harm_beyond(&b), "{a:?} {b:?}");
+}

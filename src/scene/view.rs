@@ -559,7 +559,7 @@ impl ClusterView {
     pub fn is_healthy(&self) -> bool {
         self.health == HealthCounts::default()
             && self.brokers.iter().all(|broker| broker.state == BrokerStatus::Alive && broker.disk_latency == 0)
-            && self.controllers.iter().all(|controller| controller.up)
+            && self.controllers.iter().all(|controller| controller.up && !controller.paused)
             && !self.links.iter().any(|link| link.changed)
     }
 

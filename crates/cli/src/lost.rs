@@ -23,7 +23,8 @@ pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
     };
     let review = RunReview::new(&[Promise::NothingLost], &lab.account_since(&World::new()), lab.world());
     // The file may have other promises, so this is not the place for a report's headline.
-    if review.report.lost.is_empty() {
+    // The list below lacks the records that compaction has lost, and those that a leader took for duplicates.
+    if review.report.lost.is_empty() || review.report.lost_count() > review.report.lost.len() as u64 {
         let unapplied = review.unapplied.iter().map(|(line, error)| describe_unapplied(Lang::En, line, error.as_ref()).text());
         let notes = review.report.notes.iter().map(|note| describe_note(Lang::En, note).text());
         let mut lines =

@@ -328,7 +328,10 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     let is_idle = |topic: &String| report.partitions.iter().all(|(of, tally)| *of.topic != **topic || tally.acknowledged == 0);
     let idle_topics = search::traffic::idle_topics(&world, &[]).into_iter().filter(is_idle).map(|topic| format!("writes to {topic}"));
     let idle_producers = world.producers().filter(|(node, of)| !has_written(node) && (of.rate.is_none() || !world.is_up(**node)));
-    let idle = Vec::from_iter(idle_topics.chain(idle_producers.map(|(_, of)| format!("writes of {}, which sends no stream", of.name))));
+    let idle_producers = idle_producers.map(|(_, of)| format!("writes of {}, which sends no stream", of.name));
+    let commands = result.script.iter().flat_map(|script| &script.steps).map(|step| &step.command);
+    let promises = commands.filter(|command| matches!(command, Line::Promise(promise) if *promise != Promise::NothingLost));
+    let idle = Vec::from_iter(idle_topics.chain(idle_producers).chain(promises.map(|promise| format!("`{promise}`"))));
     if !idle.is_empty() {
         writeln!(out, "Not tried: {}.", idle.join("; "))?;
     }

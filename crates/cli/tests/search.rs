@@ -99,6 +99,8 @@ fn only_a_complete_search_with_records_at_risk_exits_with_0() {
     }
     std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\nproducer idle acks=1\n")).expect("a scenario");
     assert!(playground(&folder, &["odds", "odds.txt", "--runs", "2"]).1.contains("Not tried: writes of idle"));
+    std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\npromise write-within 1s\n")).expect("a scenario");
+    assert!(playground(&folder, &["odds", "odds.txt", "--runs", "2"]).1.contains("Not tried: `promise write-within 1s`"));
     std::fs::write(folder.join("own.txt"), format!("{safe}promise online-within 1s\n")).expect("a scenario");
     check("own.txt --faults 1 --kinds kill --lasts 15s", 1, "`promise online-within 1s` is broken");
 }

@@ -95,12 +95,12 @@ impl Judge<'_> {
             let reason = if cfg!(target_os = "linux") { "it runs in the test's own process; see --app" } else { "that needs Linux" };
             return Verdict::NoProcess(reason);
         }
-        let is_required = |line: &str| self.plan.required.iter().any(|required| required.ends_with(line));
-        if let Some((line, error)) = test.review.unapplied.iter().find(|(line, _)| is_required(line)) {
-            return Verdict::NotStruck(describe_unapplied(Lang::En, line, error.as_ref()).text());
-        }
         let (broken, of_spared): (Vec<_>, Vec<_>) =
             test.review.verdicts.iter().filter(|of| of.outcome == Outcome::Broken).partition(|verdict| !self.harms_only_spared(verdict));
+        let is_required = |line: &str| self.plan.required.iter().any(|required| required.ends_with(line));
+        if let Some((line, error)) = test.review.unapplied.iter().find(|(line, _)| is_required(line)).filter(|_| broken.is_empty()) {
+            return Verdict::NotStruck(describe_unapplied(Lang::En, line, error.as_ref()).text());
+        }
         let doubt = test.review.verdicts.iter().find(|of| of.outcome == Outcome::NotTested && test.review.fails_run(of)).map(|of| Doubt {
             promise: of.promise.to_string(),
             output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None)),

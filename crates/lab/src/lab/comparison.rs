@@ -39,8 +39,10 @@ impl Side {
 /// The summary metrics by which two runs are compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RunMetrics {
-    /// How many of the promises that the run declares are broken, and how many are not tested.
+    /// How many of the promises that the run declares are broken. The other metrics show what breaks a default promise.
     pub broken_promises: u64,
+    /// How many of them are not tested. Without any, this counts the default promises that are in doubt because of a sign of harm
+    /// that `maybe_lost` does not show.
     pub untested_promises: u64,
     pub acknowledged: u64,
     pub read: u64,
@@ -77,10 +79,13 @@ pub struct RunMetrics {
 impl RunMetrics {
     fn new(report: &ClientImpactReport, world: &World, promises: &[Promise]) -> RunMetrics {
         let count = |outcome| promises.iter().filter(|promise| promise.evaluate(report, world).outcome == outcome).count() as u64;
+        let is_in_doubt = |promise: &&Promise| {
+            promises.is_empty() && promise.doubts(report).any(|doubt| doubt.suggests_harm() && !Finding::LOSS_DOUBTS.contains(&doubt))
+        };
         let coordinator_losses = |note: &Note| if let Note::CoordinatorStateLost(partitions) = note { partitions.len() as u64 } else { 0 };
         RunMetrics {
             broken_promises: count(Outcome::Broken),
-            untested_promises: count(Outcome::NotTested),
+            untested_promises: count(Outcome::NotTested) + Promise::DEFAULTS.iter().filter(is_in_doubt).count() as u64,
             failed: report.findings.count(Finding::WriteFailed) + report.findings.count(Finding::TransactionFailed),
             coordinator_losses: report.notes.iter().map(coordinator_losses).sum(),
             unapplied: world.unapplied_commands().count() as u64,
@@ -89,7 +94,10 @@ impl RunMetrics {
             lost: report.lost_count(),
             maybe_lost: report.maybe_lost_count(),
             aborted_reads: report.findings.count(Finding::AbortedRead),
-            wrong_effects: report.findings.count(Finding::EffectTwice) + report.findings.count(Finding::NoEffect),
+            wrong_effects: [Finding::EffectTwice, Finding::NoEffect, Finding::AbortedOutputCommitted]
+                .map(|of| report.findings.count(of))
+                .iter()
+                .sum(),
             slowest_read: Some(report.findings.longest(Finding::ReadDelay)).filter(|delay| *delay >= SECOND).unwrap_or(0),
             missing_without_ack: report.findings.count(Finding::MissingWithoutAck),
             skipped: report.findings.count(Finding::Skipped) + report.findings.count(Finding::SkippedWithoutGroup),
@@ -104,7 +112,15 @@ impl RunMetrics {
     /// Whether this run has a kind of harm that the other one lacks.
     pub fn has_harm_beyond(&self, other: &RunMetrics) -> bool {
         let harms = |of: &RunMetrics| {
-            let losses = [of.lost, of.lost + of.maybe_lost, of.missing_without_ack, of.skipped, of.coordinator_losses, of.broken_promises];
+            let losses = [
+                of.lost,
+                of.lost + of.maybe_lost,
+                of.missing_without_ack,
+                of.skipped,
+                of.coordinator_losses,
+                of.broken_promises,
+                of.broken_promises + of.untested_promises,
+            ];
             losses.into_iter().chain([of.stored_twice, of.out_of_order, of.read_twice, of.aborted_reads, of.wrong_effects])
         };
         harms(self).zip(harms(other)).any(|(own, others)| own > 0 && others == 0)
