@@ -18,6 +18,7 @@ mod paste;
 mod questions;
 mod scene;
 mod search;
+mod search_blind_spots;
 mod search_classes;
 mod search_coverage;
 mod search_order;

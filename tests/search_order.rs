@@ -30,8 +30,8 @@ fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
         search(SearchSpec { promise: Promise::KeyOrder, lasts, meanwhile, ..spec(&scenario, &[FaultKind::CutOneWay], 1) }).outcome()
     };
     assert_eq!(outcome("enable.idempotence=false"), SearchOutcome::Broken);
-    // The search gives no stream to a slow consumer.
-    let unordered = outcome("enable.idempotence=false\nconsumer c topics=t group=g process=600ms");
+    // The search adds no stream if a slow consumer has one already.
+    let unordered = outcome("enable.idempotence=false\nconsumer c topics=t group=g process=600ms\nproducer q\nrate q t 1/h");
     assert!(matches!(unordered, SearchOutcome::NotTested(NotTestedReason::UnorderedRetry { .. })), "{unordered:?}");
     assert_eq!(outcome("enable.idempotence=false max.in.flight.requests.per.connection=1"), SearchOutcome::Kept);
 }
@@ -76,7 +76,7 @@ fn a_gap_is_found_whatever_the_timeouts() {
     let scenario = "cluster brokers=2 profile=3.9-zk\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p delivery.timeout.ms=40000\n";
     let outcome = |scenario: &str| search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Stop], 1) }).outcome();
     assert_eq!(outcome(scenario), SearchOutcome::Broken);
-    let missed = outcome(&format!("{scenario}consumer c topics=t group=g process=600ms\n"));
+    let missed = outcome(&format!("{scenario}consumer c topics=t group=g process=600ms\nrate p t 1/h\n"));
     assert!(matches!(missed, SearchOutcome::NotTested(NotTestedReason::FailedRecord { .. })), "{missed:?}");
 }
 
@@ -102,7 +102,7 @@ fn a_topic_that_has_just_grown_gets_no_all_clear_for_the_order_of_keys() {
         );
         search(SearchSpec { promise: Promise::KeyOrder, ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome()
     };
-    assert_eq!(outcome("1s"), SearchOutcome::NotTested(NotTestedReason::KeysWillMove { producer: "p".into(), topic: "t".into() }));
+    assert_eq!(outcome("1s"), SearchOutcome::NotTested(NotTestedReason::StaleMetadata { producer: "p".into(), topic: "t".into() }));
     assert_eq!(outcome("30s"), SearchOutcome::Kept);
 }
 

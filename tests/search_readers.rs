@@ -140,7 +140,7 @@ fn a_new_share_group_skips_records_unless_it_starts_at_the_earliest_offset() {
 #[test]
 fn a_reset_to_the_log_end_is_no_all_clear() {
     // Why: the default traffic has ended when the group loses its offsets, so nothing is skipped. With steady traffic, records are. The
-    // search gives none to a slow consumer.
+    // search adds none if a slow consumer has a stream already.
     let outcome = |reset: &str, traffic: &str, promise| {
         let scenario = format!(
             "cluster brokers=3 offsets.topic.replication.factor=1 offsets.topic.num.partitions=1\n\
@@ -152,7 +152,7 @@ fn a_reset_to_the_log_end_is_no_all_clear() {
     assert_eq!(outcome("latest", "rate p t 2/s\n", Promise::ReadAll), SearchOutcome::Broken);
     assert_eq!(outcome("latest", "", Promise::ReadAll), SearchOutcome::Broken);
     for promise in [Promise::ReadAll, Promise::ReadWithin(600 * SECOND)] {
-        let idle = outcome("latest process=600ms", "", promise);
+        let idle = outcome("latest process=600ms", "rate p t 1/h\n", promise);
         assert!(matches!(idle, SearchOutcome::NotTested(NotTestedReason::ResetToLatest { .. })), "{idle:?}");
     }
     assert_eq!(outcome("earliest", "", Promise::ReadAll), SearchOutcome::Kept);

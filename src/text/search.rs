@@ -74,8 +74,8 @@ pub fn describe_late_writes(lang: Lang, report: &SearchReport) -> Option<Rich> {
     let delays = Vec::from_iter(delays).join(lang.pick(" or ", " 또는 "));
     let (en, ko) = match report.evidence.has_streams {
         true => (
-            "In further cases, they are sent again %0 after a fault, or one record per second follows a single fault.",
-            "그 밖에 장애 %0 뒤에 한 번 더 보내거나, 장애 하나에 이어 1초마다 레코드를 하나씩 보냅니다.",
+            "In further cases, they are sent again %0 after a fault, or up to one record per second follows a single fault.",
+            "그 밖에 장애 %0 뒤에 한 번 더 보내거나, 장애 하나에 이어 레코드를 초당 최대 하나씩 보냅니다.",
         ),
         false => ("In further cases, they are sent again %0 after some faults.", "일부 장애에서는 %0 뒤에 한 번 더 보냅니다."),
     };
@@ -417,11 +417,29 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 프로듀서가 레코드를 포기함. 트래픽이 더 많으면 나중 레코드만 성공해 빈틈이 생길 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
-        NotTestedReason::KeysWillMove { producer, topic } => say(
+        NotTestedReason::StaleMetadata { producer, topic } => say(
             lang,
-            "%0 does not know the new partitions of %1 yet. When it learns of them, its keys move, and their records can arrive in any order",
-            "%0|은 아직 %1의 새 파티션을 모름. 알게 되면 키가 다른 파티션으로 옮겨 가, 그 레코드가 순서 없이 도착할 수 있음",
+            "%0 has an outdated number of partitions for %1. The search's records name their partitions, so they do not show what that does",
+            "%0|이 아는 %1의 파티션 수가 실제와 다름. 탐색의 레코드는 파티션을 지정하므로 그 영향이 드러나지 않음",
             &[Arg::Text(producer), Arg::Text(topic)],
+        ),
+        NotTestedReason::KeysMoved { topic } => say(
+            lang,
+            "%0 has got more partitions, and earlier records are still unread. The next record of one of their keys can overtake them",
+            "%0의 파티션이 늘었는데 그 전의 레코드를 아직 읽지 않음. 같은 키의 다음 레코드가 먼저 도착할 수 있음",
+            &[Arg::Text(topic)],
+        ),
+        NotTestedReason::OffsetBeyondEnd { group, partition } => say(
+            lang,
+            "the committed offset of group %0 is beyond the end of %1. If more traffic reaches it in time, the group skips records",
+            "그룹 %0의 커밋된 오프셋이 %1의 끝보다 뒤에 있음. 트래픽이 더 많아 로그가 먼저 그 오프셋에 이르면 레코드를 건너뜀",
+            &[Arg::Text(group), Arg::Text(partition)],
+        ),
+        NotTestedReason::NoDeletions { topic } => say(
+            lang,
+            "a fault can outlast the delete.retention.ms of %0, so a replica can miss a tombstone. The search's records delete no key",
+            "장애가 %0의 delete.retention.ms보다 길어 복제본이 툼스톤을 놓칠 수 있음. 탐색의 레코드는 키를 삭제하지 않음",
+            &[Arg::Text(topic)],
         ),
         NotTestedReason::KeysIgnored { producer } => say(
             lang,

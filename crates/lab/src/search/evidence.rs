@@ -14,7 +14,6 @@ use crate::world::command::{Command, Promise};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
 /// The result of a search, or of one of its runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -116,9 +115,22 @@ pub enum NotTestedReason {
     KeysIgnored {
         producer: String,
     },
-    /// This producer does not know all partitions of this topic yet. A fault makes it fetch metadata, and its keys then move.
-    KeysWillMove {
+    /// This producer has an outdated number of partitions for this topic. The traffic of the search names its partitions.
+    StaleMetadata {
         producer: String,
+        topic: String,
+    },
+    /// This topic has grown, and earlier records with keys are still unread. The traffic of the search has other keys.
+    KeysMoved {
+        topic: String,
+    },
+    /// This group's committed offset is beyond the end of this partition. The traffic of the search may be too little to reach it.
+    OffsetBeyondEnd {
+        group: String,
+        partition: String,
+    },
+    /// A fault can outlast the `delete.retention.ms` of this compacted topic. The traffic of the search has no tombstone.
+    NoDeletions {
         topic: String,
     },
     /// The scenario's waiting lines change the cluster more often than the search repeats its traffic.
@@ -204,9 +216,9 @@ pub struct Evidence {
     /// A producer whose partitioner ignores keys, and that wrote to a topic with several partitions.
     #[serde(default)]
     key_ignoring_producer: Option<String>,
-    /// A producer that does not know all partitions of a topic when the search begins.
+    /// What the scenario has prepared, and the default traffic bypasses.
     #[serde(default)]
-    moving_keys: Option<NotTestedReason>,
+    pub(super) blind_spot: Option<NotTestedReason>,
     /// The largest number of records that were sent with acks=0 and not stored, in any one run.
     missing_without_ack: u64,
 }
@@ -217,7 +229,7 @@ impl Evidence {
         let mut answered = script.iter().flat_map(|script| &script.steps).zip(answers);
         let refused = answered.find(|(step, answer)| !answer.is_empty() && changes_cluster(&step.command, world));
         let refused = refused.map(|(step, answer)| RefusedLine { command: step.command.to_string(), error: answer.join(" ") });
-        Evidence { refused, moving_keys: find_moving_keys(world), ..Evidence::default() }
+        Evidence { refused, ..Evidence::default() }
     }
 
     pub(super) fn on_run_without_faults(&mut self, run: &SearchRun) {
@@ -293,7 +305,6 @@ impl Evidence {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
             Promise::StoredOnce if run.retries.can_duplicate => Some(NotTestedReason::UnrecognizedRetry { faults }),
-            Promise::KeyOrder if self.moving_keys.is_some() => self.moving_keys.clone(),
             Promise::KeyOrder if run.retries.can_reorder => Some(NotTestedReason::UnorderedRetry { faults }),
             // After a fault that lasts for good, no later record may succeed either.
             Promise::KeyOrder if run.retries.has_failure && (run.active.is_empty() || run.retries.has_ack_after_failure) => {
@@ -346,6 +357,8 @@ impl Evidence {
             Some(NotTestedReason::ElectionRace)
         } else if self.near_miss.is_some() {
             self.near_miss.clone()
+        } else if self.blind_spot.is_some() {
+            self.blind_spot.clone()
         } else if self.has_untried_changes {
             Some(NotTestedReason::TooManyChanges)
         } else if self.late_addition.is_some() {
@@ -388,17 +401,6 @@ fn flushed_by_chance(run: &SearchRun) -> Option<NotTestedReason> {
     };
     let partition = user_topics(world).flat_map(|topic| world.partitions(topic)).find(is_at_risk)?;
     Some(NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: partition.to_string() })
-}
-
-/// Finds a running producer whose metadata lacks partitions that were added to a topic. The default traffic names its partitions, so it
-/// can't show that a key moves.
-fn find_moving_keys(world: &World) -> Option<NotTestedReason> {
-    world.producers().filter(|(node, _)| world.is_up(**node)).find_map(|(_, of)| {
-        let has_grown = |topic: &&Rc<str>| {
-            of.client.metadata().partition_count(topic).is_some_and(|known| known < world.partitions(topic).len() as i32)
-        };
-        Some(NotTestedReason::KeysWillMove { producer: of.name.to_string(), topic: user_topics(world).find(has_grown)?.to_string() })
-    })
 }
 
 /// The partitions that a producer with these `acks` has written to lately, each with that producer. They can repeat. With acks=1, only a

@@ -9,6 +9,7 @@
 //! simulated only once.
 
 pub mod availability;
+mod blind_spots;
 pub mod counting;
 mod durations;
 pub mod evidence;
@@ -179,10 +180,11 @@ impl FaultSearch {
             // Without compaction, the ledger knows all records that can be lost, and a search that copies less for each fork is faster.
             if is_complete && !evidence.is_already_broken && (*promise != Promise::NothingLost || base.world.may_compact()) {
                 let is_about_partitions = matches!(promise, Promise::OnlineWithin(_));
-                base.continue_account(earlier, if is_about_partitions { 0 } else { promise.checked_count(&so_far) });
+                base.continue_account(earlier.clone(), if is_about_partitions { 0 } else { promise.checked_count(&so_far) });
             }
         }
         let scope = Rc::new(Scope::new(base, &question)?);
+        evidence.blind_spot = blind_spots::find(&scope, &earlier).filter(|_| question.meanwhile.is_empty());
         evidence.has_untried_changes = scope.has_untried_changes;
         let late_node = scope.late_node(&question).map(|node| NotTestedReason::LateNode(scope.trial.world.name(node).to_string()));
         evidence.late_addition = late_node.or_else(|| Some(NotTestedReason::LatePartition(scope.late_partition()?.to_string())));

@@ -26,7 +26,7 @@ const RECORDS_PER_PARTITION: Micros = 2;
 const RECORDS_PER_PARTITION_WITH_ACKS_1: Micros = 6;
 /// A producer writes to at most this many partitions, because each partition adds injection times to try.
 const MAX_PARTITIONS_PER_PRODUCER: usize = 6;
-/// The time between the records of a stream that follows a fault.
+/// The time between the records of a stream that follows a fault, unless a consumer is too slow for that.
 const LATE_STREAM_INTERVAL: Micros = SECOND;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
 const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
@@ -73,9 +73,12 @@ fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command
         let known = destinations.entry(producer).or_default();
         known.extend((!known.contains(&destination)).then_some(destination));
     }
+    // A consumer that falls behind even without a fault would show nothing about the fault.
+    let count = destinations.values().filter(|of| index < of.len()).count() as Micros;
+    let per = LATE_STREAM_INTERVAL.max(slowest_processing(world).saturating_mul(2 * count));
     let stream = |(producer, destinations): (&Rc<str>, Vec<SendSpec>)| {
         let send = destinations.into_iter().nth(index)?;
-        Some(Command::Rate { producer: producer.clone(), rate: Rate { count: 1, per: LATE_STREAM_INTERVAL }, send })
+        Some(Command::Rate { producer: producer.clone(), rate: Rate { count: 1, per }, send })
     };
     destinations.into_iter().filter_map(stream).collect()
 }
@@ -85,14 +88,15 @@ fn own_key(partition: i32) -> Rc<str> {
     format!("search-{partition}").into()
 }
 
-/// Returns the late streams that can be tried with this traffic. There are none if they would only make a slow consumer fall behind.
+/// The longest time that a consumer spends on a record.
+fn slowest_processing(world: &World) -> Micros {
+    world.consumers().filter_map(|(_, consumer)| consumer.process).max().unwrap_or_default()
+}
+
+/// Returns the late streams that can be tried with this traffic. There are none if a slow consumer already has a stream to keep up with.
 pub(super) fn possible_streams(world: &World, traffic: &[Command]) -> Vec<LateWrite> {
-    let slowest = world.consumers().filter_map(|(_, consumer)| consumer.process).max().unwrap_or_default();
-    let is_possible = |index: &usize| {
-        let count = late_streams(world, traffic, *index).len() as Micros;
-        count > 0 && slowest.saturating_mul(2 * count) <= LATE_STREAM_INTERVAL && (slowest == 0 || !has_stream(world))
-    };
-    (0..).take_while(is_possible).map(LateWrite::Stream).collect()
+    let has_room = slowest_processing(world) == 0 || !has_stream(world);
+    (0..).take_while(|index| has_room && !late_streams(world, traffic, *index).is_empty()).map(LateWrite::Stream).collect()
 }
 
 /// Returns one `rate` command for each pair of a producer and a topic. Each producer sends `count` records per second, spread over the
@@ -161,8 +165,12 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         traffic.left_out.extend(partitions.drain(partitions.len().min(MAX_PARTITIONS_PER_PRODUCER)..));
         let name = || producer.name.clone();
         let send = |partition: &TopicPartition, value: &str| {
-            // A compacted topic refuses records without a key, and only a key can be left with an outdated value.
-            let key = (world.is_compacted(&partition.topic) || *promise == Promise::KeyOrder).then(|| own_key(partition.partition));
+            // A compacted topic refuses records without a key, and only a key can be left with an outdated value. A key must not hide
+            // that refusal from a producer that sends none.
+            let latest = world.ledger.recent_sends(*node).rfind(|sent| sent.partition.topic == partition.topic);
+            let has_keys = latest.is_none_or(|sent| sent.key.is_some());
+            let key =
+                ((has_keys && world.is_compacted(&partition.topic)) || *promise == Promise::KeyOrder).then(|| own_key(partition.partition));
             let (topic, partition) = (partition.topic.clone(), Some(partition.partition));
             Command::Send { producer: name(), send: SendSpec { topic, partition, key, value: Some(value.into()), count: None } }
         };

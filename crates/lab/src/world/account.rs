@@ -53,6 +53,8 @@ struct PartitionAccount {
     leader_epoch: i32,
     leader: Option<NodeId>,
     readers: SortedMap<ReportedClient, ReaderProgress>,
+    /// The log end offset when the topic last got more partitions, or 0.
+    end_at_growth: i64,
     /// The latest committed offset of each group, also of one that is not reading.
     committed: SortedMap<Rc<str>, i64>,
     keyed: VecDeque<KeyedRecord>,
@@ -575,6 +577,15 @@ impl ClientAccounting {
     pub fn waiting_readers(&self) -> impl Iterator<Item = &ReportedClient> {
         let readers = self.partitions.values().flat_map(|of| &of.readers);
         readers.filter(|(client, reader)| reader.waits_since.is_some() && is_independent(&self.groups, client)).map(|(client, _)| client)
+    }
+
+    /// Whether a reader has not read all records that a topic had when it last got more partitions.
+    pub(crate) fn has_unread_from_before_growth(&self, world: &World, topic: &Topic) -> bool {
+        let unstarted = self.unstarted_consumers(world);
+        self.partitions.iter().filter(|(partition, of)| partition.topic == *topic && of.end_at_growth > 0).any(|(partition, of)| {
+            unstarted.iter().any(|(_, other)| other == partition)
+                || of.readers.values().any(|reader| reader.waits_since.is_some() && reader.read_to < of.end_at_growth)
+        })
     }
 
     /// Whether clients cannot reach a leader of some partition at `now`.

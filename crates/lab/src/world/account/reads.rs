@@ -365,6 +365,7 @@ impl ClientAccounting {
 
     /// Lets the records of new partitions wait for the groups that are reading the topic.
     pub(super) fn on_partitions_added(&mut self, at: Micros, topic: &Topic, indexes: Range<i32>) {
+        self.partitions.iter_mut().filter(|(partition, _)| partition.topic == *topic).for_each(|(_, of)| of.end_at_growth = of.end);
         let readers = self.partitions.get(&TopicPartition::new(topic, 0)).into_iter().flat_map(|of| &of.readers);
         let groups = readers.filter(|(client, _)| matches!(client, ReportedClient::Group(_)));
         let new = |of: &ReaderProgress| ReaderProgress {

@@ -1,0 +1,74 @@
+//! Tests that a search gives no all-clear if its own few records bypass what ordinary traffic would run into.
+
+use crate::search_verdicts::{search, spec};
+use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
+use kafka_playground::search::fault::{FaultDuration, FaultKind};
+use kafka_playground::search::report::SearchSpec;
+use kafka_playground::sim::SECOND;
+use kafka_playground::world::command::Promise;
+
+/// Searches with single crashes of 50 s. The `lines` follow a cluster of three brokers, and are separated by `·`.
+fn outcome(lines: &str, promise: Promise) -> SearchOutcome {
+    let scenario = format!("cluster brokers=3\n{}\n", lines.replace(" · ", "\n"));
+    search(SearchSpec { promise, lasts: vec![FaultDuration::For(50 * SECOND)], ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome()
+}
+
+#[test]
+fn keys_that_have_moved_while_unread_leave_their_order_untested() {
+    // Why: one more record of the key was read before the earlier ones, but the search used keys of its own.
+    let outcome = |wait: &str| {
+        let lines = format!(
+            "topic t replicas=1,2,3 · producer p metadata.max.age.ms=1000 · consumer c topics=t group=g process=400ms max.poll.records=1 \
+             metadata.max.age.ms=1000 auto.offset.reset=earliest · wait 5s · produce p t key=a count=30 · partitions t 2 · wait {wait}"
+        );
+        outcome(&lines, Promise::KeyOrder)
+    };
+    assert_eq!(outcome("5s"), SearchOutcome::NotTested(NotTestedReason::KeysMoved { topic: "t".into() }));
+    assert_eq!(outcome("30s"), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_producer_that_believes_in_a_deleted_partition_leaves_its_writes_untested() {
+    // Why: its keyed records timed out without any fault, but the search named partitions that exist.
+    let lines = "topic t partitions=6 replication=3 · producer p · produce p t · delete t · topic t replicas=1,2,3 · wait 5s";
+    let reason = NotTestedReason::StaleMetadata { producer: "p".into(), topic: "t".into() };
+    assert_eq!(outcome(lines, Promise::WriteWithin(60 * SECOND)), SearchOutcome::NotTested(reason));
+}
+
+#[test]
+fn a_producer_without_keys_gets_none_for_a_compacted_topic() {
+    // Why: all of its further records would be refused, but those of the search had a key.
+    let lines = "topic t replicas=1,2,3 · producer p · produce p t · config t cleanup.policy=compact · wait 1s";
+    assert_eq!(outcome(lines, Promise::WriteWithin(60 * SECOND)), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_fault_that_outlasts_the_tombstones_leaves_a_compacted_topic_untested() {
+    // Why: a key that was deleted during such a fault came back, but the search deleted none.
+    let outcome = |ms: u32| {
+        let lines =
+            format!("topic t replicas=1,2,3 cleanup.policy=compact delete.retention.ms={ms} · producer p · produce p t key=a value=1");
+        outcome(&lines, Promise::NothingLost)
+    };
+    assert_eq!(outcome(10_000), SearchOutcome::NotTested(NotTestedReason::NoDeletions { topic: "t".into() }));
+    assert_eq!(outcome(600_000), SearchOutcome::Kept);
+}
+
+#[test]
+fn an_offset_beyond_the_end_of_the_log_leaves_the_reads_untested() {
+    // Why: the records of the search left it out of range, so the group went back to the start. A stream made it skip records.
+    let lines = "topic t replicas=1,2,3 · producer p · consumer c topics=t group=g auto.offset.reset=earliest · produce p t · wait 10s \
+                 · close c · reset g t-0@500 · after 20s start c";
+    let reason = NotTestedReason::OffsetBeyondEnd { group: "g".into(), partition: "t-0".into() };
+    assert_eq!(outcome(lines, Promise::ReadAll), SearchOutcome::NotTested(reason));
+}
+
+#[test]
+fn a_slow_consumer_gets_a_stream_that_it_can_keep_up_with() {
+    // Why: it got none, although the backlog after a fault made it exceed `max.poll.interval.ms` and read records again.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\n\
+                    consumer c topics=t group=g auto.offset.reset=earliest process=1s max.poll.interval.ms=10000\nproduce p t\nwait 13s\n";
+    let spec =
+        SearchSpec { promise: Promise::ReadOnce, lasts: vec![FaultDuration::For(50 * SECOND)], ..spec(scenario, &[FaultKind::Cut], 1) };
+    assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
+}
