@@ -11,7 +11,7 @@ use crate::lab::Lab;
 use crate::lab::messages::{DeliveryStatus, MessageTracker, TrackedMessage};
 use crate::lab::why::{CauseKind, CauseStep, WhyTarget};
 use crate::sim::network::Flight;
-use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId};
+use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::trace::{TraceCause, TraceEntry};
@@ -334,7 +334,7 @@ impl SpaceTime {
             }
             _ => None,
         });
-        let ignored: BTreeMap<usize, IgnoreReason> = ignored.collect();
+        let ignored: SortedMap<usize, IgnoreReason> = ignored.collect();
 
         let ends = causes.iter().flat_map(|at| [seen.messages[*at].from, seen.messages[*at].to]);
         let needed = chain.iter().filter_map(|moment| moment.node(lab.world())).chain(ends).chain(asked.nodes.iter().copied()).collect();

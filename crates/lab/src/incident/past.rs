@@ -290,7 +290,8 @@ impl Incident {
     /// Replaces the current state with a snapshot. All of its changes are recorded at `offset`, the last offset that the snapshot covers.
     pub(super) fn load_snapshot(&mut self, records: Vec<DecodedRecord>, offset: i64, time: i64) {
         self.transaction = None;
-        let mut left: BTreeSet<ChangeSubject> = self.current_subjects().collect();
+        let mut left = BTreeSet::new();
+        left.extend(self.current_subjects());
         for record in records {
             let entry = MetadataEntry { offset, time, batch: offset, record };
             if let Some(subject) = self.subject(&entry.record) {

@@ -385,7 +385,8 @@ fn comparison_key(cluster: &Cluster, entry: &TraceEntry, records: &RecordIndex) 
 
 fn differences(runs: [&RunDigest; 2], changed: &[Vec<u64>; 2]) -> Vec<RunDifference> {
     let mut all: Vec<(Side, &Occurrence)> = Vec::new();
-    let words: BTreeSet<&String> = runs.iter().flat_map(|run| run.occurrences.keys()).collect();
+    let mut words = BTreeSet::new();
+    runs.iter().for_each(|run| words.extend(run.occurrences.keys()));
     for words in words {
         let both = runs.map(|run| run.occurrences.get(words).map_or(&[][..], Vec::as_slice));
         let [only_a, only_b] = unpaired(both);

@@ -320,7 +320,7 @@ impl FaultSearch {
             }
             Move::End(index) => hash(("end", identity(&branch.run.injections[index]))),
             Move::Prolong(index, _) => {
-                let ages: BTreeSet<_> = branch.run.active_faults().map(|active| (identity(active), active.lasts)).collect();
+                let ages: BTreeSet<u64> = branch.run.active_faults().map(|active| hash((identity(active), active.lasts))).collect();
                 hash(("prolong", identity(&branch.run.injections[index]), ages))
             }
         };

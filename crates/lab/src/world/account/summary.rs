@@ -12,7 +12,7 @@ use crate::kafka::protocol::{Api, Request};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::network::NetworkLink;
-use crate::sim::{Micros, NodeId, SECOND};
+use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::command::SubscriptionSpec;
 use crate::world::fate::{Losses, OffsetAndEpoch};
@@ -268,9 +268,8 @@ impl ClientAccounting {
             let own = library.filter(|_| *error == ErrorCode::NetworkException.name()).and_then(Library::disconnect_error_name);
             ClientErrorCount { error: own.unwrap_or(error), client: world.name(*client), count: *count }
         };
-        let mut errors: Vec<ClientErrorCount> = self.errors.iter().map(seen).collect();
-        errors.sort_by(|one, other| (one.error, &one.client).cmp(&(other.error, &other.client)));
-        errors
+        let sorted: SortedMap<_, _> = self.errors.iter().map(seen).map(|of| ((of.error, of.client.clone()), of)).collect();
+        sorted.into_iter().map(|(_, count)| count).collect()
     }
 
     /// The names of the configurations that were set, and that the simulation ignores.
