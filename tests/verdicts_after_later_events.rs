@@ -137,3 +137,13 @@ fn a_deleted_group_is_not_blamed_for_later_records() {
         assert_verdict(include_str!("runs/group-per-test.txt"), promise, (Kept, None));
     }
 }
+
+#[test]
+fn fencing_a_leader_that_is_cut_off_does_not_end_the_doubt() {
+    // Why: the clients still reached it, and the metadata named no leader whose links could be checked. An unclean election may follow.
+    let scenario = "cluster brokers=3 controllers=1 · topic t replicas=3,2 unclean.leader.election.enable=true · producer p · produce p t \
+                    · isolate 3 · wait 12s · produce p t · wait 1s · isolate 3001";
+    for wait in ["1s", "40s"] {
+        assert_verdict(&format!("{scenario} · wait {wait}"), "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+    }
+}

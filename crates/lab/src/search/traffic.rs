@@ -118,7 +118,8 @@ pub fn streaming_producers(world: &World, is_at_risk: impl Fn(&[i32]) -> bool) -
         Some((!partitions.iter().any(|state| is_at_risk(&state.replicas)), partitions.iter().map(|state| state.isr.len()).min()))
     };
     let mut known = BTreeSet::new();
-    let can_stream = |node: &NodeId, producer: &ProducerNode| world.is_up(*node) && producer.client.config().transactional_id.is_none();
+    let can_stream =
+        |node: &NodeId, producer: &ProducerNode| world.is_running(node.0) && producer.client.config().transactional_id.is_none();
     let running = world.producers().filter(|(node, producer)| can_stream(node, producer) && known.insert(producer.client.config().acks));
     let with_topic = |(node, producer): (&NodeId, &ProducerNode)| {
         let latest = world.ledger.recent_sends(*node).next_back().map(|sent| &sent.partition.topic);

@@ -8,6 +8,7 @@ use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::group::state::GroupState;
+use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::protocol::{Api, Request};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -65,12 +66,14 @@ impl ClientAccounting {
         let cut: BTreeSet<NodeId> =
             world.network.changed_links().filter(|(_, link)| is_blocked(link)).flat_map(|((a, b), _)| [*a, *b]).collect();
         let cut_leader = |partition: &TopicPartition| {
+            if is_about_to_be_deposed(world, partition) {
+                return Some(0);
+            }
             let leader = world.leader(partition).filter(|leader| cut.contains(&NodeId(*leader)))?;
             Some(world.brokers.get(&leader)?.replicas.get(partition)?.high_watermark)
         };
         // A leader with a cut link may be about to be replaced. Its uncommitted records are at risk then.
         let cut_off = self.partitions.keys().filter(|of| !offline.contains(of)).filter_map(|of| Some((of, cut_leader(of)?)));
-        let cut_off = cut_off.map(|(partition, from)| (partition, if is_about_to_be_deposed(world, partition) { 0 } else { from }));
         for (partition, from) in offline.iter().map(|partition| (partition, 0)).chain(cut_off) {
             let [at_risk, read] = world.ledger.unreplicated(world, partition).map(|records| records.within(from..i64::MAX));
             let case = read.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
@@ -304,8 +307,13 @@ fn are_apart(world: &World, one: NodeId, other: NodeId) -> bool {
 }
 
 /// Whether a partition's leader is cut off from ZooKeeper, the active controller or most controllers, so that its session may expire.
+/// That includes a leader whose session has expired, and that goes on because no broker has learned of it.
 fn is_about_to_be_deposed(world: &World, partition: &TopicPartition) -> bool {
-    let Some(leader) = world.leader(partition).map(NodeId) else { return false };
+    let Some(state) = world.metadata().and_then(|image| image.partition(partition)) else { return false };
+    if state.leader == NO_LEADER {
+        return true;
+    }
+    let leader = NodeId(state.leader);
     let lost = || world.controllers.iter().filter(|(id, _)| are_apart(world, leader, NodeId(**id)));
     are_apart(world, leader, ZOOKEEPER) || lost().any(|(_, of)| of.is_active) || lost().count() * 2 > world.controllers.len()
 }
