@@ -11,7 +11,9 @@ use crate::sim::Micros;
 pub fn disruption_label(lang: Lang, event: &Disruption) -> String {
     match event {
         Disruption::RollingRestart => Word::RollingRestart.of(lang).to_owned(),
-        Disruption::RackOutage(rack) => say(lang, "Rack %0 fails for two minutes", "랙 %0 2분간 장애", &[Arg::Text(rack)]).text(),
+        Disruption::RackOutage(rack) => {
+            say(lang, "The brokers of rack %0 crash for two minutes", "랙 %0의 브로커 2분간 강제 종료", &[Arg::Text(rack)]).text()
+        }
     }
 }
 
@@ -23,7 +25,7 @@ pub fn send_rate_label(lang: Lang, rate: Option<u32>) -> String {
     }
 }
 
-/// Describes what all runs have in common: the disruption, its start time and the producers' traffic.
+/// Describes what all runs have in common: the disruption, its start time, the producers' traffic, and the faults that are left out.
 pub fn describe_conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &str) -> Rich {
     let start = say(lang, "%0, starting at %1.", "%1부터 %0.", &[Arg::Text(&disruption_label(lang, &plan.event)), Arg::Text(&clock)]);
     let traffic = match plan.rate {
@@ -37,7 +39,8 @@ pub fn describe_conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &s
         }
         None => say(lang, "Traffic is the same as in this run.", "트래픽은 현재 실행과 같습니다.", &[]),
     };
-    Rich::join_sentences([start, traffic])
+    let (en, ko) = ("Not tried: power loss, lost disks and network faults.", "시험하지 않음: 전원 꺼짐, 디스크 유실, 네트워크 장애.");
+    Rich::join_sentences([start, traffic, say(lang, en, ko, &[])])
 }
 
 /// How many of the runs have finished.
