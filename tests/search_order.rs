@@ -137,3 +137,18 @@ fn a_gap_is_found_if_the_recovery_takes_long() {
     let report = search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Isolate], 1) });
     assert_eq!(report.outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn a_wait_close_to_a_timeout_of_the_producer_is_tried_at_other_times() {
+    // Why: the ISR shrinks 30 to 45 s after a cut, depending on its time. Only the times with a wait of less than 40 s were tried.
+    let timeouts = [
+        ("enable.idempotence=false request.timeout.ms=40000", Promise::StoredOnce),
+        ("delivery.timeout.ms=40000", Promise::WriteWithin(200 * SECOND)),
+    ];
+    for (timeout, promise) in timeouts {
+        let scenario = format!(
+            "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p {timeout}\nconsumer c topics=t group=g\nwait 14s\n"
+        );
+        assert_eq!(search(SearchSpec { promise, ..spec(&scenario, &[FaultKind::Cut], 1) }).outcome(), SearchOutcome::Broken, "{timeout}");
+    }
+}

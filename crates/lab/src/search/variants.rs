@@ -8,9 +8,12 @@ use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
 use super::traffic::after;
+use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, SECOND};
-use crate::world::command::{Command, When};
+use crate::world::World;
+use crate::world::account::Finding;
+use crate::world::command::{Command, Promise, When};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -39,6 +42,27 @@ pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) ->
     (verdict.outcome == Outcome::Kept && run.has_election_race())
         || (verdict.longest_wait() > 0 && !run.injections.is_empty())
         || !run.shortened_logs.of_leaders.is_empty()
+        || ack_wait_near_timeout(run, &verdict.promise).is_some()
+}
+
+/// By how much the time of a fault can prolong a `wait`. The slowest check runs every half of `replica.lag.time.max.ms`, and no check is
+/// slower than the timeout that it serves.
+fn check_period(world: &World, wait: Micros) -> Micros {
+    world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max().unwrap_or(0).min(wait)
+}
+
+/// The longest wait for an ack, if at another time it may reach a producer's timeout. The record then fails, or is sent again.
+fn ack_wait_near_timeout(run: &SearchRun, promise: &Promise) -> Option<Micros> {
+    if run.injections.is_empty() || !matches!(promise, Promise::StoredOnce | Promise::KeyOrder | Promise::WriteWithin(_)) {
+        return None;
+    }
+    let wait = run.report().findings.longest(Finding::WriteDelay);
+    let is_near = |timeout: Micros| wait < timeout && timeout <= wait + check_period(&run.world, wait);
+    let retries_safely = |config: &ProducerConfig| config.idempotence && config.retries == i32::MAX;
+    let mut configs = run.world.producers().map(|(_, producer)| producer.client.config());
+    configs
+        .any(|config| is_near(config.delivery_timeout) || (!retries_safely(config) && is_near(config.client.request_timeout)))
+        .then_some(wait)
 }
 
 impl VariantTrials {
@@ -48,8 +72,12 @@ impl VariantTrials {
             return self.other_elections(scope, schedule);
         }
         let wait = verdict.longest_wait();
-        [other_connect_timeouts(schedule, wait), self.later_times(scope, schedule, wait), self.partial_losses(scope, run, schedule)]
-            .concat()
+        // At another time, a second outage can follow the first: a rebalance then waits for the ISR of its coordinator's partition.
+        // A second attempt to connect takes twice as long as the first.
+        let is_near = |limit| 3 * wait + check_period(&run.world, wait) > limit || ends_zookeeper_sessions(scope, schedule);
+        let critical = scope.promise.time_limit().is_some_and(is_near).then_some(wait).max(ack_wait_near_timeout(run, &scope.promise));
+        let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
+        [other_connect_timeouts(schedule, wait), later, self.partial_losses(scope, run, schedule)].concat()
     }
 
     /// Returns variants in which the power losses keep a part of a log that a leader has lost in `run`.
@@ -68,17 +96,12 @@ impl VariantTrials {
         losses.map(variant).collect()
     }
 
-    /// Returns the schedule at later times and with other random numbers, if its longest `wait` may then exceed the promised time.
+    /// Returns the schedule at later times and with other random numbers, unless its faults have been repeated with as long a `wait`.
     fn later_times(&mut self, scope: &Scope, schedule: &Schedule, wait: Micros) -> Vec<Schedule> {
-        // The slowest check runs every half of `replica.lag.time.max.ms`, and no check is slower than the timeout that it serves.
-        let period = scope.base.world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max().unwrap_or(0).min(wait);
-        let step = period / TIMES_PER_PERIOD;
+        let step = check_period(&scope.base.world, wait) / TIMES_PER_PERIOD;
         let faults = schedule.injections.iter().map(|injection| (injection.fault.to_string(), injection.lasts));
         let known = self.repeated.entry(faults.collect()).or_default();
-        // At another time, a second outage can follow the first: a rebalance then waits for the ISR of its coordinator's partition.
-        // A second attempt to connect takes twice as long as the first.
-        let is_far_below = |limit| 3 * wait + period <= limit && !ends_zookeeper_sessions(scope, schedule);
-        if scope.promise.time_limit().is_none_or(is_far_below) || wait <= *known + 2 * step {
+        if wait <= *known + 2 * step {
             return Vec::new();
         }
         *known = wait;
