@@ -12,7 +12,7 @@ pub fn disruption_label(lang: Lang, event: &Disruption) -> String {
     match event {
         Disruption::RollingRestart => Word::RollingRestart.of(lang).to_owned(),
         Disruption::RackOutage(rack) => {
-            say(lang, "The brokers of rack %0 crash for two minutes", "랙 %0의 브로커 2분간 강제 종료", &[Arg::Text(rack)]).text()
+            say(lang, "The processes in rack %0 crash for two minutes", "랙 %0의 프로세스 2분간 강제 종료", &[Arg::Text(rack)]).text()
         }
     }
 }
