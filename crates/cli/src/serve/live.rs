@@ -594,7 +594,7 @@ impl LiveCluster {
         let ServerStats { connections, requests, records, longest_wait } = &self.stats;
         let (lost, wait) = (self.world.lost_records().len(), longest_wait.as_millis());
         writeln!(out, "{connections} connections and {requests} requests. The longest wait was {wait} ms.")?;
-        // The ledger forgets a deleted topic and knows nothing of doubts, so it can't give an all-clear.
+        // The ledger leaves out deleted topics and pending losses, so a count of 0 does not mean that nothing was lost.
         let losses = if lost > 0 { format!(" At least {lost} acknowledged records lost.") } else { String::new() };
         writeln!(out, "{records} records written.{losses} No promise was checked; use --report for that.")
     }

@@ -41,8 +41,8 @@ impl Side {
 pub struct RunMetrics {
     /// How many of the promises that the run declares are broken. The other metrics show what breaks a default promise.
     pub broken_promises: u64,
-    /// How many of them are not tested. Without any, this counts the default promises that are in doubt because of a sign of harm
-    /// that `maybe_lost` does not show.
+    /// How many declared promises are not tested. If the run declares none, this counts the default promises with a doubt that suggests
+    /// harm, except the doubts that `maybe_lost` counts.
     pub untested_promises: u64,
     pub acknowledged: u64,
     pub read: u64,

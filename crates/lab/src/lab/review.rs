@@ -133,8 +133,8 @@ impl Lab {
         self.with_facts(account, before.fact_count..u64::MAX)
     }
 
-    /// Accounts for the run up to `world`, which is one of its states. Returns `None` at the beginning, and if a long recording would have to
-    /// be replayed. Only a loss by compaction is worth that.
+    /// Accounts for the run up to `world`, which is one of its states. Returns `None` if `world` has no facts yet, or if the
+    /// recording has dropped facts and no topic is compacted. Replaying the dropped facts is slow.
     pub fn earlier_run(&self, world: &World) -> Option<EarlierRun> {
         let is_wanted = world.fact_count > 0 && (self.run.dropped_facts == 0 || world.may_compact());
         is_wanted.then(|| EarlierRun::new(world, self.with_facts(ClientAccounting::begin(&World::new()), 0..world.fact_count)))

@@ -1,5 +1,5 @@
-//! Finds what a scenario has prepared that ordinary traffic would run into, and that the few records of the default traffic bypass. They
-//! name their partitions, have keys of their own, and delete nothing.
+//! Finds the risks of a scenario that the search's default traffic can't show, because its few records name their partitions, have keys of
+//! their own, and include no tombstone.
 
 use super::evidence::NotTestedReason;
 use super::scope::Scope;

@@ -166,8 +166,8 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
         traffic.left_out.extend(partitions.drain(partitions.len().min(MAX_PARTITIONS_PER_PRODUCER)..));
         let name = || producer.name.clone();
         let send = |partition: &TopicPartition, value: &str| {
-            // A compacted topic refuses records without a key, and only a key can be left with an outdated value. A key must not hide
-            // that refusal from a producer that sends none.
+            // A compacted topic refuses records without a key, and only a key can be left with an outdated value. If the producer's
+            // latest record had no key, these get none either, so that the search shows the refusal.
             let latest = world.ledger.recent_sends(*node).rfind(|sent| sent.partition.topic == partition.topic);
             let has_keys = latest.is_none_or(|sent| sent.key.is_some());
             let key =

@@ -119,7 +119,7 @@ pub struct FailureImpact {
     pub untested: Vec<TopicPartition>,
     /// The partitions whose ISR became too small for writes with `acks=all`.
     pub below_min_isr: BTreeSet<TopicPartition>,
-    /// The partitions that were offline for much longer than any producer waited.
+    /// The partitions that were offline for more than a second, and for more than twice the longest wait for an ack.
     pub long_offline: Vec<TopicPartition>,
     /// Whether most controllers lose their disks and come back. Whether the metadata survives is then a matter of chance.
     pub has_election_race: bool,
@@ -127,7 +127,8 @@ pub struct FailureImpact {
     pub early_acks: Option<Rc<str>>,
     /// A topic that loses a leader, and that a producer writes to with acks=0.
     pub no_acks: Option<Rc<str>>,
-    /// A partition whose reader had no position when the failure began, or started during it. Records that it begins after are not counted as skipped.
+    /// A partition whose reader had no position when the failure began, or started during it. The records before its first
+    /// position are not counted as skipped.
     pub unpositioned: Option<TopicPartition>,
     /// A partition that may lose records with other timing, for example if the wrong replica is back first when the failure ends.
     pub timing_risk: Option<TopicPartition>,

@@ -32,7 +32,7 @@ pub struct EarlierRun {
 impl EarlierRun {
     /// Takes the accounting of all facts up to the present state of `world`.
     pub(crate) fn new(world: &World, mut account: ClientAccounting) -> EarlierRun {
-        // An earlier wait would hide a shorter one that follows.
+        // Only the longest wait is kept, so one from before this point would hide the later ones.
         account.tallies.clients.iter_mut().for_each(|(_, tally)| tally.unread = None);
         account.tallies.partitions.iter_mut().for_each(|(_, tally)| tally.unread = None);
         EarlierRun { before: Rc::new(account.report(world)), account: Box::new(account) }
