@@ -450,6 +450,12 @@ fn a_restarted_application_may_send_its_records_in_another_order() {
 }
 
 #[test]
+fn a_retry_of_a_request_that_the_cluster_never_read_may_be_out_of_order() {
+    // Why: Java sent two batches to a broker that had just failed, and retried them in reverse order. `key-order` was kept.
+    assert_verdict(include_str!("runs/unseen-first-attempt.txt"), "key-order", (NotTested, Some(Finding::OlderTimestamp)));
+}
+
+#[test]
 fn a_lost_record_may_not_have_left_the_buffer_of_its_consumer() {
     // Why: KafkaJS fetched two records and rejoined before it delivered them. They were lost then, but `read-all` was kept.
     assert_verdict(include_str!("runs/fetched-and-lost.txt"), "read-all", (NotTested, Some(Finding::FetchedAndLost)));
@@ -556,4 +562,17 @@ fn a_jump_over_records_that_were_only_fetched_ahead_gets_no_all_clear() {
     for recording in [reset, restart, include_str!("runs/commit-end-at-start.txt"), include_str!("runs/assign-restart-shared-id.txt")] {
         assert_verdict(recording, "read-all", (NotTested, Some(Finding::FetchedBeforeRestart)));
     }
+}
+
+#[test]
+fn two_groups_that_join_at_once_under_one_client_id_are_told_apart() {
+    // Why: both assignments were credited to the group that had joined last, so the reads of one group hid the skip of the other.
+    let recording = include_str!("runs/two-groups-one-id.txt");
+    assert_verdict(recording, "read-all", (NotTested, Some(Finding::SharedClientId)));
+}
+
+#[test]
+fn an_event_time_is_no_wait_if_the_partition_was_online() {
+    // Why: long after a lost response, a record with an old timestamp was acknowledged within 6 ms, and broke the promise.
+    assert_verdict(include_str!("runs/event-time.txt"), "write-within 3s", (NotTested, Some(Finding::HeldBack)));
 }

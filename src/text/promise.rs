@@ -240,6 +240,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Requests failed, and their records can't be told apart: their contents are equal or were not recorded.",
             "실패한 요청이 있는데, 레코드의 내용이 서로 같거나 기록되지 않아 구별할 수 없습니다.",
         ),
+        Finding::OlderTimestamp => (
+            "%1 may be older than the record before it, to judge by their timestamps. Its first attempt may have been lost before the cluster read it.",
+            "타임스탬프로 보면 %1|은 바로 앞 레코드보다 오래됐을 수 있습니다. 첫 전송이 클러스터가 읽기 전에 유실됐을 수 있습니다.",
+        ),
         Finding::KeyInSeveralPartitions => (
             "%0 key|s went to several partitions, such as the key of %1. Kafka keeps the order only within a partition.",
             "키 %0개가 여러 파티션에 저장됐습니다(예: %1의 키). Kafka는 한 파티션 안에서만 순서를 지킵니다.",

@@ -133,7 +133,7 @@ impl Promise {
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::UnknownContents]),
             Promise::KeyOrder => (
                 &[F::Gap, F::OutOfOrder],
-                &[F::Overtaken, F::OldValueRepeated, F::PossibleGap, F::UncertainOrder, F::KeyInSeveralPartitions],
+                &[F::Overtaken, F::OldValueRepeated, F::PossibleGap, F::UncertainOrder, F::OlderTimestamp, F::KeyInSeveralPartitions],
             ),
             Promise::ReadAll => (
                 &[F::Skipped],

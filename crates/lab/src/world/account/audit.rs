@@ -266,5 +266,15 @@ impl Audit {
 }
 
 fn simulated_attempt(sender: NodeId, partition: i32, when: FactAt) -> Attempt {
-    Attempt { sender, partition, origin: Origin::Simulated, wants_ack: true, is_transactional: false, max_timestamp_ms: 0, when }
+    Attempt {
+        sender,
+        partition,
+        origin: Origin::Simulated,
+        wants_ack: true,
+        is_transactional: false,
+        max_timestamp_ms: 0,
+        age: 0,
+        may_be_unseen_retry: false,
+        when,
+    }
 }

@@ -86,6 +86,8 @@ pub enum Finding {
     DeletedAfterCompaction,
     /// Requests failed, and the records do not show whether a retry changed their order.
     UncertainOrder,
+    /// After a failure, a record of a producer without idempotence follows one whose timestamp is not older.
+    OlderTimestamp,
     /// An application has sent an acknowledged record again, and that copy has replaced a later value of its key.
     OldValueRepeated,
     /// An application's record is neither acknowledged nor stored, and a later one with the same key was acknowledged.

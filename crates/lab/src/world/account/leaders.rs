@@ -28,6 +28,8 @@ struct PartitionLeader {
     partly_offline_since: Option<FactAt>,
     /// The duration of the longest outage that has ended.
     longest_outage: Micros,
+    /// When the latest outage ended.
+    recovered_at: Option<Micros>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -93,6 +95,7 @@ impl PartitionLeader {
         if self.broker.is_some_and(|broker| reachability.is_reachable(broker)) {
             self.add_outage(partition, now.at, longest);
             self.longest_outage = self.outage(partition, now.at).map_or(0, |outage| outage.duration()).max(self.longest_outage);
+            self.recovered_at = self.offline_since.map(|_| now.at).or(self.recovered_at);
             (self.offline_since, self.partly_offline_since) = (None, None);
         } else {
             self.offline_since.get_or_insert(now);
@@ -120,6 +123,7 @@ impl Leaders {
                     broker,
                     is_revoked: false,
                     longest_outage: 0,
+                    recovered_at: None,
                     offline_since: None,
                     partly_offline_since: None,
                 };
@@ -209,6 +213,11 @@ impl Leaders {
         self.update_all(now);
     }
 
+    /// Whether a partition was offline at some time from `at` on.
+    pub(super) fn was_offline_since(&self, partition: &TopicPartition, at: Micros) -> bool {
+        self.partitions.get(partition).is_some_and(|of| of.offline_since.is_some() || of.recovered_at >= Some(at))
+    }
+
     fn add_partitions(&mut self, now: FactAt, topic: &Topic, indexes: Range<i32>) {
         for index in indexes.filter(|_| !is_internal(topic)) {
             let new = PartitionLeader {
@@ -218,6 +227,7 @@ impl Leaders {
                 offline_since: Some(now),
                 partly_offline_since: None,
                 longest_outage: 0,
+                recovered_at: None,
             };
             self.partitions.entry(TopicPartition::new(topic, index)).or_insert(new);
         }

@@ -82,8 +82,10 @@ impl ClientAccounting {
                 self.tallies.producer(node);
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 writes.open += 1;
-                // A batch that was created after the connection broke has waited for a new one. An earlier timestamp may be an event time.
-                let since = writes.cut_off_at.take().filter(|cut_off_at| *cut_off_at <= at - age).map_or(at, |_| at - age);
+                // A batch that was created between the loss of the connection and the end of the outage has waited for a new connection.
+                // Any other timestamp may be an event time.
+                let was_cut_off = writes.cut_off_at.take().is_some_and(|cut_off_at| cut_off_at <= at - age);
+                let since = if was_cut_off && self.leaders.was_offline_since(partition, at - age) { at - age } else { at };
                 // A timestamp from before the run is an event time. Without a reliable one, any fault may have held the record back.
                 let timestamp = Some(at - age).filter(|timestamp| *timestamp >= self.since.max(EPOCH));
                 writes.timestamps.push_back(timestamp.unwrap_or(at));

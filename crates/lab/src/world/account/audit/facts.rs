@@ -44,7 +44,17 @@ impl Audit {
                 }
                 None => self.topic(partition).records.on_sent_without_ack(*record),
             },
-            Fact::BatchSent { partition, acks, connection, producer_id, max_timestamp_ms, transaction, digests: Some(digests), .. } => {
+            Fact::BatchSent {
+                partition,
+                acks,
+                connection,
+                producer_id,
+                max_timestamp_ms,
+                age,
+                transaction,
+                digests: Some(digests),
+                ..
+            } => {
                 let origin = if *producer_id >= 0 { Origin::ProducerId(*producer_id) } else { Origin::Connection(*connection) };
                 let attempt = Attempt {
                     sender: node,
@@ -53,6 +63,8 @@ impl Audit {
                     wants_ack: *acks != 0,
                     is_transactional: transaction.is_some(),
                     max_timestamp_ms: *max_timestamp_ms,
+                    age: *age,
+                    may_be_unseen_retry: *producer_id < 0 && self.last_trouble > 0,
                     when,
                 };
                 self.senders.insert(node);

@@ -12,6 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// An application may send a record again if its acknowledgement takes this long.
 const SLOW_ACK_DURATION: Micros = 100 * MILLISECOND;
 
+/// Half of the default `retry.backoff.ms`. A younger batch is not expected to be a retry.
+const MIN_RETRY_AGE: Micros = 50 * MILLISECOND;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Identity {
     Simulated(RecordId),
@@ -45,6 +48,10 @@ pub(super) struct Attempt {
     pub(super) is_transactional: bool,
     /// The largest timestamp in an external client's batch.
     pub(super) max_timestamp_ms: i64,
+    /// The age of the smallest timestamp in an external client's batch.
+    pub(super) age: Micros,
+    /// Whether the cluster may have missed an earlier attempt, because something failed before and the producer is not idempotent.
+    pub(super) may_be_unseen_retry: bool,
     pub(super) when: FactAt,
 }
 
@@ -77,8 +84,9 @@ impl TrackedRecord {
 struct KeyHistory {
     /// Each append, as the record, its sequence, and the index of the copy.
     appends: Vec<(Identity, u64, usize)>,
-    /// Whether the sequences ever went down. Losses and aborts decide later whether that shows in the log.
+    /// Whether the sequences or the timestamps ever went down. Losses and aborts decide later whether that shows in the log.
     is_suspect: bool,
+    max_timestamp_ms: Option<i64>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -97,14 +105,27 @@ pub(super) struct Records {
     sends: u64,
     /// Whether any content stands for several records.
     pub(super) has_equal_records: bool,
+    /// Whether any attempt may be the retry of one that the cluster has missed.
+    pub(super) may_have_unseen_retries: bool,
 }
 
 /// A copy that follows a later record with the same key.
 pub(super) struct Reordering {
     pub(super) copy: StoredCopy,
-    /// Whether both records are known to come from one producer, in the order in which they were first seen.
-    pub(super) is_certain: bool,
-    pub(super) has_changed_producer: bool,
+    pub(super) evidence: OrderEvidence,
+}
+
+/// What shows that a record is older than one before it in the log.
+#[derive(Clone, Copy)]
+pub(super) enum OrderEvidence {
+    /// It was seen first, and both records come from one producer.
+    Certain,
+    /// It was seen first, but the other record may still be older or come from another producer.
+    SeenFirst,
+    /// It was seen first, but another producer or process has sent it again.
+    ChangedProducer,
+    /// It was seen later, but its timestamp is not newer.
+    Timestamp,
 }
 
 impl Records {
@@ -117,6 +138,7 @@ impl Records {
     pub(super) fn on_external_send(&mut self, digest: RecordDigest, send: Attempt, last_trouble: u64, last_exit: u64) {
         let identity = Identity::Content(digest.content);
         self.unacknowledged.insert(identity);
+        self.may_have_unseen_retries |= send.may_be_unseen_retry;
         if send.is_transactional {
             self.unrequested.entry(identity).or_insert(send.when.fact);
         } else {
@@ -220,6 +242,8 @@ impl Records {
         for sender in successor.into_iter().chain([record.first.sender]) {
             let history = self.keys.entry((sender, record.key, copy.partition)).or_default();
             history.is_suspect |= history.appends.last().is_some_and(|(_, sequence, _)| *sequence > record.sequence);
+            history.is_suspect |= history.max_timestamp_ms.is_some_and(|newest| record.first.may_be_older_than(newest));
+            history.max_timestamp_ms = history.max_timestamp_ms.max(Some(record.first.max_timestamp_ms));
             history.appends.push((identity, record.sequence, record.copies.len()));
         }
         record.copies.push(copy);
@@ -288,10 +312,15 @@ impl Records {
                 match latest {
                     _ if record.is_ambiguous || is_harmless_duplicate => {}
                     Some((highest, later)) if sequence < highest => {
-                        let (is_certain, has_changed_producer) = (record.is_known_to_precede(later), record.has_changed_producer);
-                        found.push(Reordering { copy, is_certain, has_changed_producer });
+                        found.push(Reordering { copy, evidence: record.evidence_before(later) })
                     }
-                    _ => latest = Some((sequence, record)),
+                    _ => {
+                        let before = latest.replace((sequence, record)).map(|(_, before)| before.first);
+                        let other_batch = before.filter(|before| before.when.fact != record.first.when.fact);
+                        if other_batch.is_some_and(|before| record.first.may_be_older_than(before.max_timestamp_ms)) {
+                            found.push(Reordering { copy, evidence: OrderEvidence::Timestamp });
+                        }
+                    }
                 }
             }
         }
@@ -391,6 +420,15 @@ impl Records {
     }
 }
 
+impl Attempt {
+    /// Whether this may be the retry of a request that was lost with its connection before the cluster read it, and was sent before a
+    /// record with this timestamp. Java's `RecordAccumulator.reenqueue` reverses the order of two such batches.
+    fn may_be_older_than(&self, timestamp_ms: i64) -> bool {
+        let min_timestamp_ms = if self.age > 0 { (self.when.at - self.age) / MILLISECOND } else { i64::MAX }.min(self.max_timestamp_ms);
+        self.may_be_unseen_retry && (min_timestamp_ms < timestamp_ms || (min_timestamp_ms == timestamp_ms && self.age >= MIN_RETRY_AGE))
+    }
+}
+
 impl Origin {
     /// Whether two attempts can come from the same producer. A producer keeps its id, but not its connection.
     fn may_be(self, other: Origin) -> bool {
@@ -400,8 +438,14 @@ impl Origin {
 
 impl TrackedRecord {
     /// A record can be seen first although it is newer, if the first attempt of the other one was lost with its connection.
-    fn is_known_to_precede(&self, other: &TrackedRecord) -> bool {
+    fn evidence_before(&self, other: &TrackedRecord) -> OrderEvidence {
         let shares_origin = [self.first, self.latest].iter().any(|own| [other.first.origin, other.latest.origin].contains(&own.origin));
-        shares_origin && !self.has_changed_producer && self.first.max_timestamp_ms <= other.first.max_timestamp_ms
+        if self.has_changed_producer {
+            OrderEvidence::ChangedProducer
+        } else if shares_origin && self.first.max_timestamp_ms <= other.first.max_timestamp_ms {
+            OrderEvidence::Certain
+        } else {
+            OrderEvidence::SeenFirst
+        }
     }
 }

@@ -4,7 +4,7 @@ mod readers;
 
 use super::compaction::Compaction;
 use super::pipelines::{Input, InputRecords, Pipelines, record_count};
-use super::records::{Records, Reordering, StoredCopy};
+use super::records::{OrderEvidence, Records, Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
 use crate::kafka::log::Log;
@@ -256,14 +256,18 @@ impl TopicAudit {
                 old_values.extend(self.records.repeated_old_values(&is_seen, &is_acknowledged).into_iter().filter(is_read_and_lost));
             }
         }
-        for Reordering { copy, is_certain, has_changed_producer } in reorderings {
+        for Reordering { copy, evidence } in reorderings {
             let case = case(&copy);
-            if is_certain {
-                summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.out_of_order += 1);
-                summary.tallies.findings.add(Finding::OutOfOrder, 1, Some(case));
-            } else if self.has_failed_writes || has_changed_producer {
-                summary.tallies.findings.add(Finding::UncertainOrder, 1, Some(case));
-            }
+            let finding = match evidence {
+                OrderEvidence::Certain => {
+                    summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.out_of_order += 1);
+                    Finding::OutOfOrder
+                }
+                OrderEvidence::SeenFirst if !self.has_failed_writes && !self.records.may_have_unseen_retries => continue,
+                OrderEvidence::SeenFirst | OrderEvidence::ChangedProducer => Finding::UncertainOrder,
+                OrderEvidence::Timestamp => Finding::OlderTimestamp,
+            };
+            summary.tallies.findings.add(finding, 1, Some(case));
         }
         for copy in old_values {
             summary.tallies.findings.add(Finding::OldValueRepeated, 1, Some(case(&copy)));

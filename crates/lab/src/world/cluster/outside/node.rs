@@ -341,11 +341,11 @@ impl OutsideNode {
                 }),
             ) => _ = self.transactions.entry(id.clone()).or_insert(TransactionState::Open),
             (Request::Group(request), Response::Group(response)) => return self.on_group_response(request, response),
-            (Request::Share(ShareRequest::Heartbeat { member_id, .. }), Response::Share(response)) => {
+            (Request::Share(ShareRequest::Heartbeat { group, member_id, .. }), Response::Share(response)) => {
                 if let ShareResponse::Heartbeat { epoch: epoch @ 0.., assignment, .. } = &**response
                     && self.members.get(member_id) != Some(assignment)
                 {
-                    return self.on_assignment(member_id, *epoch, assignment.clone());
+                    return Some(self.on_assignment(group, member_id, *epoch, assignment.clone()));
                 }
             }
             _ => {}
@@ -446,14 +446,19 @@ impl OutsideNode {
             {
                 return Some(Fact::OffsetsConfirmed { id: id.clone() });
             }
-            (GroupRequest::SyncGroup { member_id, generation, .. }, GroupResponse::SyncGroup { error: ErrorCode::None, assignment }) => {
+            (
+                GroupRequest::SyncGroup { group, member_id, generation, .. },
+                GroupResponse::SyncGroup { error: ErrorCode::None, assignment },
+            ) => {
                 let (partitions, _) = decode_assignment(assignment, &[]).filter(|_| self.group.is_some())?;
-                return self.on_assignment(member_id, *generation, partitions);
+                return Some(self.on_assignment(group, member_id, *generation, partitions));
             }
             (
                 GroupRequest::ConsumerGroupHeartbeat(heartbeat),
                 GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, assignment: Some(partitions), .. },
-            ) => return self.on_assignment(&heartbeat.member_id, *epoch, partitions.clone()),
+            ) if self.group.is_some() => {
+                return Some(self.on_assignment(&heartbeat.group, &heartbeat.member_id, *epoch, partitions.clone()));
+            }
             // The consumer may now begin anew from these offsets. That is no seek, even if it had read beyond them.
             (GroupRequest::OffsetFetch { group, .. }, GroupResponse::OffsetFetch { error: ErrorCode::None, offsets })
                 if self.group.as_ref() == Some(group) =>
@@ -474,8 +479,8 @@ impl OutsideNode {
         None
     }
 
-    fn on_assignment(&mut self, member_id: &Rc<str>, generation: i32, mut partitions: Vec<TopicPartition>) -> Option<Fact> {
-        let group = self.group.clone()?;
+    /// `group` can differ from the client's latest group, because consumers of several groups can share a client id.
+    fn on_assignment(&mut self, group: &Rc<str>, member_id: &Rc<str>, generation: i32, mut partitions: Vec<TopicPartition>) -> Fact {
         partitions.sort();
         // The new member may belong to another group than the one that has left, whose last fetch can have arrived after its leave.
         let is_first = self.members.is_empty();
@@ -484,7 +489,7 @@ impl OutsideNode {
         self.drop_unassigned_reads();
         // Also in a partition that the member keeps, the next fetch shows where it resumes.
         partitions.iter().for_each(|partition| self.read_mut(partition).into_iter().for_each(|read| read.furthest = -1));
-        Some(Fact::PartitionsAssigned { group, generation, partitions })
+        Fact::PartitionsAssigned { group: group.clone(), generation, partitions }
     }
 
     fn remove_member(&mut self, member_id: &str) {
