@@ -137,6 +137,14 @@ fn a_third_broker_gets_a_rack_of_its_own() {
 }
 
 #[test]
+fn a_new_broker_gets_an_id_if_the_cluster_lists_them() {
+    // Why: `brokers=3` beside `ids=101,102` is refused.
+    let scenario = "cluster brokers=2 ids=101,102\ntopic t replicas=101,102\nproducer p\nwait 8s\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(scenario, &[FaultKind::LoseDisk], 2) }));
+    assert_eq!(remedy(&all, "replication.factor=3 brokers=3 ids=101,102,103").replay, SearchOutcome::Kept);
+}
+
+#[test]
 fn a_remedy_with_a_new_rack_names_the_internal_topics_that_it_moves_there() {
     // Why: with only the named changes, the group's coordinator still fails with the old rack.
     let scenario = "cluster brokers=3 racks=a,a,a\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
@@ -312,4 +320,21 @@ fn more_replicas_are_offered_after_a_reassignment() {
         reassign t-0 1,2,3,4\nwait 5s\n";
     let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(10 * SECOND)], ..spec(scenario, &[FaultKind::LoseDisk], 1) }));
     assert_eq!(remedy(&all, "replication.factor=3").helps(), Some(true));
+}
+
+#[test]
+fn more_replicas_keep_the_move_of_a_reassigned_leader() {
+    // Why: the topic was created on the reassignment's target. The leader never moved, and the remedy seemed to save the run.
+    let scenario = "cluster brokers=5 seed=3\ntopic t partitions=1 replication=1\nproducer p1 retries=0 enable.idempotence=false\n\
+        rate p1 t 50/s\nslow 5 1 latency=100ms\nwait 1s\nreassign t-0 1\nafter 2s rate p1 off\n";
+    let all = remedies_for(scenario, Promise::WriteWithin(30 * SECOND), FaultKind::Pause, 1);
+    assert_eq!(remedy(&all, "replication.factor=3").helps(), Some(false));
+}
+
+#[test]
+fn a_reassignment_does_not_raise_the_number_of_replicas_that_is_proposed() {
+    // Why: the old and the new replicas were counted together, so the only remedy asked for a fifth broker.
+    let scenario = "cluster brokers=4\ntopic t replicas=1,2,3\nproducer p\nwait 8s\nstop 4\nreassign t-0 4\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(scenario, &[FaultKind::LoseDisk], 2) }));
+    assert_eq!(remedy(&all, "replication.factor=3").replay, SearchOutcome::Kept);
 }

@@ -12,7 +12,7 @@ use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition, is_
 use crate::lab::change::Change;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::command::{Command, Promise};
+use crate::world::command::{Command, Profile, Promise};
 use crate::world::script::Script;
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -169,7 +169,7 @@ fn safer_settings(script: &Script, scope: &Scope, found: &Schedule, harmed: &[&R
         (has_few_acks && (!is_about_writes || is_set("enable.idempotence", "false")), ACKS_ALL.to_owned()),
         (min_isr.is_some(), format!("min.insync.replicas={}", min_isr.unwrap_or_default())),
         (is_set("unclean.leader.election.enable", "true"), "unclean.leader.election.enable=false".into()),
-        (is_set("elr", "off"), "elr=on".into()),
+        (is_set("elr", "off") && commands().any(supports_elr), "elr=on".into()),
     ]);
     // Each of these closes another way to lose a record, so often none is enough alone.
     let together = (settings.len() > 1).then(|| settings.join(" "));
@@ -184,6 +184,11 @@ fn safer_settings(script: &Script, scope: &Scope, found: &Schedule, harmed: &[&R
     ]));
     settings.extend(together);
     settings
+}
+
+/// Whether `command` starts a cluster whose Kafka version can have eligible leader replicas. In 4.0, they are off by default.
+fn supports_elr(command: &Command) -> bool {
+    matches!(command, Command::Cluster(cluster) if cluster.profile.has_elr() || cluster.profile == Profile::Kafka40)
 }
 
 /// The settings that end an outage sooner. Those that do so at the risk of losing records, such as unclean elections, are left out.
@@ -324,17 +329,19 @@ fn is_declared(script: &Script, topic: &str) -> bool {
     script.steps.iter().any(|step| matches!(&step.command, Command::Topic { topic: name, .. } if **name == *topic))
 }
 
-/// The smallest number of replicas of a topic's partitions, or `None` if the topic does not exist.
+/// The smallest number of replicas of a topic's partitions once their reassignments have ended, or `None` if the topic does not exist.
 fn replication_factor(world: &World, topic: &str) -> Option<usize> {
-    world.metadata()?.topics.get(topic)?.partitions.iter().map(|partition| partition.replicas.len()).min()
+    world.metadata()?.topics.get(topic)?.partitions.iter().map(|of| of.replicas.len().saturating_sub(of.removing_replicas.len())).min()
 }
 
-/// Formats the setting of a replication factor, followed by the number of brokers and their racks if the cluster has too few.
+/// Formats the setting of a replication factor, followed by the number of brokers, their ids and their racks if the cluster has too few.
 fn with_enough_brokers(script: &Script, world: &World, name: &str, count: usize) -> String {
     let needed = brokers_needed(world, count);
     let brokers = if world.brokers.len() < needed { format!(" brokers={needed}") } else { String::new() };
+    let cluster = script.steps.first().filter(|_| !brokers.is_empty()).map(|step| with_new_ids(step.command.clone(), &brokers));
+    let ids = cluster.and_then(|cluster| cluster.setting("ids")).map(|ids| format!(" ids={ids}")).unwrap_or_default();
     let racks = racks_of_more_brokers(script, world, needed).map(|racks| format!(" racks={}", racks.join(","))).unwrap_or_default();
-    format!("{name}={count}{brokers}{racks}")
+    format!("{name}={count}{brokers}{ids}{racks}")
 }
 
 /// The brokers that can be given a replica. The controller refuses one that is not registered, as a stopped one is in ZooKeeper mode.
@@ -410,7 +417,7 @@ fn with_replicas_everywhere(script: &Script, world: &World) -> Option<Remedy> {
 
 /// Gives each of the chosen topics at least `count` replicas, which begin in sync.
 fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl Fn(&str) -> bool) -> Option<Remedy> {
-    let script = &with_all_brokers_from_the_start(script);
+    let (original, script) = (script, &with_all_brokers_from_the_start(script));
     let mut brokers: Vec<i32> = registered_brokers(world).collect();
     let first_new = world.brokers.keys().next_back()? + 1;
     let added: Vec<i32> = (first_new..).take(count.saturating_sub(brokers.len())).collect();
@@ -436,9 +443,10 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
         // The existing replicas stay where they are. With a higher replication factor, the controller would place all of them anew.
         if let Command::Topic { topic, placement, .. } = &mut command
             && let Placement::Automatic { partitions, .. } = *placement
-            && let Some(existing) = world.metadata().and_then(|image| image.topics.get(topic))
             && is_chosen(topic)
             && replication_factor(world, topic) < Some(count)
+            && let earlier = before_reassignment(original, topic)
+            && let Some(existing) = earlier.as_ref().unwrap_or(world).metadata().and_then(|image| image.topics.get(topic))
         {
             let created = existing.partitions.iter().take(usize::try_from(partitions).unwrap_or(usize::MAX));
             // The lists of a new topic must be equally long. A `reassign` line that has lengthened one does so again.
@@ -467,6 +475,17 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
         command
     });
     Some(Remedy { setting: with_enough_brokers(script, world, "replication.factor", count), can_compare: false, scenario })
+}
+
+/// The world right after the line that creates `topic`, or `None` if the script never reassigns one of its partitions.
+fn before_reassignment(script: &Script, topic: &str) -> Option<World> {
+    let created = script.steps.iter().position(|step| matches!(&step.command, Command::Topic { topic: name, .. } if **name == *topic))?;
+    // The text of a line includes the command that it defers with `after` or `on`.
+    script.steps.iter().find(|step| step.command.to_string().contains(&format!("reassign {topic}-")))?;
+    let mut start = script.clone();
+    start.steps.truncate(created + 1);
+    start.end = None;
+    World::from_scenario(&rewrite(&start, |command| command)).ok()
 }
 
 /// The racks of the brokers that a `cluster` command starts, in their order.
