@@ -41,8 +41,10 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
         is_loss: [false; 2],
     };
     let if_any = |en, ko, of: fn(&RunMetrics) -> u64| (of(a) + of(b) > 0).then(|| count(en, ko, of));
-    let skipped =
-        ComparedStat { is_loss: [a.skipped > 0, b.skipped > 0], ..count("never read", "끝내 읽지 않은 레코드", |of| of.skipped) };
+    let skipped = ComparedStat {
+        is_loss: [a.skipped > 0, b.skipped > 0],
+        ..count("skipped by a reader", "읽지 않고 건너뛴 레코드", |of| of.skipped)
+    };
     let stats = [
         Some(count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged)),
         Some(ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) }),
@@ -53,6 +55,7 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
         if_any("failed writes", "실패한 쓰기", |of| of.failed),
         if_any("internal partitions with a loss", "유실이 있는 내부 파티션", |of| of.coordinator_losses),
         (a.skipped + b.skipped > 0).then_some(skipped),
+        if_any("still unread", "아직 읽지 않은 레코드", |of| of.unread),
         if_any("read", "읽은 레코드", |of| of.read),
         Some(count("stored twice", "중복 저장", |outcome| outcome.stored_twice)),
         if_any("out of order", "순서 뒤바뀜", |of| of.out_of_order),

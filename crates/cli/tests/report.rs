@@ -64,6 +64,14 @@ fn compare_notices_reads_in_the_last_second() {
 }
 
 #[test]
+fn compare_shows_the_records_that_are_left_unread() {
+    // Why: without its `start`, the consumer skipped nothing, which looked like a cure.
+    let consumer = "consumer c topics=t group=g\nwait 8s\nproduce p1 t value=a\nkill c\nproduce p1 t value=b\nstart c\nwait 60s\n";
+    let (_, said) = run("compare", &format!("{ONE_REPLICA}{consumer}"));
+    assert!(said.lines().any(|line| line.contains("without start c") && line.contains("still unread")), "{said}");
+}
+
+#[test]
 fn compare_drops_no_command_in_silence() {
     // Why: a twin without its fault looked like a cure, and one whose broker never came back lost 190 records.
     let cluster = "cluster brokers=2 controllers=3\ntopic t replicas=1,2\nproducer p acks=1\nwait 10s\n";

@@ -58,6 +58,8 @@ pub struct RunMetrics {
     pub coordinator_losses: u64,
     /// Records that a group, or a consumer without one, passed without reading them.
     pub skipped: u64,
+    /// Records that a reader has yet to read, except those that are on their way to it.
+    pub unread: u64,
     pub stored_twice: u64,
     pub out_of_order: u64,
     /// Records that a group consumed more than once.
@@ -101,6 +103,7 @@ impl RunMetrics {
             slowest_read: Some(report.findings.longest(Finding::ReadDelay)).filter(|delay| *delay >= SECOND).unwrap_or(0),
             missing_without_ack: report.findings.count(Finding::MissingWithoutAck),
             skipped: report.findings.count(Finding::Skipped) + report.findings.count(Finding::SkippedWithoutGroup),
+            unread: report.findings.count(Finding::Unread),
             stored_twice: report.findings.count(Finding::StoredTwice),
             out_of_order: report.findings.count(Finding::OutOfOrder),
             read_twice: report.findings.count(Finding::ReadTwice) + report.findings.count(Finding::RetryReadAgain),
