@@ -576,3 +576,48 @@ fn an_event_time_is_no_wait_if_the_partition_was_online() {
     // Why: long after a lost response, a record with an old timestamp was acknowledged within 6 ms, and broke the promise.
     assert_verdict(include_str!("runs/event-time.txt"), "write-within 3s", (NotTested, Some(Finding::HeldBack)));
 }
+
+#[test]
+fn a_member_does_not_hide_the_skip_of_a_consumer_with_its_client_id() {
+    // Why: the commits of a consumer with `assign` were ignored, because a member of another group had the same default id.
+    assert_eq!(assert_verdict(include_str!("runs/assign-beside-member.txt"), "read-all", (Broken, Some(Finding::Skipped))), 3);
+}
+
+#[test]
+fn a_group_does_not_wait_for_a_topic_that_only_its_client_id_has_read() {
+    // Why: each group had read all of its own topic, and was reported to be late for that of the other consumer.
+    assert_verdict(include_str!("runs/two-assigning-groups.txt"), "read-within 3s", (Kept, None));
+    assert_verdict(include_str!("runs/loader-beside-member.txt"), "read-within 3s", (Kept, None));
+}
+
+#[test]
+fn two_groups_that_assign_one_partition_under_one_client_id_get_no_verdict() {
+    // Why: each group read each record once, and one was reported to have read them twice.
+    assert_verdict(include_str!("runs/two-groups-assign.txt"), "read-once", (NotTested, Some(Finding::SharedClientId)));
+}
+
+#[test]
+fn a_second_tombstone_without_an_ack_is_no_duplicate() {
+    // Why: a job that wrote and deleted a key in each of its two runs broke the promise without any retry.
+    assert_verdict(include_str!("runs/tombstones-without-acks.txt"), "stored-once", (NotTested, Some(Finding::EqualContents)));
+}
+
+#[test]
+fn the_reads_of_a_partition_count_once_when_its_first_commit_comes() {
+    // Why: they were credited to the group at the commit of another partition, and again at their own.
+    assert_verdict(include_str!("runs/late-second-commit.txt"), "read-once", (Kept, None));
+}
+
+#[test]
+fn a_repeated_read_before_the_first_commit_of_a_partition_gets_no_verdict() {
+    // Why: beside a member with the same client id it was overlooked, and beside another group with `assign` it was blamed on that group.
+    for recording in [include_str!("runs/restart-beside-member.txt"), include_str!("runs/presumed-group.txt")] {
+        assert_verdict(recording, "read-once", (NotTested, Some(Finding::RestartedBeforeCommit)));
+    }
+}
+
+#[test]
+fn the_restart_of_a_pipelines_consumer_is_no_seek() {
+    // Why: its producer had the same client id and stayed connected, so the new consumer seemed to go back on purpose.
+    assert_verdict(include_str!("runs/pipeline-assign-restart.txt"), "read-once", (Broken, Some(Finding::ReadTwice)));
+}

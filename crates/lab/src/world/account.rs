@@ -66,6 +66,11 @@ struct PartitionAccount {
     /// The simulated consumers that have assigned the partition without a group, each with the log end offset at the time
     /// when it stopped wanting the partition.
     without_group: SortedMap<NodeId, Option<i64>>,
+    /// The groups for which external consumers with `assign` have committed this partition, the latest one last. Consumers of several
+    /// groups can share a client id.
+    assigning: Vec<(NodeId, Rc<str>)>,
+    /// The group that each such consumer is presumed to read for until it commits this partition, because it has committed another one.
+    presumed: SortedMap<NodeId, Rc<str>>,
 }
 
 /// A partition of a deleted topic. Records can have waited in it until the deletion.
@@ -290,7 +295,8 @@ impl ClientAccounting {
     /// Registers a consumer's initial position in a partition, if the position is known.
     fn init_reader(&mut self, world: &World, node: NodeId, partition: &TopicPartition, next: Option<i64>) {
         let Some(next) = next else { return };
-        for client in self.readers_of(node, partition, next) {
+        let group = self.groups.get(&node).and_then(|groups| groups.last()).or(self.offset_groups.get(&node));
+        for client in reads::readers(node, group) {
             let reader = self.partition(world, partition).readers.entry(client).or_insert_with(|| ReaderProgress::new(world.now));
             reader.next = reader.next.max(Some(next));
             reader.read_to = reader.read_to.max(next);
@@ -355,7 +361,7 @@ impl ClientAccounting {
                 self.tallies.findings.add(Finding::ReadOfFormerTopic, *records as u64, Some(case));
             }
             self.tallies.partition(partition).read += *records as u64;
-            for client in self.readers_of(node, partition, *first_offset) {
+            for client in reads::readers(node, self.group_of(node, partition, *first_offset).as_ref()) {
                 self.tallies.clients.entry(client).or_default().read += *records as u64;
             }
             return;

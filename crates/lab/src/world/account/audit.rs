@@ -169,11 +169,15 @@ impl Audit {
     }
 
     /// Lets a consumer that assigns its partitions itself read them for a group.
-    pub(super) fn on_reads_for_group(&mut self, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
+    pub(super) fn on_reads_for_group(&mut self, node: NodeId, is_external: bool, group: &Rc<str>, partitions: &[TopicPartition]) {
         for partition in partitions {
             let of = self.partition(partition);
             of.departed.remove(&node);
             of.groups.entry(group.clone()).or_default().adopt(node, &of.reads_without_group.remove(&node).unwrap_or_default());
+            let has_node = |progress: &GroupProgress| progress.is_manual && progress.members.contains(&node);
+            if is_external && of.groups.values().filter(|progress| has_node(progress)).count() > 1 {
+                of.groups.iter_mut().for_each(|(_, progress)| progress.has_shared_member |= has_node(progress));
+            }
         }
     }
 

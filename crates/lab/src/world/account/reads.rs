@@ -116,17 +116,15 @@ impl ReaderProgress {
 }
 
 impl ClientAccounting {
-    /// The readers that a read from `offset` counts for: the consumer itself and its group, if it has one.
-    pub(super) fn readers_of(
-        &self,
-        consumer: NodeId,
-        partition: &TopicPartition,
-        offset: i64,
-    ) -> impl Iterator<Item = ReportedClient> + use<> {
-        let groups = self.groups.get(&consumer).map_or(&[][..], Vec::as_slice);
+    /// The group that a read from `offset` counts for.
+    pub(super) fn group_of(&self, consumer: NodeId, partition: &TopicPartition, offset: i64) -> Option<Rc<str>> {
+        let joined = self.groups.get(&consumer).into_iter().flatten();
+        let joined = joined.filter(|group| !self.outside.contains(&consumer) || !self.reads_only_other_topics(group, partition));
+        let of = self.partitions.get(partition);
+        let assigning = of.into_iter().flat_map(|of| of.assigning_groups(consumer));
         // Among several groups, prefer the one in which the consumer owns this partition and continues at this offset.
         let fits = |group: &&Rc<str>| {
-            let reader = self.partitions.get(partition).and_then(|of| of.readers.get(&ReportedClient::Group((*group).clone())));
+            let reader = of.and_then(|of| of.readers.get(&ReportedClient::Group((*group).clone())));
             let next = reader.filter(|reader| reader.owner == Some(consumer)).map(|reader| reader.next);
             match next {
                 Some(Some(next)) if next == offset => 0,
@@ -135,9 +133,22 @@ impl ClientAccounting {
                 None => 3,
             }
         };
-        let group = if let [only] = groups { Some(only) } else { groups.iter().rev().min_by_key(fits) };
-        let group = group.or(self.offset_groups.get(&consumer));
-        [Some(ReportedClient::Consumer(consumer)), group.cloned().map(ReportedClient::Group)].into_iter().flatten()
+        // The reads of an external consumer that has begun without a group are credited only by its commit.
+        let has_begun = || {
+            let own = of.and_then(|of| of.readers.get(&ReportedClient::Consumer(consumer)));
+            self.outside.contains(&consumer)
+                && (own.is_some_and(|own| own.read_count > 0) || self.ended_reads.contains(&(consumer, partition.clone())))
+        };
+        let latest = || self.offset_groups.get(&consumer).filter(|_| !self.is_member(consumer) && !has_begun());
+        assigning.chain(joined).rev().min_by_key(fits).or_else(latest).cloned()
+    }
+
+    /// Whether a group reads some topics, but not that of `partition`.
+    fn reads_only_other_topics(&self, group: &Rc<str>, partition: &TopicPartition) -> bool {
+        let client = ReportedClient::Group(group.clone());
+        let is_read = |of: &PartitionAccount| of.readers.contains_key(&client);
+        let topics = || self.partitions.iter().filter(|(_, of)| is_read(of)).map(|(read, _)| &read.topic);
+        !self.partitions.get(partition).is_some_and(is_read) && topics().next().is_some() && topics().all(|topic| *topic != partition.topic)
     }
 
     /// Handles the last member leaving a group voluntarily. The group is done with each partition that it has fully read.
@@ -176,10 +187,10 @@ impl ClientAccounting {
 
     /// Lets the reads of a consumer that assigns its partitions itself count for the group that keeps its offsets.
     pub(super) fn on_reads_for_group(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
-        self.audit.on_reads_for_group(node, group, partitions);
+        self.audit.on_reads_for_group(node, self.outside.contains(&node), group, partitions);
         self.groups.entry(node).or_default();
         self.tallies.clients.entry(ReportedClient::Group(group.clone())).or_default();
-        let is_new = self.offset_groups.insert(node, group.clone()).is_none();
+        let before = self.offset_groups.insert(node, group.clone());
         // A simulated consumer reveals its group when it starts, and an external one with every commit.
         if !self.outside.contains(&node) {
             for partition in partitions {
@@ -188,28 +199,38 @@ impl ClientAccounting {
                 reader.is_resuming = true;
                 reader.on_wanted(at);
                 if reader.next.is_some() {
-                    self.claim(node, partition);
+                    self.claim(node, group, partition);
                     self.update_reader_waits(at, partition);
                 }
             }
-        } else if is_new {
-            let own = |of: &PartitionAccount| of.readers.get(&ReportedClient::Consumer(node)).cloned();
+            return;
+        }
+        // The first commit of a client without members is presumed to reveal the group of all partitions that it reads.
+        let (presumes_all, key) = (before.is_none() && !self.is_member(node), (node, group.clone()));
+        let mut adopted = Vec::new();
+        for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| presumes_all || partitions.contains(partition)) {
+            let is_credited = of.assigning_groups(node).any(|known| known == group);
+            if partitions.contains(partition) {
+                let mistaken = of.presumed.remove(&node).filter(|other| other != group && !of.committed.contains_key(other));
+                if let Some(other) = mistaken.map(ReportedClient::Group) {
+                    let count = of.readers.remove(&other).map_or(0, |reader| reader.read_count);
+                    self.tallies.clients.get_mut(&other).into_iter().for_each(|tally| tally.read = tally.read.saturating_sub(count));
+                }
+                of.assigning.retain(|known| *known != key);
+                of.assigning.push(key.clone());
+            }
+            let own = of.readers.get(&ReportedClient::Consumer(node)).filter(|_| !is_credited);
             // A restart shows only in repeated reads if another client with the same id stays connected.
-            let has_restarted = |(partition, of): &(&TopicPartition, &PartitionAccount)| {
-                self.ended_reads.contains(&(node, (*partition).clone()))
-                    || own(of).is_some_and(|own| own.read_count > own.read_offsets().len())
-            };
-            for (partition, _) in self.partitions.iter().filter(has_restarted) {
-                let case =
-                    WorstCase { client: Some(ReportedClient::Group(group.clone())), ..WorstCase::of_record(partition, -1, None, at) };
-                self.tallies.findings.add(Finding::RestartedBeforeCommit, 1, Some(case));
+            let has_repeated = own.is_some_and(|own| own.read_count > own.read_offsets().len());
+            if has_repeated || (!is_credited && self.ended_reads.contains(&(node, partition.clone()))) {
+                self.tallies.add_restart_before_commit(at, group, partition);
             }
-            for (partition, own) in Vec::from_iter(self.partitions.iter().filter_map(|(partition, of)| Some((partition.clone(), own(of)?))))
-            {
-                self.add_earlier_reads(node, group, &partition, &own);
-                self.claim(node, &partition);
-                self.update_reader_waits(at, &partition);
-            }
+            adopted.extend(own.map(|own| (partition.clone(), own.clone())));
+        }
+        for (partition, own) in adopted {
+            self.add_earlier_reads(node, group, &partition, &own);
+            self.claim(node, group, &partition);
+            self.update_reader_waits(at, &partition);
         }
     }
 
@@ -250,6 +271,7 @@ impl ClientAccounting {
             self.tallies.add_reread(&client, again, repeated.len());
         }
         (reader.last, reader.furthest) = (own.last, own.furthest.or(reader.furthest));
+        reader.read_count += own.read_count;
         self.tallies.clients.entry(client).or_default().read += own.read_count;
     }
 
@@ -258,13 +280,22 @@ impl ClientAccounting {
         self.groups.get(&node).is_some_and(|groups| !groups.is_empty())
     }
 
+    pub(super) fn is_member_of(&self, node: NodeId, group: &Rc<str>) -> bool {
+        self.groups.get(&node).is_some_and(|groups| groups.contains(group))
+    }
+
     /// Makes a consumer that assigns its partitions itself the owner for its group, unless a member is reading the partition.
-    fn claim(&mut self, node: NodeId, partition: &TopicPartition) {
-        let Some(group) = self.offset_groups.get(&node).filter(|_| !self.is_member(node)).cloned() else { return };
+    fn claim(&mut self, node: NodeId, group: &Rc<str>, partition: &TopicPartition) {
+        if self.is_member_of(node, group) {
+            return;
+        }
+        let unknown =
+            self.partitions.get_mut(partition).filter(|of| self.outside.contains(&node) && of.assigning_groups(node).next().is_none());
+        unknown.into_iter().for_each(|of| _ = of.presumed.insert(node, group.clone()));
         let is_reading = |owner| self.partitions.get(partition).is_some_and(|of| of.readers.contains_key(&ReportedClient::Consumer(owner)));
         let owner = self.partitions.get(partition).and_then(|of| of.readers.get(&ReportedClient::Group(group.clone()))?.owner);
-        if !owner.is_some_and(|owner| self.is_member(owner) && is_reading(owner))
-            && let Some(reader) = self.group_reader(&group, partition)
+        if !owner.is_some_and(|owner| self.is_member_of(owner, group) && is_reading(owner))
+            && let Some(reader) = self.group_reader(group, partition)
         {
             (reader.owner, reader.is_done, reader.unsubscribed_at_offset) = (Some(node), false, None);
         }
@@ -272,9 +303,13 @@ impl ClientAccounting {
 
     /// Handles the exit of a consumer that assigns its partitions itself. It is done with each partition that it has fully read.
     pub(super) fn on_assigning_consumer_left(&mut self, node: NodeId) {
-        let Some(group) = self.offset_groups.get(&node).filter(|_| !self.is_member(node)).cloned() else { return };
-        let readers = self.partitions.iter_mut().filter_map(|(_, of)| of.readers.get_mut(&ReportedClient::Group(group.clone())));
-        readers.filter(|reader| reader.owner == Some(node)).for_each(|reader| reader.is_done = reader.waits_since.is_none());
+        let latest = self.offset_groups.get(&node).filter(|_| !self.is_member(node));
+        for (_, of) in self.partitions.iter_mut() {
+            for group in Vec::from_iter(of.assigning_groups(node).chain(latest).cloned()) {
+                let owned = of.readers.get_mut(&ReportedClient::Group(group)).filter(|reader| reader.owner == Some(node));
+                owned.into_iter().for_each(|reader| reader.is_done = reader.waits_since.is_none());
+            }
+        }
     }
 
     fn group_reader(&mut self, group: &Rc<str>, partition: &TopicPartition) -> Option<&mut ReaderProgress> {
@@ -471,16 +506,17 @@ impl ClientAccounting {
         let Some((first, last)) = ranges.first().zip(ranges.last()).map(|(first, last)| (first.from, last.to - 1)) else { return };
         let (at, node) = (entry.at, entry.node);
         self.tallies.reads.record_event(at);
-        let readers: Vec<ReportedClient> = self.readers_of(node, partition, first).collect();
-        let (has_group, is_member, was_compacted) = (readers.len() > 1, self.is_member(node), self.audit.was_compacted(partition));
+        let group = self.group_of(node, partition, first);
+        let is_member = group.as_ref().is_some_and(|group| self.is_member_of(node, group));
+        let (has_group, was_compacted) = (group.is_some(), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
-        readers.iter().for_each(|client| self.check_first_read(at, client, partition, first));
+        readers(node, group.as_ref()).for_each(|client| self.check_first_read(at, &client, partition, first));
         let of = self.partitions.entry(partition.clone()).or_default();
         let has_gone_back = of.readers.get(&ReportedClient::Consumer(node)).is_some_and(|own| first < own.read_to);
         // A response can arrive after the log has lost its records, and has given their offsets to others.
         let lost = ranges.iter().find_map(|range| Some((range.epoch, of.history.first_lost(*range)?)));
         let lost_from = lost.map_or(i64::MAX, |(_, (offset, _))| offset);
-        for client in readers {
+        for client in readers(node, group.as_ref()) {
             // A read counts once for its partition: for the group if there is one, and otherwise for the consumer.
             let is_primary = matches!(client, ReportedClient::Group(_)) == has_group;
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(started_at));
@@ -564,7 +600,10 @@ impl ClientAccounting {
                     was_committed,
                     fact,
                 };
-                self.tallies.add_reread(&client, again, repeated.len());
+                match of.presumed.get(&node).filter(|_| !is_member) {
+                    Some(group) => self.tallies.add_restart_before_commit(at, group, partition),
+                    None => self.tallies.add_reread(&client, again, repeated.len()),
+                }
             }
             let latest = self.order.entry(client.clone()).or_default();
             let has_room = latest.len() < MAX_KEYS_PER_READER;
@@ -593,17 +632,17 @@ impl ClientAccounting {
         }
         let read = of.readers.values().map(|reader| reader.next.unwrap_or(0)).min().unwrap_or(0);
         of.keyed.retain(|keyed| keyed.offset >= read);
-        self.claim(node, partition);
+        group.iter().for_each(|group| self.claim(node, group, partition));
         self.update_reader_waits(at, partition);
     }
 
     /// Moves a consumer's position to the offset `to`. The position can move backwards only if `reset` is set.
     pub(super) fn move_position(&mut self, at: Micros, node: NodeId, partition: &TopicPartition, (from, to): (i64, i64), reset: bool) {
-        let readers: Vec<ReportedClient> = self.readers_of(node, partition, from).collect();
+        let group = self.group_of(node, partition, from);
         // An external consumer without a group chooses when to read a partition, so its wait begins anew.
         let starts_anew = reset && self.is_unassigned_external(&ReportedClient::Consumer(node));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
-        for client in readers {
+        for client in readers(node, group.as_ref()) {
             self.partitions
                 .entry(partition.clone())
                 .or_default()
@@ -638,7 +677,7 @@ impl ClientAccounting {
             }
             reader.next = if reset { Some(to) } else { reader.next.max(Some(to)) };
         }
-        self.claim(node, partition);
+        group.iter().for_each(|group| self.claim(node, group, partition));
         self.update_reader_waits(at, partition);
     }
 
@@ -726,8 +765,10 @@ impl ClientAccounting {
     /// Stops tracking the consumer on the partitions that `which` selects. The consumer's group is still tracked on those partitions.
     pub(super) fn release(&mut self, at: Micros, node: NodeId, which: impl Fn(&TopicPartition) -> bool) {
         let client = ReportedClient::Consumer(node);
-        let (is_independent, may_have_finished) = (is_independent(&self.groups, &client), self.is_unassigned_external(&client));
+        let alone = Vec::from_iter(self.partitions.keys().filter(|of| which(of) && self.reads_alone(&client, of)).cloned());
         for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
+            let may_have_finished = alone.binary_search(partition).is_ok();
+            let is_independent = may_have_finished || is_independent(&self.groups, &client);
             let owned = of.readers.iter_mut().filter(|(_, reader)| reader.owner == Some(node));
             owned.for_each(|(_, reader)| _ = reader.released_at.get_or_insert(at));
             if may_have_finished && of.readers.contains_key(&client) {
@@ -745,6 +786,12 @@ impl ClientAccounting {
         }
     }
 
+    /// Whether an external consumer reads a partition for no group. It can share its client id with a member that reads other topics.
+    pub(super) fn reads_alone(&self, client: &ReportedClient, partition: &TopicPartition) -> bool {
+        let is_reading = self.partitions.get(partition).is_some_and(|of| of.readers.contains_key(client));
+        matches!(client, ReportedClient::Consumer(node) if is_reading && self.outside.contains(node) && self.group_of(*node, partition, 0).is_none())
+    }
+
     /// Whether a reader is an external consumer without a group. Once it has read a partition to its end, the cluster cannot tell whether
     /// it wants more. The restore consumer of Kafka Streams does not.
     pub(super) fn is_unassigned_external(&self, client: &ReportedClient) -> bool {
@@ -752,12 +799,30 @@ impl ClientAccounting {
     }
 }
 
+/// The readers that a read counts for: the consumer itself and its group, if it has one.
+pub(super) fn readers(consumer: NodeId, group: Option<&Rc<str>>) -> impl Iterator<Item = ReportedClient> + use<> {
+    [ReportedClient::Consumer(consumer)].into_iter().chain(group.cloned().map(ReportedClient::Group))
+}
+
 /// Whether a reader is a group or a consumer without a group, as opposed to a consumer that reads for a group.
 pub(super) fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &ReportedClient) -> bool {
     !matches!(client, ReportedClient::Consumer(node) if groups.contains_key(node))
 }
 
+impl PartitionAccount {
+    /// The groups for which an external consumer with `assign` reads this partition, or is presumed to.
+    fn assigning_groups(&self, node: NodeId) -> impl DoubleEndedIterator<Item = &Rc<str>> {
+        let committed = self.assigning.iter().filter(move |(other, _)| *other == node).map(|(_, group)| group);
+        committed.chain(self.presumed.get(&node))
+    }
+}
+
 impl Tallies {
+    fn add_restart_before_commit(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition) {
+        let case = WorstCase { client: Some(ReportedClient::Group(group.clone())), ..WorstCase::of_record(partition, -1, None, at) };
+        self.findings.add(Finding::RestartedBeforeCommit, 1, Some(case));
+    }
+
     /// Counts a group's repeated read of `count` records.
     fn add_reread(&mut self, group: &ReportedClient, again: Reread, count: u64) {
         let reader = ReportedClient::Consumer(again.reader);

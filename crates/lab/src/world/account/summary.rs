@@ -184,7 +184,11 @@ impl ClientAccounting {
                 tallies.findings.add_wait(Finding::ReadDelay, WorstCase { offset, from, ..wait.clone() });
             }
             for (client, reader) in &of.readers {
-                let has_stopped = |node| !self.is_member(node) && world.outside_client(node).is_some_and(|of| of.has_finished(partition));
+                let is_member = |node| match client {
+                    ReportedClient::Group(group) => self.is_member_of(node, group),
+                    _ => self.is_member(node),
+                };
+                let has_stopped = |node| !is_member(node) && world.outside_client(node).is_some_and(|of| of.has_finished(partition));
                 // A simulated consumer is expected to come back.
                 let is_external = reader.owner.map_or_else(|| self.has_external_member(client), |owner| self.outside.contains(&owner));
                 let has_finished = || match client {
@@ -212,7 +216,8 @@ impl ClientAccounting {
                 let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.owner };
                 let is_in_flight = |since| now - since <= SECOND && node.is_some_and(|node| world.is_up(node));
                 let is_left = is_done && reader.next.is_some_and(|next| next < reader.unsubscribed_at_offset.unwrap_or(of.end));
-                let is_pending = is_left || (is_independent && waits_since.is_some_and(|since| !is_in_flight(since)));
+                let is_alone = self.reads_alone(client, partition);
+                let is_pending = is_left || ((is_independent || is_alone) && waits_since.is_some_and(|since| !is_in_flight(since)));
                 if is_pending && first_unaborted(offset).is_some() {
                     let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
                     tallies.findings.add(Finding::PendingReads, 1, Some(case));

@@ -149,7 +149,7 @@ impl Records {
         // The cluster can't see whether a client has read an ack. Sarama has sent a retried batch again after its ack.
         let has_reason = last_trouble > known.first.when.fact || (known.latest.wants_ack && waited >= SLOW_ACK_DURATION);
         // An application can give its values a unique part, but all tombstones of a key are equal.
-        let may_be_new = !has_reason || (digest.is_tombstone() && known.acknowledged_at.is_some());
+        let may_be_new = !has_reason || (digest.is_tombstone() && (known.acknowledged_at.is_some() || !known.latest.wants_ack));
         known.is_ambiguous |= may_be_new;
         known.may_be_retried = has_reason;
         self.has_equal_records |= may_be_new;

@@ -204,7 +204,11 @@ impl OutsideNode {
                 let begun = before.is_none().then(|| Fact::TransactionBegun { id: id.clone() });
                 return begun.into_iter().chain([Fact::CommitRequested { id: id.clone(), max_block: None }]).collect();
             }
-            Request::Group(GroupRequest::TxnOffsetCommit { id, .. }) => {
+            Request::Group(GroupRequest::TxnOffsetCommit { id, group, offsets, .. }) => {
+                // The consumer of a pipeline can share its client id with the producer.
+                if offsets.iter().any(|(partition, _)| self.reads.contains_key(partition)) {
+                    self.group.get_or_insert_with(|| group.clone());
+                }
                 return vec![Fact::OffsetsRequested { id: id.clone(), max_block: None }];
             }
             Request::Transaction(TransactionRequest::EndTxn { id, .. } | TransactionRequest::InitProducerId { id, .. }) => {
@@ -243,12 +247,9 @@ impl OutsideNode {
         }
         if !self.reads.is_empty() {
             self.group = Some(group.clone());
-            if generation < 0 && self.members.is_empty() {
-                let partitions = offsets
-                    .iter()
-                    .map(|(partition, _)| partition.clone())
-                    .filter(|of| self.reads.get(of).is_some_and(|read| !read.has_left))
-                    .collect();
+            let is_read_by_hand = |of: &TopicPartition| self.reads.get(of).is_some_and(|read| !read.has_left) && !self.has_member_for(of);
+            let partitions: Vec<_> = offsets.iter().map(|(partition, _)| partition.clone()).filter(is_read_by_hand).collect();
+            if generation < 0 && (self.members.is_empty() || !partitions.is_empty()) {
                 facts.push(Fact::ReadsForGroup { group: group.clone(), partitions });
             }
         }
@@ -375,9 +376,9 @@ impl OutsideNode {
             }
             Request::Fetch(fetch) => {
                 // A consumer with `assign` leaves no group. If another client has the same id, only its closed connection shows its end.
-                let may_have_ended = trouble == OutsideFailure::GivenUp && self.members.is_empty();
                 let mut facts = Vec::new();
                 for asked in &fetch.partitions {
+                    let may_have_ended = trouble == OutsideFailure::GivenUp && !self.has_member_for(&asked.partition);
                     let Some(read) = self.reads.get_mut(&asked.partition) else { continue };
                     read.failure = Some(trouble);
                     if may_have_ended && !read.has_left {
@@ -499,6 +500,10 @@ impl OutsideNode {
         } else {
             self.drop_unassigned_reads();
         }
+    }
+
+    fn has_member_for(&self, partition: &TopicPartition) -> bool {
+        self.members.values().any(|assigned| assigned.binary_search(partition).is_ok())
     }
 
     /// Stops tracking the partitions that are no longer assigned to any of the client's members.
