@@ -621,3 +621,15 @@ fn the_restart_of_a_pipelines_consumer_is_no_seek() {
     // Why: its producer had the same client id and stayed connected, so the new consumer seemed to go back on purpose.
     assert_verdict(include_str!("runs/pipeline-assign-restart.txt"), "read-once", (Broken, Some(Finding::ReadTwice)));
 }
+
+#[test]
+fn an_expired_member_with_the_owners_client_id_does_not_pass_for_a_seek() {
+    // Why: a process woke up and delivered records that its successor had committed, and the promise was kept.
+    assert_verdict(include_str!("runs/expired-member-one-id.txt"), "read-once", (NotTested, Some(Finding::SeekOrFormerMember)));
+}
+
+#[test]
+fn a_killed_member_does_not_turn_a_reset_into_a_repeated_read() {
+    // Why: it still counted as reading, so the commit of an admin client with its id was not taken for an operator's reset.
+    assert_verdict(include_str!("runs/reset-after-killed-member.txt"), "read-once", (Kept, None));
+}

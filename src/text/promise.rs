@@ -260,6 +260,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "A consumer of %1 restarted before its first commit for group %3. Its earlier reads, and the wait for its restart, may belong to that group.",
             "%1의 컨슈머가 그룹 %3에 처음 커밋하기 전에 재시작했습니다. 그 전의 읽기와 재시작까지의 대기 시간이 이 그룹의 것일 수 있습니다.",
         ),
+        Finding::SeekOrFormerMember => (
+            "%1 was read again after its commit. That was either a seek, or a member with the same `client.id` whose session had expired.",
+            "%1|을 커밋한 뒤에 다시 읽었습니다. seek일 수도 있고, `client.id`가 같고 세션이 만료된 멤버가 읽은 것일 수도 있습니다.",
+        ),
         Finding::PossibleRestart => (
             "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that record waited %2 for the restart.",
             "그룹을 알 수 없는 컨슈머가 %1 앞까지 읽었습니다. 그룹 %3의 이전 인스턴스였다면 이 레코드는 재시작을 %2 동안 기다린 것입니다.",

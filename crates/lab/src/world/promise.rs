@@ -183,7 +183,7 @@ impl Promise {
             ),
             Promise::ReadOnce => (
                 &[F::ReadTwice, F::RetryReadAgain],
-                &[F::SharedClientId, F::UnattributedReads, F::RestartedBeforeCommit, F::ReadOfFormerTopic],
+                &[F::SharedClientId, F::UnattributedReads, F::RestartedBeforeCommit, F::SeekOrFormerMember, F::ReadOfFormerTopic],
             ),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],

@@ -102,6 +102,8 @@ pub enum Finding {
     UnattributedReads,
     /// An external consumer with `assign` read a partition and disconnected before its client id first committed for a group.
     RestartedBeforeCommit,
+    /// An external member read committed records again, and a session in its group has expired. The expired member may have its client id.
+    SeekOrFormerMember,
     /// The longest time that a record waited at the position of an external consumer with an unknown group, until a group with `assign`
     /// began to read.
     PossibleRestart,

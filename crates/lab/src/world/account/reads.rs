@@ -1,9 +1,11 @@
 //! Measures how long records wait for their readers, and which records a group reads twice.
 
+mod attribution;
+
 use super::finding::{Finding, WorstCase};
 use super::history::FactAt;
 use super::report::{ClientWait, ReportedClient, Reread};
-use super::{ClientAccounting, PartitionAccount, Tallies};
+use super::{ClientAccounting, Tallies};
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
@@ -116,41 +118,6 @@ impl ReaderProgress {
 }
 
 impl ClientAccounting {
-    /// The group that a read from `offset` counts for.
-    pub(super) fn group_of(&self, consumer: NodeId, partition: &TopicPartition, offset: i64) -> Option<Rc<str>> {
-        let joined = self.groups.get(&consumer).into_iter().flatten();
-        let joined = joined.filter(|group| !self.outside.contains(&consumer) || !self.reads_only_other_topics(group, partition));
-        let of = self.partitions.get(partition);
-        let assigning = of.into_iter().flat_map(|of| of.assigning_groups(consumer));
-        // Among several groups, prefer the one in which the consumer owns this partition and continues at this offset.
-        let fits = |group: &&Rc<str>| {
-            let reader = of.and_then(|of| of.readers.get(&ReportedClient::Group((*group).clone())));
-            let next = reader.filter(|reader| reader.owner == Some(consumer)).map(|reader| reader.next);
-            match next {
-                Some(Some(next)) if next == offset => 0,
-                Some(None) => 1,
-                Some(_) => 2,
-                None => 3,
-            }
-        };
-        // The reads of an external consumer that has begun without a group are credited only by its commit.
-        let has_begun = || {
-            let own = of.and_then(|of| of.readers.get(&ReportedClient::Consumer(consumer)));
-            self.outside.contains(&consumer)
-                && (own.is_some_and(|own| own.read_count > 0) || self.ended_reads.contains(&(consumer, partition.clone())))
-        };
-        let latest = || self.offset_groups.get(&consumer).filter(|_| !self.is_member(consumer) && !has_begun());
-        assigning.chain(joined).rev().min_by_key(fits).or_else(latest).cloned()
-    }
-
-    /// Whether a group reads some topics, but not that of `partition`.
-    fn reads_only_other_topics(&self, group: &Rc<str>, partition: &TopicPartition) -> bool {
-        let client = ReportedClient::Group(group.clone());
-        let is_read = |of: &PartitionAccount| of.readers.contains_key(&client);
-        let topics = || self.partitions.iter().filter(|(_, of)| is_read(of)).map(|(read, _)| &read.topic);
-        !self.partitions.get(partition).is_some_and(is_read) && topics().next().is_some() && topics().all(|topic| *topic != partition.topic)
-    }
-
     /// Handles the last member leaving a group voluntarily. The group is done with each partition that it has fully read.
     pub(super) fn on_group_left(&mut self, at: Micros, group: &Rc<str>) {
         // An external consumer with `assign` is recognized again at its next commit. A member that was removed may still be reading.
@@ -176,138 +143,6 @@ impl ClientAccounting {
             self.groups.entry(node).or_default().retain(|other| other != group);
             if is_only_group && !self.offset_groups.contains_key(&node) {
                 self.groups.remove(&node);
-            }
-        }
-    }
-
-    /// Whether a consumer reads for a group, or has done so.
-    pub(super) fn has_had_group(&self, node: NodeId) -> bool {
-        self.groups.contains_key(&node) || self.former_members.iter().any(|(member, _)| *member == node)
-    }
-
-    /// Lets the reads of a consumer that assigns its partitions itself count for the group that keeps its offsets.
-    pub(super) fn on_reads_for_group(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
-        self.audit.on_reads_for_group(node, self.outside.contains(&node), group, partitions);
-        self.groups.entry(node).or_default();
-        self.tallies.clients.entry(ReportedClient::Group(group.clone())).or_default();
-        let before = self.offset_groups.insert(node, group.clone());
-        // A simulated consumer reveals its group when it starts, and an external one with every commit.
-        if !self.outside.contains(&node) {
-            for partition in partitions {
-                let readers = &mut self.partitions.entry(partition.clone()).or_default().readers;
-                let reader = readers.entry(ReportedClient::Group(group.clone())).or_insert_with(|| ReaderProgress::new(at));
-                reader.is_resuming = true;
-                reader.on_wanted(at);
-                if reader.next.is_some() {
-                    self.claim(node, group, partition);
-                    self.update_reader_waits(at, partition);
-                }
-            }
-            return;
-        }
-        // The first commit of a client without members is presumed to reveal the group of all partitions that it reads.
-        let (presumes_all, key) = (before.is_none() && !self.is_member(node), (node, group.clone()));
-        let mut adopted = Vec::new();
-        for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| presumes_all || partitions.contains(partition)) {
-            let is_credited = of.assigning_groups(node).any(|known| known == group);
-            if partitions.contains(partition) {
-                let mistaken = of.presumed.remove(&node).filter(|other| other != group && !of.committed.contains_key(other));
-                if let Some(other) = mistaken.map(ReportedClient::Group) {
-                    let count = of.readers.remove(&other).map_or(0, |reader| reader.read_count);
-                    self.tallies.clients.get_mut(&other).into_iter().for_each(|tally| tally.read = tally.read.saturating_sub(count));
-                }
-                of.assigning.retain(|known| *known != key);
-                of.assigning.push(key.clone());
-            }
-            let own = of.readers.get(&ReportedClient::Consumer(node)).filter(|_| !is_credited);
-            // A restart shows only in repeated reads if another client with the same id stays connected.
-            let has_repeated = own.is_some_and(|own| own.read_count > own.read_offsets().len());
-            if has_repeated || (!is_credited && self.ended_reads.contains(&(node, partition.clone()))) {
-                self.tallies.add_restart_before_commit(at, group, partition);
-            }
-            adopted.extend(own.map(|own| (partition.clone(), own.clone())));
-        }
-        for (partition, own) in adopted {
-            self.add_earlier_reads(node, group, &partition, &own);
-            self.claim(node, group, &partition);
-            self.update_reader_waits(at, &partition);
-        }
-    }
-
-    /// Credits a group with the progress `own` that a consumer has made before its group was known.
-    fn add_earlier_reads(&mut self, node: NodeId, group: &Rc<str>, partition: &TopicPartition, own: &ReaderProgress) {
-        let (client, of) = (ReportedClient::Group(group.clone()), self.partitions.entry(partition.clone()).or_default());
-        let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(own.since));
-        reader.on_wanted(own.since);
-        reader.next = reader.next.max(own.next);
-        let Some(FactAt { at, fact }) = own.first else { return };
-        let offsets = own.read_offsets();
-        let first_new = offsets.within(reader.read_to..i64::MAX).lowest().map(|first| first.offset);
-        if let Some((offset, stored)) = first_new.and_then(|offset| Some((offset, of.history.stored_by(offset)?))) {
-            let case = WorstCase::of_wait(partition, offset, &client, stored.at.max(reader.since)..at, Some(fact));
-            self.tallies.findings.add_wait(Finding::ReadDelay, case);
-        }
-        if let Some(since) = reader.waits_since.take().filter(|since| *since < at) {
-            self.tallies.add_stall(&client, true, ClientWait::new(Some(partition), since, at));
-        }
-        let repeated = reader.add_read(offsets.ranges());
-        if let (Some(first), Some(last), Some((previous_reader, previous_read_at))) = (repeated.lowest(), repeated.last(), reader.furthest)
-        {
-            // The consumer whose group is found out later may have read first.
-            let (known, own) = ((previous_read_at, previous_reader), (at, node));
-            let ((previous_read_at, previous_reader), (at, later_reader)) = if at < previous_read_at { (own, known) } else { (known, own) };
-            let again = Reread {
-                partition: partition.clone(),
-                first: first.offset,
-                last: last.offset,
-                previous_reader,
-                previous_read_at,
-                reader: later_reader,
-                at,
-                is_owner: true,
-                was_committed: first.offset < reader.committed,
-                fact,
-            };
-            self.tallies.add_reread(&client, again, repeated.len());
-        }
-        (reader.last, reader.furthest) = (own.last, own.furthest.or(reader.furthest));
-        reader.read_count += own.read_count;
-        self.tallies.clients.entry(client).or_default().read += own.read_count;
-    }
-
-    /// Whether a consumer has joined a group, as opposed to only keeping its offsets there.
-    pub(super) fn is_member(&self, node: NodeId) -> bool {
-        self.groups.get(&node).is_some_and(|groups| !groups.is_empty())
-    }
-
-    pub(super) fn is_member_of(&self, node: NodeId, group: &Rc<str>) -> bool {
-        self.groups.get(&node).is_some_and(|groups| groups.contains(group))
-    }
-
-    /// Makes a consumer that assigns its partitions itself the owner for its group, unless a member is reading the partition.
-    fn claim(&mut self, node: NodeId, group: &Rc<str>, partition: &TopicPartition) {
-        if self.is_member_of(node, group) {
-            return;
-        }
-        let unknown =
-            self.partitions.get_mut(partition).filter(|of| self.outside.contains(&node) && of.assigning_groups(node).next().is_none());
-        unknown.into_iter().for_each(|of| _ = of.presumed.insert(node, group.clone()));
-        let is_reading = |owner| self.partitions.get(partition).is_some_and(|of| of.readers.contains_key(&ReportedClient::Consumer(owner)));
-        let owner = self.partitions.get(partition).and_then(|of| of.readers.get(&ReportedClient::Group(group.clone()))?.owner);
-        if !owner.is_some_and(|owner| self.is_member_of(owner, group) && is_reading(owner))
-            && let Some(reader) = self.group_reader(group, partition)
-        {
-            (reader.owner, reader.is_done, reader.unsubscribed_at_offset) = (Some(node), false, None);
-        }
-    }
-
-    /// Handles the exit of a consumer that assigns its partitions itself. It is done with each partition that it has fully read.
-    pub(super) fn on_assigning_consumer_left(&mut self, node: NodeId) {
-        let latest = self.offset_groups.get(&node).filter(|_| !self.is_member(node));
-        for (_, of) in self.partitions.iter_mut() {
-            for group in Vec::from_iter(of.assigning_groups(node).chain(latest).cloned()) {
-                let owned = of.readers.get_mut(&ReportedClient::Group(group)).filter(|reader| reader.owner == Some(node));
-                owned.into_iter().for_each(|reader| reader.is_done = reader.waits_since.is_none());
             }
         }
     }
@@ -385,17 +220,6 @@ impl ClientAccounting {
             self.tallies.add_stall(&client, true, ClientWait::new(Some(partition), since, at));
             of.abandoned.push(WorstCase::of_wait(partition, next, &client, since..at, None));
         }
-    }
-
-    /// Finds the external consumers that assign their partitions themselves, and whose offsets a transaction has committed.
-    pub(super) fn find_readers_of_transaction(&mut self, at: Micros, group: &Rc<str>, offsets: &[(TopicPartition, i64)]) {
-        let mut readers = SortedMap::<NodeId, Vec<TopicPartition>>::new();
-        for (partition, offset) in offsets {
-            if let Some(node) = self.audit.unknown_reader(group, partition, *offset).filter(|node| self.outside.contains(node)) {
-                readers.entry(node).or_default().push(partition.clone());
-            }
-        }
-        readers.iter().for_each(|(node, partitions)| self.on_reads_for_group(at, *node, group, partitions));
     }
 
     /// Lets the records of new partitions wait for the groups that are reading the topic.
@@ -508,6 +332,8 @@ impl ClientAccounting {
         self.tallies.reads.record_event(at);
         let group = self.group_of(node, partition, first);
         let is_member = group.as_ref().is_some_and(|group| self.is_member_of(node, group));
+        let may_be_former_member =
+            is_member && self.outside.contains(&node) && group.as_ref().is_some_and(|group| self.groups_with_expiry.contains(group));
         let (has_group, was_compacted) = (group.is_some(), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         readers(node, group.as_ref()).for_each(|client| self.check_first_read(at, &client, partition, first));
@@ -586,8 +412,8 @@ impl ClientAccounting {
             // or a consumer with `assign` that goes on from its own position. A share group's redeliveries are counted above.
             let is_counted = matches!(&client, ReportedClient::Group(_)) && !is_shared;
             if let (true, Some((before, before_at)), Some(lowest), Some(highest)) = (is_counted, before, repeated.lowest(), repeated.last())
-                && (committed <= first || !returned.is_empty() || if is_member { !is_owner } else { !has_gone_back })
             {
+                let is_seek = committed > first && returned.is_empty() && if is_member { is_owner } else { has_gone_back };
                 let again = Reread {
                     partition: partition.clone(),
                     first: lowest.offset,
@@ -601,6 +427,11 @@ impl ClientAccounting {
                     fact,
                 };
                 match of.presumed.get(&node).filter(|_| !is_member) {
+                    // The owner and a member that has been removed can share a client id.
+                    _ if is_seek => {
+                        let case = WorstCase::of_record(partition, lowest.offset, Some(FactAt { at, fact }), at);
+                        self.tallies.findings.add(Finding::SeekOrFormerMember, u64::from(may_be_former_member), Some(case));
+                    }
                     Some(group) => self.tallies.add_restart_before_commit(at, group, partition),
                     None => self.tallies.add_reread(&client, again, repeated.len()),
                 }
@@ -786,12 +617,6 @@ impl ClientAccounting {
         }
     }
 
-    /// Whether an external consumer reads a partition for no group. It can share its client id with a member that reads other topics.
-    pub(super) fn reads_alone(&self, client: &ReportedClient, partition: &TopicPartition) -> bool {
-        let is_reading = self.partitions.get(partition).is_some_and(|of| of.readers.contains_key(client));
-        matches!(client, ReportedClient::Consumer(node) if is_reading && self.outside.contains(node) && self.group_of(*node, partition, 0).is_none())
-    }
-
     /// Whether a reader is an external consumer without a group. Once it has read a partition to its end, the cluster cannot tell whether
     /// it wants more. The restore consumer of Kafka Streams does not.
     pub(super) fn is_unassigned_external(&self, client: &ReportedClient) -> bool {
@@ -807,14 +632,6 @@ pub(super) fn readers(consumer: NodeId, group: Option<&Rc<str>>) -> impl Iterato
 /// Whether a reader is a group or a consumer without a group, as opposed to a consumer that reads for a group.
 pub(super) fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &ReportedClient) -> bool {
     !matches!(client, ReportedClient::Consumer(node) if groups.contains_key(node))
-}
-
-impl PartitionAccount {
-    /// The groups for which an external consumer with `assign` reads this partition, or is presumed to.
-    fn assigning_groups(&self, node: NodeId) -> impl DoubleEndedIterator<Item = &Rc<str>> {
-        let committed = self.assigning.iter().filter(move |(other, _)| *other == node).map(|(_, group)| group);
-        committed.chain(self.presumed.get(&node))
-    }
 }
 
 impl Tallies {

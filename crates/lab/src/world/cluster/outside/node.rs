@@ -253,7 +253,10 @@ impl OutsideNode {
                 facts.push(Fact::ReadsForGroup { group: group.clone(), partitions });
             }
         }
-        let unread = offsets.iter().filter(|(partition, _)| generation < 0 && !self.is_reading(partition));
+        // A member whose process was killed never leaves. If another client has the same id, only its closed connection shows its end.
+        let is_closed = |of: &TopicPartition| self.reads.get(of).is_some_and(|read| read.failure == Some(OutsideFailure::GivenUp));
+        let is_unread = |of: &TopicPartition| !self.is_reading(of) || (self.has_member_for(of) && is_closed(of));
+        let unread = offsets.iter().filter(|(partition, _)| generation < 0 && is_unread(partition));
         let offsets: Vec<_> = unread.map(|(partition, committed)| (partition.clone(), committed.offset)).collect();
         if !offsets.is_empty() {
             facts.push(Fact::ResetRequested { group: group.clone(), offsets });
