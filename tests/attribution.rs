@@ -633,3 +633,9 @@ fn a_killed_member_does_not_turn_a_reset_into_a_repeated_read() {
     // Why: it still counted as reading, so the commit of an admin client with its id was not taken for an operator's reset.
     assert_verdict(include_str!("runs/reset-after-killed-member.txt"), "read-once", (Kept, None));
 }
+
+#[test]
+fn the_deletion_of_a_group_does_not_excuse_the_records_that_it_left_unread() {
+    // Why: the teardown of a test ended the wait of a stuck consumer, and the promise was kept.
+    assert_verdict(include_str!("runs/stuck-and-deleted.txt"), "read-within 5s", (NotTested, Some(Finding::PendingReads)));
+}

@@ -2,7 +2,7 @@
 
 use crate::search_verdicts::{search, spec};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
-use kafka_playground::search::fault::{FaultDuration, FaultKind};
+use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
 use kafka_playground::world::command::Promise;
@@ -71,4 +71,13 @@ fn a_slow_consumer_gets_a_stream_that_it_can_keep_up_with() {
     let spec =
         SearchSpec { promise: Promise::ReadOnce, lasts: vec![FaultDuration::For(50 * SECOND)], ..spec(scenario, &[FaultKind::Cut], 1) };
     assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_class_of_nodes_that_no_chosen_fault_can_strike_is_listed_as_not_tried() {
+    // Why: ZooKeeper can't lose its disk, and the all-clear seemed to cover it.
+    let scenario = "cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 12s\n";
+    let nodes = [NodeClass::Brokers, NodeClass::Controllers].map(NodeSelector::Role).into();
+    let report = search(SearchSpec { nodes, lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::LoseDisk], 1) });
+    assert!(report.left_out.roles.contains(&NodeClass::Controllers));
 }

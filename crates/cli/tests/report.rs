@@ -72,6 +72,14 @@ fn compare_shows_the_records_that_are_left_unread() {
 }
 
 #[test]
+fn compare_handles_a_replica_that_begins_after_deleted_records() {
+    // Why: its log grew when it was truncated to the leader's start offset, and the comparison panicked.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2\nproducer p\nproduce p t value=a count=3\ndelete-records t-0 2\nreassign t-0 3\nwait 20s\n";
+    let (_, said) = run("compare", scenario);
+    assert!(said.contains("seed=1"), "{said}");
+}
+
+#[test]
 fn compare_drops_no_command_in_silence() {
     // Why: a twin without its fault looked like a cure, and one whose broker never came back lost 190 records.
     let cluster = "cluster brokers=2 controllers=3\ntopic t replicas=1,2\nproducer p acks=1\nwait 10s\n";

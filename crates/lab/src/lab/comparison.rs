@@ -383,7 +383,8 @@ fn comparison_key(cluster: &Cluster, entry: &TraceEntry, records: &RecordIndex) 
         _ => Rc::default(),
     };
     let words = format!("{node} {} {record}", canon::format_fact(cluster, &identity));
-    Some((words, offsets.unwrap_or(0..1)))
+    // An empty follower is "truncated" to the leader's start offset, which concerns no records.
+    Some((words, offsets.filter(|offsets| !offsets.is_empty()).unwrap_or(0..1)))
 }
 
 fn differences(runs: [&RunDigest; 2], changed: &[Vec<u64>; 2]) -> Vec<RunDifference> {

@@ -58,9 +58,11 @@ impl Scope {
     pub(super) fn new(mut base: SearchRun, spec: &SearchSpec) -> Result<Scope, SearchError> {
         let (world, follows_readers) = (&base.world, base.follows_readers);
         let nodes = fault::resolve_nodes(world, &spec.nodes).map_err(SearchError::Nodes)?;
-        let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
-        let roles = NodeClass::ALL.into_iter().filter(|role| is_left_out(role.nodes(world))).collect();
         let mut faults = CandidateFault::all(world, &spec.kinds, &nodes);
+        // Some kinds of fault don't apply to a class. For example, ZooKeeper can't lose its disk.
+        let may_fail = |node: &NodeId| nodes.contains(node) && faults.iter().any(|fault| fault.nodes.contains(node));
+        let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(may_fail);
+        let roles = NodeClass::ALL.into_iter().filter(|role| is_left_out(role.nodes(world))).collect();
         let mut recoveries = CandidateFault::recoveries(world);
         let racks = world.racks().into_iter().map(|rack| format!("rack {rack}"));
         let places: Vec<String> = nodes.iter().map(|node| world.name(*node).to_string()).chain(racks).collect();

@@ -157,6 +157,9 @@ impl ClientAccounting {
         for (partition, end) in read {
             if self.audit.on_group_deleted(group, &partition, end) {
                 self.unsubscribe(at, &client, &partition);
+                // The earlier records that it has not read stay pending.
+                let reader = self.partitions.get_mut(&partition).and_then(|of| of.readers.get_mut(&client));
+                reader.into_iter().for_each(|reader| reader.is_done |= reader.unsubscribed_at_offset.is_some());
             }
         }
     }
