@@ -2,7 +2,7 @@
 
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::network::NetworkLink;
-use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::command::{Command, Fraction};
 use serde::{Deserialize, Serialize};
@@ -244,9 +244,9 @@ impl CandidateFault {
         };
         let is_plain_end = |node: &NodeId| servers.contains(node) && !world.is_isolated(*node);
         let cuts = world.network.changed_links().filter(|((a, b), link)| link.cut && is_plain_end(a) && is_plain_end(b));
-        let cuts: BTreeSet<_> = cuts.map(|((a, b), _)| (*a.min(b), *a.max(b))).collect();
+        let cuts: SortedMap<_, _> = cuts.map(|((a, b), link)| ((*a.min(b), *a.max(b)), link)).collect();
         let faults =
-            servers.iter().flat_map(of_node).chain(cuts.into_iter().map(|(a, b)| CandidateFault::of_link(world, FaultKind::Cut, a, b)));
+            servers.iter().flat_map(of_node).chain(cuts.keys().map(|(a, b)| CandidateFault::of_link(world, FaultKind::Cut, *a, *b)));
         faults.map(|fault| CandidateFault { begin: fault.end.clone(), end: Vec::new(), reaction_time: 0, ..fault }).collect()
     }
 

@@ -496,9 +496,9 @@ fn broker_racks(command: &Command) -> Vec<Rc<str>> {
 
 /// The `acks` of the running producers, such as `acks=1` or `acks=1, acks=all`.
 pub(crate) fn current_acks(world: &World) -> String {
-    let running = world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer.client.config().acks);
-    let settings: BTreeSet<String> = running.map(|acks| if acks < 0 { ACKS_ALL.into() } else { format!("acks={acks}") }).collect();
-    Vec::from_iter(settings).join(", ")
+    let is_used = |acks| world.producers().any(|(node, producer)| world.is_up(*node) && producer.client.config().acks == acks);
+    let settings = [(0, "acks=0"), (1, ACKS_1), (-1, ACKS_ALL)];
+    Vec::from_iter(settings.into_iter().filter(|(acks, _)| is_used(*acks)).map(|(_, setting)| setting)).join(", ")
 }
 
 /// Returns the scenario with the opposite `acks` setting. The new setting is `acks=1` if all running producers use `acks=all`, and

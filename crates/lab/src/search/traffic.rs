@@ -1,5 +1,6 @@
 //! Chooses the records that clients write during a search. Without writes, "no loss found" would mean little.
 
+use super::hash::hash;
 pub use super::partitions::user_topics;
 use super::partitions::{Classifier, PartitionClass};
 use crate::kafka::record::TopicPartition;
@@ -158,7 +159,7 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
     for (node, producer) in world.producers().filter(|(node, _)| world.is_running(node.0)) {
         let is_transactional = producer.client.config().transactional_id.is_some();
         // The transactional id is part of this, because it selects the coordinator.
-        let settings: BTreeSet<_> = producer.configs.iter().filter(|(name, _)| &**name != "client.id").collect();
+        let settings: BTreeSet<u64> = producer.configs.iter().filter(|(name, _)| &**name != "client.id").map(hash).collect();
         let kind = (settings, classifier.fault_kinds(*node), classifier.is_singled_out(*node).then_some(*node));
         let classes = target_classes(world, classifier, *node, topic, promise).into_iter();
         let mut partitions: Vec<TopicPartition> =

@@ -1,6 +1,7 @@
 //! Finds the input that a transactional pipeline has, or may have, passed without an effect.
 
 use super::{Input, Pipelines, digests, record_count};
+use crate::sim::SortedMap;
 use crate::world::account::audit::transactions::{Decision, TransactionOutcome, TransactionalBatch};
 use crate::world::account::finding::{Finding, Findings};
 use std::collections::BTreeSet;
@@ -24,9 +25,10 @@ impl<'a> Pipelines<'a> {
         let unrepeated = aborted.clone().filter(|batch| !self.is_sent_again(batch));
         let with_unrepeated: BTreeSet<i64> = unrepeated.clone().map(|batch| batch.producer_id).collect();
         let aborts: Vec<_> = self.decisions.iter().filter(|decision| !decision.commit).collect();
-        let appends: BTreeSet<_> = aborted.map(|batch| (batch.producer_id, batch.appended.fact)).collect();
+        let mut appends = SortedMap::<i64, BTreeSet<u64>>::new();
+        aborted.for_each(|batch| _ = appends.entry(batch.producer_id).or_default().insert(batch.appended.fact));
         let transactions = aborts.iter().map(|Decision { producer_id, facts, .. }| {
-            match appends.range((*producer_id, facts.start)..(*producer_id, facts.end)).next() {
+            match appends.get(producer_id).and_then(|appends| appends.range(facts.clone()).next()) {
                 Some(_) => (*producer_id, facts.end, Aborted::Transaction),
                 None => (*producer_id, facts.start, Aborted::EmptyTransaction),
             }
