@@ -86,7 +86,7 @@ fn a_remedy_can_add_brokers_to_a_cluster_that_lists_its_ids() {
     // Why: the number of brokers stayed as it was, so the topic could not be created, and the remedy seemed to do harm.
     let scenario = "cluster brokers=1 ids=7\nproducer p\nproduce p t value=a\nwait 2s\n";
     let all = remedies(&search(of_node(scenario, Promise::NothingLost, FaultKind::LoseDisk, "brokers", 1)));
-    assert_eq!(remedy(&all, "default.replication.factor=3 brokers=3").helps(), Some(true));
+    assert_eq!(remedy(&all, "default.replication.factor=3 brokers=3 ids=7,8,9").helps(), Some(true));
 }
 
 #[test]
