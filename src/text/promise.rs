@@ -257,8 +257,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|이 지나친 %1|은 그룹을 알 수 없는 컨슈머만 읽었습니다. 같은 그룹의 컨슈머가 아니라면 건너뛴 것입니다.",
         ),
         Finding::RestartedBeforeCommit => (
-            "A consumer of %1 restarted before its first commit for group %3. Its earlier reads, and the wait for its restart, may belong to that group.",
-            "%1의 컨슈머가 그룹 %3에 처음 커밋하기 전에 재시작했습니다. 그 전의 읽기와 재시작까지의 대기 시간이 이 그룹의 것일 수 있습니다.",
+            "A consumer of %1 restarted or went back before its first commit for group %3. Its earlier reads, and any wait for a restart, may belong to that group.",
+            "%1의 컨슈머가 그룹 %3에 처음 커밋하기 전에 재시작했거나 이전 위치로 되돌아갔습니다. 그 전의 읽기와 재시작까지의 대기 시간이 이 그룹의 것일 수 있습니다.",
         ),
         Finding::SeekOrFormerMember => (
             "%1 was read again after its commit. That was either a seek, or a member with the same `client.id` whose session had expired.",

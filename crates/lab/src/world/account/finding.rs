@@ -100,7 +100,7 @@ pub enum Finding {
     SharedClientId,
     /// A group whose consumers assign their partitions themselves read the same records as an external consumer whose group is unknown.
     UnattributedReads,
-    /// An external consumer with `assign` read a partition and disconnected before its client id first committed for a group.
+    /// An external consumer with `assign` disconnected or read records again before it first committed their partition for a group.
     RestartedBeforeCommit,
     /// An external member read committed records again, and a session in its group has expired. The expired member may have its client id.
     SeekOrFormerMember,

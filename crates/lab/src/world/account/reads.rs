@@ -426,14 +426,14 @@ impl ClientAccounting {
                     was_committed,
                     fact,
                 };
-                match of.presumed.get(&node).filter(|_| !is_member) {
+                if is_seek {
                     // The owner and a member that has been removed can share a client id.
-                    _ if is_seek => {
-                        let case = WorstCase::of_record(partition, lowest.offset, Some(FactAt { at, fact }), at);
-                        self.tallies.findings.add(Finding::SeekOrFormerMember, u64::from(may_be_former_member), Some(case));
-                    }
-                    Some(group) => self.tallies.add_restart_before_commit(at, group, partition),
-                    None => self.tallies.add_reread(&client, again, repeated.len()),
+                    let case = WorstCase::of_record(partition, lowest.offset, Some(FactAt { at, fact }), at);
+                    self.tallies.findings.add(Finding::SeekOrFormerMember, u64::from(may_be_former_member), Some(case));
+                } else if let Some(group) = of.presumed.get(&node).filter(|_| !is_member) {
+                    self.tallies.add_restart_before_commit(at, group, partition);
+                } else {
+                    self.tallies.add_reread(&client, again, repeated.len());
                 }
             }
             let latest = self.order.entry(client.clone()).or_default();
@@ -596,9 +596,9 @@ impl ClientAccounting {
     /// Stops tracking the consumer on the partitions that `which` selects. The consumer's group is still tracked on those partitions.
     pub(super) fn release(&mut self, at: Micros, node: NodeId, which: impl Fn(&TopicPartition) -> bool) {
         let client = ReportedClient::Consumer(node);
-        let alone = Vec::from_iter(self.partitions.keys().filter(|of| which(of) && self.reads_alone(&client, of)).cloned());
+        let without_group = Vec::from_iter(self.partitions.keys().filter(|of| which(of) && self.reads_without_group(&client, of)).cloned());
         for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
-            let may_have_finished = alone.binary_search(partition).is_ok();
+            let may_have_finished = without_group.binary_search(partition).is_ok();
             let is_independent = may_have_finished || is_independent(&self.groups, &client);
             let owned = of.readers.iter_mut().filter(|(_, reader)| reader.owner == Some(node));
             owned.for_each(|(_, reader)| _ = reader.released_at.get_or_insert(at));

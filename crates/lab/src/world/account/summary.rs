@@ -216,8 +216,8 @@ impl ClientAccounting {
                 let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.owner };
                 let is_in_flight = |since| now - since <= SECOND && node.is_some_and(|node| world.is_up(node));
                 let is_left = is_done && reader.next.is_some_and(|next| next < reader.unsubscribed_at_offset.unwrap_or(of.end));
-                let is_alone = self.reads_alone(client, partition);
-                let is_pending = is_left || ((is_independent || is_alone) && waits_since.is_some_and(|since| !is_in_flight(since)));
+                let has_no_group = self.reads_without_group(client, partition);
+                let is_pending = is_left || ((is_independent || has_no_group) && waits_since.is_some_and(|since| !is_in_flight(since)));
                 if is_pending && first_unaborted(offset).is_some() {
                     let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
                     tallies.findings.add(Finding::PendingReads, 1, Some(case));

@@ -86,6 +86,7 @@ struct KeyHistory {
     appends: Vec<(Identity, u64, usize)>,
     /// Whether the sequences or the timestamps ever went down. Losses and aborts decide later whether that shows in the log.
     is_suspect: bool,
+    /// The largest timestamp of the batches in which these records were first sent.
     max_timestamp_ms: Option<i64>,
 }
 
@@ -424,7 +425,9 @@ impl Attempt {
     /// Whether this may be the retry of a request that was lost with its connection before the cluster read it, and was sent before a
     /// record with this timestamp. Java's `RecordAccumulator.reenqueue` reverses the order of two such batches.
     fn may_be_older_than(&self, timestamp_ms: i64) -> bool {
-        let min_timestamp_ms = if self.age > 0 { (self.when.at - self.age) / MILLISECOND } else { i64::MAX }.min(self.max_timestamp_ms);
+        // `age` is clamped, so it does not give a timestamp that lies in the future or before the run.
+        let from_age = if self.age > 0 { (self.when.at - self.age) / MILLISECOND } else { i64::MAX };
+        let min_timestamp_ms = from_age.min(self.max_timestamp_ms);
         self.may_be_unseen_retry && (min_timestamp_ms < timestamp_ms || (min_timestamp_ms == timestamp_ms && self.age >= MIN_RETRY_AGE))
     }
 }
@@ -437,6 +440,8 @@ impl Origin {
 }
 
 impl TrackedRecord {
+    /// What shows that this record, which was seen first, is older than `other`.
+    ///
     /// A record can be seen first although it is newer, if the first attempt of the other one was lost with its connection.
     fn evidence_before(&self, other: &TrackedRecord) -> OrderEvidence {
         let shares_origin = [self.first, self.latest].iter().any(|own| [other.first.origin, other.latest.origin].contains(&own.origin));

@@ -29,7 +29,7 @@ impl ClientAccounting {
                 None => 3,
             }
         };
-        // The reads of an external consumer that has begun without a group are credited only by its commit.
+        // If an external consumer has already read the partition without a group, no group is presumed. Its commit credits those reads.
         let has_begun = || {
             let own = of.and_then(|of| of.readers.get(&ReportedClient::Consumer(consumer)));
             self.outside.contains(&consumer)
@@ -48,7 +48,7 @@ impl ClientAccounting {
     }
 
     /// Whether an external consumer reads a partition for no group. It can share its client id with a member that reads other topics.
-    pub(in crate::world::account) fn reads_alone(&self, client: &ReportedClient, partition: &TopicPartition) -> bool {
+    pub(in crate::world::account) fn reads_without_group(&self, client: &ReportedClient, partition: &TopicPartition) -> bool {
         let is_reading = self.partitions.get(partition).is_some_and(|of| of.readers.contains_key(client));
         matches!(client, ReportedClient::Consumer(node) if is_reading && self.outside.contains(node) && self.group_of(*node, partition, 0).is_none())
     }

@@ -247,8 +247,9 @@ impl OutsideNode {
         }
         if !self.reads.is_empty() {
             self.group = Some(group.clone());
-            let is_read_by_hand = |of: &TopicPartition| self.reads.get(of).is_some_and(|read| !read.has_left) && !self.has_member_for(of);
-            let partitions: Vec<_> = offsets.iter().map(|(partition, _)| partition.clone()).filter(is_read_by_hand).collect();
+            let is_manually_assigned =
+                |of: &TopicPartition| self.reads.get(of).is_some_and(|read| !read.has_left) && !self.has_member_for(of);
+            let partitions: Vec<_> = offsets.iter().map(|(partition, _)| partition.clone()).filter(is_manually_assigned).collect();
             if generation < 0 && (self.members.is_empty() || !partitions.is_empty()) {
                 facts.push(Fact::ReadsForGroup { group: group.clone(), partitions });
             }
