@@ -4,6 +4,7 @@ use super::live::ServerInput;
 use super::release::api_name;
 use super::security::{Login, LoginReply, MAX_LOGIN_FRAME_BYTES, Security};
 use kafka_wire::{ApiKey, Bytes, Error, Request, RequestHeader, Response};
+use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,6 +25,8 @@ const FAILED_LOGIN_DELAY: Duration = Duration::from_millis(100);
 const READ_BUFFER_BYTES: usize = 4 << 10;
 /// The maximum number of unanswered requests per connection.
 const MAX_IN_FLIGHT_REQUESTS: u32 = 16;
+/// The maximum number of requests per connection that are read ahead while they wait for a permit.
+const MAX_QUEUED_QUERIES: usize = 64;
 /// At most 1 MiB is preallocated for a frame, because its length is untrusted. The buffer grows as more bytes arrive.
 const MAX_PREALLOCATED_BYTES: usize = 1 << 20;
 
@@ -138,28 +141,33 @@ impl RequestReader {
     ) -> Result<(), String> {
         let places = Arc::new(Semaphore::new(MAX_IN_FLIGHT_REQUESTS as usize));
         let (mut answers, mut is_refused) = (Some(answers), false);
+        let mut queued = VecDeque::<(RequestHeader, Request, Option<LoginReply>)>::new();
         loop {
-            let max_bytes = if self.login.as_ref().is_none_or(Login::is_complete) { MAX_FRAME_BYTES } else { MAX_LOGIN_FRAME_BYTES };
-            let frame = timeout(IDLE_TIMEOUT, read_frame(&mut from, max_bytes)).await;
-            let Some(frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
-            // After a failed login, the connection stays open only until the client has been told.
-            if is_refused {
-                continue;
+            let mut permit = None;
+            if let Some((_, request, _)) = queued.front() {
+                // Fetch responses are large, so a fetch takes all permits: it waits until all earlier responses have been written.
+                let count = if matches!(request, Request::Fetch(_) | Request::ShareFetch(_)) { MAX_IN_FLIGHT_REQUESTS } else { 1 };
+                // A client can exit while its fetch is waiting, and records that arrive later must not count as read. To see the end of the
+                // stream, the requests behind that fetch are read ahead. One that changes something is still served, as in Kafka.
+                let reads_ahead = queued.len() < MAX_QUEUED_QUERIES && queued.iter().all(|(_, request, _)| is_query(request));
+                tokio::select! {
+                    biased;
+                    acquired = places.clone().acquire_many_owned(count) => permit = acquired.ok(),
+                    _ = from.fill_buf(), if reads_ahead => {}
+                }
             }
-            let (header, request, login_reply) = self.parse(frame)?;
-            is_refused = login_reply.as_ref().is_some_and(|reply| reply.failure.is_some());
-            // Fetch responses are large, so a fetch takes all permits: it waits until all earlier responses have been written.
-            let is_fetch = matches!(request, Request::Fetch(_) | Request::ShareFetch(_));
-            // A client can exit while its fetch is waiting, and records that arrive later must not count as read. A request that changes
-            // something is still served, as in Kafka.
-            let is_query =
-                matches!(request, Request::Fetch(_) | Request::Metadata(_) | Request::ListOffsets(_) | Request::FindCoordinator(_));
-            let permit = tokio::select! {
-                biased;
-                permit = places.clone().acquire_many_owned(if is_fetch { MAX_IN_FLIGHT_REQUESTS } else { 1 }) => permit,
-                Ok([]) | Err(_) = from.fill_buf(), if is_query => return Ok(()),
+            let Some((permit, (header, request, login_reply))) = permit.and_then(|permit| Some((permit, queued.pop_front()?))) else {
+                let max_bytes = if self.login.as_ref().is_none_or(Login::is_complete) { MAX_FRAME_BYTES } else { MAX_LOGIN_FRAME_BYTES };
+                let frame = timeout(IDLE_TIMEOUT, read_frame(&mut from, max_bytes)).await;
+                let Some(frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
+                // After a failed login, the connection stays open only until the client has been told.
+                if !is_refused {
+                    let (header, request, login_reply) = self.parse(frame)?;
+                    is_refused = login_reply.as_ref().is_some_and(|reply| reply.failure.is_some());
+                    queued.push_back((header, request, login_reply));
+                }
+                continue;
             };
-            let Ok(permit) = permit else { return Ok(()) };
             let connection = self.ending.number;
             if let Some(answers) = answers.take() {
                 let (client, library) = (client_name(&header, &request), library(&request));
@@ -201,6 +209,12 @@ impl RequestReader {
         // Sending fails only when the program is shutting down.
         _ = self.ending.inputs.send(input);
     }
+}
+
+/// Whether a request changes nothing, so that it need not be served once its client has gone.
+fn is_query(request: &Request) -> bool {
+    use ApiKey::{Fetch, FindCoordinator, ListOffsets, Metadata, OffsetFetch, OffsetForLeaderEpoch};
+    matches!(request.api(), Fetch | FindCoordinator | ListOffsets | Metadata | OffsetFetch | OffsetForLeaderEpoch)
 }
 
 /// Reads the next frame and strips its length prefix. Returns `None` if the client has closed the connection.

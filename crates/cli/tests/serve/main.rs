@@ -157,8 +157,8 @@ fn a_client_that_exits_during_a_fetch_reads_nothing_more() {
     let topics = vec![FetchTopic { topic_id: known.topics[0].topic_id, partitions, ..Default::default() }];
     let fetch = FetchRequest { max_wait_ms: 120_000, min_bytes: 1, topics, ..Default::default() };
     let mut socket = TcpStream::connect(address(&known, leader(&known))).expect("a connection");
-    // librdkafka often has a metadata request waiting behind its fetch.
-    for request in [Request::from(fetch), MetadataRequest::default().into()] {
+    // librdkafka often has metadata requests waiting behind its fetch.
+    for request in [Request::from(fetch), MetadataRequest::default().into(), MetadataRequest::default().into()] {
         let header = RequestHeader { api: request.api(), version: *request.api().versions().end(), correlation_id: 7, client_id: None };
         socket.write_all(&request.encode(&header)).expect("a request");
     }
