@@ -119,7 +119,7 @@ fn timer_words(lang: Lang, timer: Timer) -> &'static str {
             ("reaches the longest wait for a request", "요청의 최대 대기 시간이 끝남")
         }
         Timer::Broker(BrokerTimer::IsrCheck) => ("looks for followers that fell behind", "뒤처진 팔로워가 있는지 확인"),
-        Timer::Broker(BrokerTimer::HighWatermarkCheckpoint | BrokerTimer::Flush) => {
+        Timer::Broker(BrokerTimer::HighWatermarkCheckpoint | BrokerTimer::StartOffsetCheckpoint | BrokerTimer::Flush) => {
             ("does its periodic write to disk", "주기적으로 디스크에 기록")
         }
         Timer::Broker(BrokerTimer::Write) => ("finishes a write to its slow disk", "느린 디스크에 쓰기를 마침"),

@@ -59,6 +59,7 @@ pub enum BrokerTimer {
     IsrCheck,
     /// Write the high watermarks to disk.
     HighWatermarkCheckpoint,
+    StartOffsetCheckpoint,
     /// Propose ISR changes again.
     AlterPartition,
     /// Retry the requests that are waiting to be forwarded to a controller.

@@ -26,6 +26,12 @@ impl Broker {
         self.set_timer(now + self.settings.retention_check_interval.max(MILLISECOND), BrokerTimer::Retention, out);
     }
 
+    /// Writes the log start offsets to disk (`LogManager.checkpointLogStartOffsets`).
+    pub(super) fn checkpoint_start_offsets(&mut self, now: Micros, out: &mut Effects) {
+        self.replicas.iter_mut().for_each(|(_, replica)| replica.log.checkpoint_start());
+        self.set_timer(now + self.settings.start_offset_checkpoint_interval.max(MILLISECOND), BrokerTimer::StartOffsetCheckpoint, out);
+    }
+
     /// Compacts logs (`LogCleaner.CleanerThread`). Also deletes the old segments of logs whose policy is both `compact` and `delete`.
     pub(super) fn run_cleaner(&mut self, now: Micros, out: &mut Effects) {
         self.clean(now, true, out);

@@ -41,6 +41,7 @@ impl Broker {
             self.set_timer(now + self.settings.initial_task_delay, BrokerTimer::Flush, out);
         }
         self.set_timer(now + self.settings.initial_task_delay, BrokerTimer::Retention, out);
+        self.set_timer(now + self.settings.initial_task_delay, BrokerTimer::StartOffsetCheckpoint, out);
         if let Some(backoff) = self.settings.cleaner_backoff {
             self.set_timer(now + backoff, BrokerTimer::Cleaner, out);
         }

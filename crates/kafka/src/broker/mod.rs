@@ -221,7 +221,8 @@ impl Broker {
 
     /// Kills the process. Its in-memory state is lost, but the disk and the operating system's page cache are kept.
     pub fn crash(&mut self) {
-        for (partition, replica) in std::mem::take(&mut self.replicas) {
+        for (partition, mut replica) in std::mem::take(&mut self.replicas) {
+            replica.log.crash();
             self.disk.logs.insert(partition, (replica.topic_id, replica.log));
         }
         let mut cold = Broker::new(self.id, self.rack.clone(), self.settings.clone(), std::mem::take(&mut self.controllers));
@@ -264,6 +265,7 @@ impl Broker {
                 self.checkpoint_high_watermarks();
                 self.set_timer(now + self.settings.high_watermark_checkpoint_interval, BrokerTimer::HighWatermarkCheckpoint, out);
             }
+            BrokerTimer::StartOffsetCheckpoint => self.checkpoint_start_offsets(now, out),
             BrokerTimer::AlterPartition => self.on_alter_partition_timer(now, out),
             BrokerTimer::Write => self.finish_writes(now, out),
             BrokerTimer::Flush => self.flush_dirty_logs(now, out),

@@ -29,6 +29,7 @@ pub struct BrokerSettings {
     pub replica_fetch_backoff: Micros,
     pub replica_socket_timeout: Micros,
     pub high_watermark_checkpoint_interval: Micros,
+    pub start_offset_checkpoint_interval: Micros,
     pub min_insync_replicas: i32,
     /// Whether consumers are sent to a replica in their own rack (`replica.selector.class=…RackAwareReplicaSelector`).
     pub selects_replicas_by_rack: bool,

@@ -46,6 +46,8 @@ impl FlushPolicy {
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Log {
     start_offset: i64,
+    /// The start offset in `log-start-offset-checkpoint`.
+    checkpointed_start: i64,
     end_offset: i64,
     #[serde(skip)]
     sealed: Vec<Rc<Chunk>>,
@@ -216,6 +218,20 @@ impl Log {
         }
     }
 
+    pub(crate) fn checkpoint_start(&mut self) {
+        self.checkpointed_start = self.start_offset;
+    }
+
+    /// The start offset that survives a crash. Deleted records come back until the next checkpoint, unless their segment is gone (LogLoader).
+    pub fn durable_start(&self) -> i64 {
+        self.checkpointed_start.max(self.first_offset()).min(self.start_offset)
+    }
+
+    /// Forgets the part of the start offset that was only in memory.
+    pub(crate) fn crash(&mut self) {
+        self.start_offset = self.durable_start();
+    }
+
     /// Simulates a power loss, which truncates the log to offset `keep`, or to the flushed offset if `keep` is `None`. The epoch cache is
     /// kept, because its checkpoint file is synced on every write.
     pub fn lose_power(&mut self, keep: Option<i64>) {
@@ -237,6 +253,7 @@ impl Log {
     /// lost.
     pub fn close(&mut self) {
         self.flush();
+        self.checkpoint_start();
         self.snapshot_at = self.end_offset;
         self.producers.keep_last_batches();
     }

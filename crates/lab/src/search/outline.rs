@@ -38,7 +38,7 @@ pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
                 log.map(|log| log.end_offset() > 0).hash(&mut state);
                 continue;
             }
-            log.map(|log| (log.start_offset(), log.end_offset(), log.flushed_to, &log.epochs)).hash(&mut state);
+            log.map(|log| (log.start_offset(), log.durable_start(), log.end_offset(), log.flushed_to, &log.epochs)).hash(&mut state);
             // Removing a tombstone or a marker changes no offset or epoch, so count the records that compaction has left.
             log.map(|log| log.batches(log.start_offset(), log.clean_to()).flat_map(|batch| batch.iter()).count()).hash(&mut state);
             replica.map(|replica| (replica.leader_epoch, replica.high_watermark, replica.waiting_produces.len())).hash(&mut state);

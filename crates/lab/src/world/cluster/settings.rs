@@ -76,6 +76,7 @@ pub(super) fn broker_settings(config: &Config, cluster: &NewCluster) -> BrokerSe
         offsets_topic_segment_bytes: config.int("offsets.topic.segment.bytes"),
         log_dirs: log_dirs(config),
         log_dir_failure_timeout: config.micros("log.dir.failure.timeout.ms"),
+        start_offset_checkpoint_interval: config.micros("log.flush.start.offset.checkpoint.interval.ms"),
         initial_task_delay: config.micros("log.initial.task.delay.ms"),
         flush_scheduler_interval: config.micros("log.flush.scheduler.interval.ms"),
         retention_check_interval: config.micros("log.retention.check.interval.ms"),
