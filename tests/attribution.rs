@@ -639,3 +639,9 @@ fn the_deletion_of_a_group_does_not_excuse_the_records_that_it_left_unread() {
     // Why: the teardown of a test ended the wait of a stuck consumer, and the promise was kept.
     assert_verdict(include_str!("runs/stuck-and-deleted.txt"), "read-within 5s", (NotTested, Some(Finding::PendingReads)));
 }
+
+#[test]
+fn a_consumer_can_close_before_its_transaction_reveals_its_group() {
+    // Why: its exit was forgotten when the markers were written, so the input that it had only fetched counted as processed.
+    assert_verdict(include_str!("runs/closed-before-markers.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}

@@ -616,7 +616,7 @@ fn reads_before_a_consumers_first_commit_count_for_its_group() {
         .into_iter()
         .for_each(|line| server.apply_line(line));
     server.run(8 * SECOND);
-    read_for_group(&mut server, 1, "first", 0, 1);
+    read_for_group(&mut server, 1, "first", 0, 3);
     read_for_group(&mut server, 3, "second", 1, 3);
     assert_says(&server.open_recording(), &["2 records read again", "second read it again"]);
 }

@@ -260,6 +260,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "A consumer of %1 restarted or went back before its first commit for group %3. Its earlier reads, and any wait for a restart, may belong to that group.",
             "%1의 컨슈머가 그룹 %3에 처음 커밋하기 전에 재시작했거나 이전 위치로 되돌아갔습니다. 그 전의 읽기와 재시작까지의 대기 시간이 이 그룹의 것일 수 있습니다.",
         ),
+        Finding::FetchedAgain => (
+            "Group %3 fetched %0 uncommitted record|s again, first %1. Only your application knows whether it got them twice.",
+            "그룹 %3|이 커밋하지 않은 레코드 %0개를 다시 가져갔습니다. 첫 레코드는 %1입니다. 두 번 받았는지는 애플리케이션만 알 수 있습니다.",
+        ),
         Finding::SeekOrFormerMember => (
             "%1 was read again after its commit. That was either a seek, or a member with the same `client.id` whose session had expired.",
             "%1|을 커밋한 뒤에 다시 읽었습니다. seek일 수도 있고, `client.id`가 같고 세션이 만료된 멤버가 읽은 것일 수도 있습니다.",

@@ -18,7 +18,7 @@ CASES = {}
 
 
 def case(promise, outcome):
-    return lambda function: CASES.setdefault(function.__name__, (function, promise, outcome))
+    return lambda function: CASES.setdefault(function.__name__, (function, promise, outcome))[0]
 
 
 def command(line):
@@ -575,6 +575,44 @@ def records_can_be_deleted_after_a_consumer_has_dropped_its_buffer():
     assert [record.value() for record in read(reader, 1)] == [b"d"]
 
 
+@case("read-once", "NOT TESTED")
+def a_running_consumer_can_fetch_again_what_it_has_dropped():
+    reader = consumer()
+    write(producer(), "a", "b", "c")
+    read(reader, 1)
+    reader.pause(reader.assignment())
+    read(reader, 1, seconds=1)
+    reader.resume(reader.assignment())
+    assert [record.value() for record in read(reader, 2)] == [b"b", b"c"]
+
+
+@case("read-once", "NOT TESTED")
+def a_successor_can_fetch_what_a_closed_consumer_has_dropped():
+    write(producer(), "a", "b", "c")
+    for name, value in ("first", b"a"), ("second", b"b"):
+        reader = consumer(name)
+        [record] = read(reader, 1)
+        assert record.value() == value
+        reader.commit(record, asynchronous=False)
+        reader.close()
+
+
+@case("read-once", "BROKEN")
+def a_consumer_that_crashes_before_its_commit_reads_again():
+    writer, reader = producer(), consumer("first")
+    write(writer, "a")
+    reader.commit(read(reader, 1)[0], asynchronous=False)
+    reader.close()
+    write(writer, "b")
+    subprocess.run([sys.executable, __file__, "--case", "crash_after_a_read"], check=True)
+    assert [record.value() for record in read(consumer("third"), 1)] == [b"b"]
+
+
+def crash_after_a_read():
+    assert read(reader := consumer("second", session_timeout_ms=6000, heartbeat_interval_ms=1000), 1)
+    os._exit(0)
+
+
 def replay(*values):
     write(producer(), "created", "paid")
     command("stop 3")
@@ -619,7 +657,7 @@ def check(name):
 
 
 if sys.argv[1] == "--case":
-    CASES[sys.argv[2]][0]()
+    globals()[sys.argv[2]]()
     os._exit(0)  # Like a crash, so that no client leaves its group or ends its transaction.
 with ThreadPoolExecutor(4) as pool:
     sys.exit(0 if all(list(pool.map(check, CASES))) else 1)

@@ -248,7 +248,7 @@ impl Judge<'_> {
             has_equal_records: has(Finding::EqualContents),
             never_stored: has(Finding::NeverStored),
             skipped: has(Finding::Skipped) && !has(Finding::Lost),
-            reread: has(Finding::ReadTwice) || has(Finding::RetryReadAgain) || self.rereads().is_some(),
+            reread: [Finding::ReadTwice, Finding::RetryReadAgain, Finding::FetchedAgain].into_iter().any(has) || self.rereads().is_some(),
             commits_one_too_low: !activity.committed.is_empty() && activity.committed.iter().all(is_one_too_low),
             passed_aborted_input: has(Finding::NoEffect) || has(Finding::PossibleOmission) || has(Finding::SkippedInput),
             aborted: self.facts().iter().any(|entry| matches!(entry.fact, Fact::TransactionDecided { commit: false, .. })),

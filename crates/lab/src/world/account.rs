@@ -479,6 +479,7 @@ impl ClientAccounting {
                 }
                 if self.outside.contains(&node) {
                     self.last_disconnect_at = at;
+                    self.on_reader_disconnected(node);
                     if self.tallies.clients.contains_key(&ReportedClient::Consumer(node)) {
                         self.connected_at.remove(&node);
                     }

@@ -183,7 +183,14 @@ impl Promise {
             ),
             Promise::ReadOnce => (
                 &[F::ReadTwice, F::RetryReadAgain],
-                &[F::SharedClientId, F::UnattributedReads, F::RestartedBeforeCommit, F::SeekOrFormerMember, F::ReadOfFormerTopic],
+                &[
+                    F::SharedClientId,
+                    F::FetchedAgain,
+                    F::UnattributedReads,
+                    F::RestartedBeforeCommit,
+                    F::SeekOrFormerMember,
+                    F::ReadOfFormerTopic,
+                ],
             ),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],

@@ -102,6 +102,8 @@ pub enum Finding {
     UnattributedReads,
     /// An external consumer with `assign` disconnected or read records again before it first committed their partition for a group.
     RestartedBeforeCommit,
+    /// An external consumer fetched records that its group had fetched and not committed. The first copy may never have left a client's buffer.
+    FetchedAgain,
     /// An external member read committed records again, and a session in its group has expired. The expired member may have its client id.
     SeekOrFormerMember,
     /// The longest time that a record waited at the position of an external consumer with an unknown group, until a group with `assign`

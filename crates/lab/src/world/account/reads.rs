@@ -64,6 +64,8 @@ pub(super) struct ReaderProgress {
     is_resuming: bool,
     /// The highest committed offset that the group has not resumed from.
     ignored_commit: i64,
+    /// `read_to` at the time when the consumer that had read furthest last disconnected.
+    read_to_at_exit: i64,
     /// The consumer that read most recently, and the time of that read.
     pub(super) last: Option<(NodeId, Micros)>,
     read_count: u64,
@@ -106,6 +108,14 @@ impl ReaderProgress {
         repeated
     }
 
+    /// Whether an external consumer's fetch of `offset` counts as a delivery to the application. Clients fetch ahead, and drop their buffer
+    /// at a rebalance, a pause or a close. A commit proves the delivery. It is presumed if the consumer has ended without its last commit,
+    /// which is taken to be so if a session has expired or nothing was ever committed.
+    fn was_delivered(&self, offset: i64, has_session_expired: bool) -> bool {
+        let committed = self.committed.max(self.ignored_commit);
+        offset < committed || (offset < self.read_to_at_exit && (has_session_expired || committed == 0))
+    }
+
     /// The first of these offsets that the reader had jumped over.
     fn first_passed(&self, ranges: &[OffsetRange]) -> Option<i64> {
         ranges.iter().find_map(|range| Some(self.passed.within(range.from..range.to).lowest()?.offset))
@@ -143,6 +153,15 @@ impl ClientAccounting {
             self.groups.entry(node).or_default().retain(|other| other != group);
             if is_only_group && !self.offset_groups.contains_key(&node) {
                 self.groups.remove(&node);
+            }
+        }
+    }
+
+    /// Notes how far each group had read through an external consumer that has lost all of its connections.
+    pub(super) fn on_reader_disconnected(&mut self, node: NodeId) {
+        for (_, reader) in self.partitions.iter_mut().flat_map(|(_, of)| of.readers.iter_mut()) {
+            if reader.furthest.is_some_and(|(consumer, _)| consumer == node) {
+                reader.read_to_at_exit = reader.read_to;
             }
         }
     }
@@ -332,8 +351,8 @@ impl ClientAccounting {
         self.tallies.reads.record_event(at);
         let group = self.group_of(node, partition, first);
         let is_member = group.as_ref().is_some_and(|group| self.is_member_of(node, group));
-        let may_be_former_member =
-            is_member && self.outside.contains(&node) && group.as_ref().is_some_and(|group| self.groups_with_expiry.contains(group));
+        let has_session_expired = group.as_ref().is_some_and(|group| self.groups_with_expiry.contains(group));
+        let may_be_former_member = is_member && self.outside.contains(&node) && has_session_expired;
         let (has_group, was_compacted) = (group.is_some(), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         readers(node, group.as_ref()).for_each(|client| self.check_first_read(at, &client, partition, first));
@@ -433,7 +452,8 @@ impl ClientAccounting {
                 } else if let Some(group) = of.presumed.get(&node).filter(|_| !is_member) {
                     self.tallies.add_restart_before_commit(at, group, partition);
                 } else {
-                    self.tallies.add_reread(&client, again, repeated.len());
+                    let is_certain = !self.outside.contains(&before) || reader.was_delivered(lowest.offset, has_session_expired);
+                    self.tallies.add_reread(&client, again, repeated.len(), is_certain);
                 }
             }
             let latest = self.order.entry(client.clone()).or_default();
@@ -640,8 +660,8 @@ impl Tallies {
         self.findings.add(Finding::RestartedBeforeCommit, 1, Some(case));
     }
 
-    /// Counts a group's repeated read of `count` records.
-    fn add_reread(&mut self, group: &ReportedClient, again: Reread, count: u64) {
+    /// Counts a group's repeated read of `count` records. Unless `is_certain`, the application may have got them only once.
+    fn add_reread(&mut self, group: &ReportedClient, again: Reread, count: u64, is_certain: bool) {
         let reader = ReportedClient::Consumer(again.reader);
         for client in [group.clone(), ReportedClient::Consumer(again.previous_reader), reader.clone()] {
             self.clients.entry(client).or_default().last_reread = Some(again.clone());
@@ -650,6 +670,10 @@ impl Tallies {
             self.clients.entry(client).or_default().read_twice += count;
         }
         self.partition(&again.partition).read_twice += count;
+        if !is_certain {
+            let case = WorstCase::of_record(&again.partition, again.first, Some(FactAt { at: again.at, fact: again.fact }), again.at);
+            return self.findings.add(Finding::FetchedAgain, count, Some(WorstCase { client: Some(group.clone()), ..case }));
+        }
         self.findings.add(Finding::ReadTwice, count, None);
         if self.largest_reread.as_ref().is_none_or(|worst| again.last - again.first >= worst.last - worst.first) {
             self.largest_reread = Some(again);

@@ -156,7 +156,9 @@ impl ClientAccounting {
                 was_committed: first.offset < reader.committed,
                 fact,
             };
-            self.tallies.add_reread(&client, again, repeated.len());
+            let is_certain =
+                !self.outside.contains(&previous_reader) || reader.was_delivered(first.offset, self.groups_with_expiry.contains(group));
+            self.tallies.add_reread(&client, again, repeated.len(), is_certain);
         }
         (reader.last, reader.furthest) = (own.last, own.furthest.or(reader.furthest));
         reader.read_count += own.read_count;
