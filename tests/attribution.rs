@@ -643,5 +643,15 @@ fn the_deletion_of_a_group_does_not_excuse_the_records_that_it_left_unread() {
 #[test]
 fn a_consumer_can_close_before_its_transaction_reveals_its_group() {
     // Why: its exit was forgotten when the markers were written, so the input that it had only fetched counted as processed.
-    assert_verdict(include_str!("runs/closed-before-markers.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    for recording in [include_str!("runs/closed-before-markers.txt"), include_str!("runs/restart-before-markers.txt")] {
+        assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    }
+}
+
+#[test]
+fn a_member_that_closes_may_not_have_delivered_what_it_has_fetched() {
+    // Why: the application got each record once, and the promise was broken.
+    for recording in [include_str!("runs/closed-with-prefetch.txt"), include_str!("runs/handover-after-expiry.txt")] {
+        assert_verdict(recording, "read-once", (NotTested, Some(Finding::FetchedAgain)));
+    }
 }

@@ -4,7 +4,7 @@ use crate::stock_clients::{TestServer, produce};
 use crate::verdicts::{assert_says, assert_verdict, run};
 use kafka_playground::sim::SECOND;
 use kafka_playground::world::account::Finding;
-use kafka_playground::world::promise::Outcome::{Broken, Kept};
+use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
 const CLUSTER: &str = "cluster brokers=2 · topic t replicas=1,2 · producer p enable.idempotence=false";
 const CONSUMER: &str = "consumer c topics=t group=g auto.offset.reset=earliest · wait 6s";
@@ -70,4 +70,29 @@ fn a_producer_does_not_inherit_the_transaction_of_its_name() {
     let scenario = "cluster brokers=2 · topic t replicas=1,2 · producer p transactional.id=x · begin p · produce p t value=a · abort p \
         · close p · producer p acks=1 · produce p t value=b · wait 1s · cut 1 2 · produce p t value=c · kill 1 · wait 20s";
     assert_eq!(assert_verdict(scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+}
+
+#[test]
+fn new_records_at_deleted_offsets_have_to_be_read() {
+    // Why: a power loss takes the log start offset back, and the verdict still took everything below the old one for deleted.
+    let start = "cluster brokers=1 · topic t replicas=1 · producer p · produce p t value=a count=5 · delete-records t-0 5 · power-loss 1 \
+        · wait 6s · start 1 · wait 40s · consumer c topics=t group=g auto.offset.reset=earliest · wait 10s · produce p t value=b · wait 10s";
+    let skipping = format!("{start} · close c · produce p t value=c count=3 · reset g t-0@3 · start c · wait 20s");
+    assert_eq!(assert_verdict(&skipping, "read-all", (Broken, Some(Finding::Skipped))), 2);
+    assert_verdict(&format!("{start} · kill c · produce p t value=c count=3 · wait 1m"), "read-all", (NotTested, Some(Finding::Unread)));
+    let late = "consumer d topics=t group=h auto.offset.reset=earliest · wait 20s";
+    let deleting = format!("{start} · produce p t value=c count=6 · wait 1s · delete-records t-0 2 · {late}");
+    assert_verdict(&deleting, "read-all", (Kept, None));
+}
+
+#[test]
+fn deleted_records_that_come_back_are_still_aborted() {
+    // Why: a truncation forgot the aborted transactions before the log start offset, and a crash then made their records readable.
+    let scenario = "cluster brokers=3 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500 \
+        · topic t replicas=1,2 min.insync.replicas=1 · producer p transactional.id=x · producer q acks=1 · wait 31s \
+        · begin p · produce p t value=aborted count=2 · abort p \
+        · wait 1s · produce q t value=ok · wait 1s · delete-records t-0 4 · cut 1 2 · produce q t value=tail · isolate 1 \
+        · wait 6s · heal · wait 20s · kill 2 · wait 6s · kill 1 · wait 6s · start 1 · wait 10s \
+        · consumer c assign=t-0 auto.offset.reset=earliest isolation.level=read_committed · wait 5s";
+    assert_verdict(scenario, "no-aborted-read", (Kept, None));
 }

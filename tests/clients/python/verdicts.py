@@ -252,6 +252,8 @@ def a_second_group_can_use_the_client_id_of_the_first():
     for group in ("first", "second", "second"):
         reader = consumer(group_id=group)
         assert read(reader, 1)
+        for offset in 1, 0:
+            reader.commit(offsets=[TopicPartition("orders", 0, offset)], asynchronous=False)
         reader.close()
 
 

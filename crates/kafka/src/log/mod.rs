@@ -266,6 +266,7 @@ impl Log {
         let mut producers = ProducerStates::from_batches(self.batches(self.start_offset, self.snapshot_at).map(|b| &**b));
         producers.keep_last_batches();
         self.batches(self.snapshot_at.max(self.start_offset), self.end_offset).for_each(|batch| producers.replay(batch));
+        producers.keep_aborted_of(&self.producers, self.end_offset);
         self.producers = producers;
     }
 }

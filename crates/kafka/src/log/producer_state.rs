@@ -168,6 +168,12 @@ impl ProducerStates {
         overlapping.map(|ended| (ended.producer_id, ended.first_offset)).collect()
     }
 
+    /// Takes over the aborted transactions whose markers are below `end`. A truncation keeps those before the log start offset too, whose
+    /// records a crash can bring back (`TransactionIndex.truncateTo`).
+    pub(crate) fn keep_aborted_of(&mut self, before: &ProducerStates, end: i64) {
+        self.aborted = before.aborted[..before.aborted.partition_point(|ended| ended.last_offset < end)].to_vec();
+    }
+
     /// Drops the aborted transaction whose marker has this offset, if there is one. A consumer that is told of it and finds no marker would
     /// discard all later records of its producer.
     pub(crate) fn forget_aborted(&mut self, marker_offset: i64) {

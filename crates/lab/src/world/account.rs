@@ -448,6 +448,7 @@ impl ClientAccounting {
             Fact::MemberLeft { group, expired, .. } => {
                 self.left = Some(group.clone()).filter(|_| !expired);
                 self.groups_with_expiry.extend(expired.then(|| group.clone()));
+                self.on_member_left(group, *expired);
             }
             Fact::GroupEmpty { group } => {
                 self.empty_groups.insert(group.clone());

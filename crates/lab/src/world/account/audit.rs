@@ -172,13 +172,8 @@ impl Audit {
     pub(super) fn on_reads_for_group(&mut self, node: NodeId, is_external: bool, group: &Rc<str>, partitions: &[TopicPartition]) {
         for partition in partitions {
             let of = self.partition(partition);
-            let has_left = of.departed.remove(&node) && of.reads_without_group.contains_key(&node);
-            let progress = of.groups.entry(group.clone()).or_default();
-            progress.adopt(node, &of.reads_without_group.remove(&node).unwrap_or_default());
-            // The offsets of a transaction count only once its markers are written, and the consumer may have closed by then.
-            if is_external && has_left {
-                progress.on_disconnected(node);
-            }
+            of.departed.remove(&node);
+            of.groups.entry(group.clone()).or_default().adopt(node, &of.reads_without_group.remove(&node).unwrap_or_default());
             let has_node = |progress: &GroupProgress| progress.is_manual && progress.members.contains(&node);
             if is_external && of.groups.values().filter(|progress| has_node(progress)).count() > 1 {
                 of.groups.iter_mut().for_each(|(_, progress)| progress.has_shared_member |= has_node(progress));

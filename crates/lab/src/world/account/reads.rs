@@ -1,6 +1,7 @@
 //! Measures how long records wait for their readers, and which records a group reads twice.
 
 mod attribution;
+mod crashes;
 
 use super::finding::{Finding, WorstCase};
 use super::history::FactAt;
@@ -10,6 +11,7 @@ use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
+use crashes::Crashes;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -64,8 +66,7 @@ pub(super) struct ReaderProgress {
     is_resuming: bool,
     /// The highest committed offset that the group has not resumed from.
     ignored_commit: i64,
-    /// `read_to` at the time when the consumer that had read furthest last disconnected.
-    read_to_at_exit: i64,
+    crashes: Crashes,
     /// The consumer that read most recently, and the time of that read.
     pub(super) last: Option<(NodeId, Micros)>,
     read_count: u64,
@@ -108,14 +109,6 @@ impl ReaderProgress {
         repeated
     }
 
-    /// Whether an external consumer's fetch of `offset` counts as a delivery to the application. Clients fetch ahead, and drop their buffer
-    /// at a rebalance, a pause or a close. A commit proves the delivery. It is presumed if the consumer has ended without its last commit,
-    /// which is taken to be so if a session has expired or nothing was ever committed.
-    fn was_delivered(&self, offset: i64, has_session_expired: bool) -> bool {
-        let committed = self.committed.max(self.ignored_commit);
-        offset < committed || (offset < self.read_to_at_exit && (has_session_expired || committed == 0))
-    }
-
     /// The first of these offsets that the reader had jumped over.
     fn first_passed(&self, ranges: &[OffsetRange]) -> Option<i64> {
         ranges.iter().find_map(|range| Some(self.passed.within(range.from..range.to).lowest()?.offset))
@@ -153,15 +146,6 @@ impl ClientAccounting {
             self.groups.entry(node).or_default().retain(|other| other != group);
             if is_only_group && !self.offset_groups.contains_key(&node) {
                 self.groups.remove(&node);
-            }
-        }
-    }
-
-    /// Notes how far each group had read through an external consumer that has lost all of its connections.
-    pub(super) fn on_reader_disconnected(&mut self, node: NodeId) {
-        for (_, reader) in self.partitions.iter_mut().flat_map(|(_, of)| of.readers.iter_mut()) {
-            if reader.furthest.is_some_and(|(consumer, _)| consumer == node) {
-                reader.read_to_at_exit = reader.read_to;
             }
         }
     }
@@ -351,8 +335,8 @@ impl ClientAccounting {
         self.tallies.reads.record_event(at);
         let group = self.group_of(node, partition, first);
         let is_member = group.as_ref().is_some_and(|group| self.is_member_of(node, group));
-        let has_session_expired = group.as_ref().is_some_and(|group| self.groups_with_expiry.contains(group));
-        let may_be_former_member = is_member && self.outside.contains(&node) && has_session_expired;
+        let may_be_former_member =
+            is_member && self.outside.contains(&node) && group.as_ref().is_some_and(|group| self.groups_with_expiry.contains(group));
         let (has_group, was_compacted) = (group.is_some(), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         readers(node, group.as_ref()).for_each(|client| self.check_first_read(at, &client, partition, first));
@@ -452,7 +436,7 @@ impl ClientAccounting {
                 } else if let Some(group) = of.presumed.get(&node).filter(|_| !is_member) {
                     self.tallies.add_restart_before_commit(at, group, partition);
                 } else {
-                    let is_certain = !self.outside.contains(&before) || reader.was_delivered(lowest.offset, has_session_expired);
+                    let is_certain = !self.outside.contains(&before) || reader.was_delivered(lowest.offset);
                     self.tallies.add_reread(&client, again, repeated.len(), is_certain);
                 }
             }
@@ -594,6 +578,7 @@ impl ClientAccounting {
                 readers.entry(client.clone()).or_insert_with(|| ReaderProgress { unsubscribed_at_offset, ..ReaderProgress::new(since) });
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
             reader.released_at = None;
+            reader.crashes.on_assigned();
             if self.outside.contains(&node) {
                 reader.on_wanted(at);
             }

@@ -170,7 +170,7 @@ impl Audit {
                 *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }
-            Fact::RecordsRemoved { partition, to, .. } => self.partition(partition).log_starts.push((when.fact, *to)),
+            Fact::RecordsRemoved { partition, to, .. } => self.partition(partition).on_removed(*to, when),
             Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
             Fact::LogCompacted { partition, removed } => self.partition(partition).compacted.add_all(&removed.iter().copied().collect()),
             // An application that gets its input again also writes its output again.
@@ -228,7 +228,7 @@ impl Audit {
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
             // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
             Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => {
-                self.topics.get_mut(topic)?.partitions.iter_mut().for_each(|(_, of)| of.log_starts.clear());
+                self.topics.get_mut(topic)?.partitions.iter_mut().for_each(|(_, of)| of.removals.clear());
             }
             Fact::TopicCreated { topic, partitions, .. } => self.on_topic_created(topic, *partitions),
             Fact::TopicDeleted { topic } => {

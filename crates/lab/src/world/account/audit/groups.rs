@@ -44,6 +44,8 @@ impl TransactionalCommit {
 pub(super) struct UngroupedReads {
     pub(super) records: RecordSet,
     fetches: Vec<(Rc<[OffsetRange]>, FactAt)>,
+    /// For each disconnect, the number of fetches before it.
+    disconnects: Vec<usize>,
     pub(super) first_position: Option<(i64, FactAt)>,
     pub(super) position: Option<i64>,
     /// The records that the consumer has passed by moving its position forward.
@@ -72,6 +74,11 @@ impl UngroupedReads {
         self.first_position.get_or_insert((offset, when));
         let from = self.position.replace(offset).unwrap_or(if self.has_read_former_topic { 0 } else { offset });
         self.passed.add_all(&appended.within(from..offset));
+    }
+
+    pub(super) fn on_disconnected(&mut self) {
+        self.disconnects.push(self.fetches.len());
+        self.disconnects.dedup();
     }
 
     /// Handles the first position after a disconnect.
@@ -188,7 +195,13 @@ impl GroupProgress {
         if let Some((offset, when)) = reads.first_position.filter(|_| self.start.is_none()) {
             self.move_to(offset, when);
         }
-        reads.fetches.iter().for_each(|(ranges, when)| self.on_read(node, ranges, *when));
+        // The offsets of a transaction count only once its markers are written. The consumer may have closed or restarted by then.
+        for (count, (ranges, when)) in (1..).zip(&reads.fetches) {
+            self.on_read(node, ranges, *when);
+            if reads.disconnects.contains(&count) {
+                self.on_disconnected(node);
+            }
+        }
         self.fetched_before_restart = self.fetched_before_restart.or(reads.fetched_before_restart);
     }
 

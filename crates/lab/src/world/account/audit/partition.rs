@@ -24,8 +24,9 @@ pub(super) struct PartitionAudit {
     /// The records of external clients that have no digest.
     pub(super) unidentified: RecordSet,
     pub(super) transactions: Transactions,
-    /// Each advance of the log start offset, as the number of its fact and the new offset.
-    pub(super) log_starts: Vec<(u64, i64)>,
+    /// Each advance of the log start offset, as the number of its fact and all records that were removed by then. Offsets would not do,
+    /// because a log that loses its start offset in a crash can use them again.
+    pub(super) removals: Vec<(u64, RecordSet)>,
     pub(super) high_watermark: i64,
     /// The records that `read_committed` consumers have read, or `read_committed` share groups have acquired.
     pub(super) committed_reads: RecordSet,
@@ -64,7 +65,20 @@ impl PartitionAudit {
 
     pub(super) fn on_disconnected(&mut self, node: NodeId) {
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
+        self.reads_without_group.get_mut(&node).into_iter().for_each(UngroupedReads::on_disconnected);
         self.departed.insert(node);
+    }
+
+    /// Handles an advance of the log start offset to `offset`.
+    pub(super) fn on_removed(&mut self, offset: i64, when: FactAt) {
+        let mut removed = self.removed_before(u64::MAX);
+        removed.add_all(&self.written.within(0..offset));
+        self.removals.push((when.fact, removed));
+    }
+
+    /// The records that retention or `delete-records` had removed before the fact with this number.
+    pub(super) fn removed_before(&self, fact: u64) -> RecordSet {
+        self.removals.iter().rfind(|(number, _)| *number < fact).map(|(_, removed)| removed.clone()).unwrap_or_default()
     }
 
     pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {

@@ -156,8 +156,7 @@ impl ClientAccounting {
                 was_committed: first.offset < reader.committed,
                 fact,
             };
-            let is_certain =
-                !self.outside.contains(&previous_reader) || reader.was_delivered(first.offset, self.groups_with_expiry.contains(group));
+            let is_certain = !self.outside.contains(&previous_reader) || reader.was_delivered(first.offset);
             self.tallies.add_reread(&client, again, repeated.len(), is_certain);
         }
         (reader.last, reader.furthest) = (own.last, own.furthest.or(reader.furthest));

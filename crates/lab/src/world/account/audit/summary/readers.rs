@@ -61,9 +61,8 @@ impl Fates<'_> {
             Some(WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, first, shown(first), now) })
         };
         // A first position can lie among records that had been deleted by then.
-        let log_start = self.audit.log_starts.iter().rfind(|(fact, _)| *fact < progress.started_in).map(|(_, offset)| *offset);
-        let start = progress.start.max(log_start).unwrap_or(0);
-        let from_start = |records: &RecordSet| records.within(start..i64::MAX).without(&progress.before_start);
+        let (start, removed_at_start) = (progress.start.unwrap_or(0), self.audit.removed_before(progress.started_in));
+        let from_start = |records: &RecordSet| records.within(start..i64::MAX).without(&progress.before_start).without(&removed_at_start);
         let expected = from_start(&self.stored).without(&self.open);
         if progress.has_shared_member {
             return summary.tallies.findings.add(Finding::SharedClientId, expected.len(), case(&expected, &|_| None));
@@ -123,7 +122,7 @@ impl Fates<'_> {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
         }
         // Only a fetch that was answered before the removal can still deliver these records.
-        let removed = behind.within(0..self.audit.log_starts.last().map_or(0, |(_, offset)| *offset));
+        let removed = behind.intersection(&self.audit.removed_before(u64::MAX));
         if !removed.is_empty() && !is_in_flight && (summary.is_wanted(&client, partition) || progress.is_running(&self.audit.departed)) {
             summary.tallies.findings.add(Finding::RemovedUnread, removed.len(), case(&removed, &|_| None));
         }
