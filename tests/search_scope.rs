@@ -236,3 +236,14 @@ fn a_fault_outlasts_the_span_of_a_reset_by_duration() {
     let scope = SearchSpec { lasts: Vec::new(), ..of_node(&scenario, Promise::ReadAll, FaultKind::Kill, "c", 0) };
     assert_eq!(search(scope).outcome(), Broken);
 }
+
+#[test]
+fn a_transaction_that_is_left_open_holds_back_that_of_another_producer() {
+    // Why: both producers wrote at the same moment, or to different partitions, so no record followed the open transaction.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3/1,2,3\nproducer p1 transactional.id=t\nproducer p2 transactional.id=u\n\
+                    consumer c topics=t group=g isolation.level=read_committed\nwait 8s\n";
+    for before in ["", "begin p1\nproduce p1 t partition=1\ncommit p1\nwait 1s\n"] {
+        let scope = of_node(&format!("{scenario}{before}"), Promise::ReadWithin(30 * SECOND), FaultKind::Kill, "p2", 150);
+        assert_eq!(search(scope).outcome(), Broken, "{before}");
+    }
+}

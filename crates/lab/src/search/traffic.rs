@@ -204,10 +204,18 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
             }
         }
     }
-    // A group without a commit may skip the records that it would otherwise read again.
-    if *promise == Promise::ReadOnce {
-        let intervals = world.consumers().map(|(_, consumer)| consumer.client.config().auto_commit_interval);
-        let delay = intervals.max().unwrap_or_default() + SECOND + transactions.unwrap_or(0) as Micros * TRANSACTION_INTERVAL;
+    let pause = match promise {
+        // A group without a commit may skip the records that it would otherwise read again.
+        Promise::ReadOnce => {
+            let intervals = world.consumers().map(|(_, consumer)| consumer.client.config().auto_commit_interval);
+            Some(intervals.max().unwrap_or_default() + SECOND)
+        }
+        // Each producer's second round follows the transaction that another one may have left open.
+        Promise::ReadWithin(_) if transactional_producers(world).len() > 1 => Some(SECOND),
+        _ => None,
+    };
+    if let Some(pause) = pause {
+        let delay = pause + transactions.unwrap_or(0) as Micros * TRANSACTION_INTERVAL;
         traffic.commands.extend(Vec::from_iter(traffic.commands.iter().map(|command| repeated(command, delay, "again"))));
     }
     traffic
@@ -260,9 +268,11 @@ fn target_classes(
     promise: &Promise,
 ) -> BTreeMap<PartitionClass, TopicPartition> {
     let latest = world.ledger.recent_sends(producer).next_back().map(|sent| &sent.partition);
+    // An open transaction holds back other producers' records only if they write to the same partition.
+    let needs_common_partitions = matches!(promise, Promise::ReadWithin(_)) && !transactional_producers(world).is_empty();
     let classes_of = |is_wanted: &dyn Fn(&Rc<str>) -> bool| {
         let mut classes = BTreeMap::new();
-        let latest = latest.filter(|partition| is_wanted(&partition.topic)).cloned();
+        let latest = latest.filter(|partition| is_wanted(&partition.topic) && !needs_common_partitions).cloned();
         for partition in
             latest.into_iter().chain(user_topics(world).filter(|topic| is_wanted(topic)).flat_map(|topic| world.partitions(topic)))
         {
