@@ -655,3 +655,9 @@ fn a_member_that_closes_may_not_have_delivered_what_it_has_fetched() {
         assert_verdict(recording, "read-once", (NotTested, Some(Finding::FetchedAgain)));
     }
 }
+
+#[test]
+fn a_commit_does_not_cover_a_record_that_is_fetched_later() {
+    // Why: the record was dropped with the buffer and had no output, but it counted as read and committed.
+    assert_eq!(assert_verdict(include_str!("runs/commit-beyond-read.txt"), "effect-once", (Broken, Some(Finding::SkippedInput))), 1);
+}

@@ -146,6 +146,8 @@ pub(super) struct GroupProgress {
     is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
+    /// How far the group had read at that commit. A commit that goes further says nothing about the records that are fetched later.
+    read_to_at_commit: Option<i64>,
     /// The owner's latest read: the reader, and the end of the read.
     last_read: Option<(NodeId, i64)>,
     reading_from: i64,
@@ -234,7 +236,8 @@ impl GroupProgress {
 
     /// Notes that all that was fetched and not committed may be gone.
     fn interrupt(&mut self, interruption: Interruption) {
-        self.prefetch.on_interruption(interruption, self.committed_or_start().unwrap_or(0)..self.end_of_last_read());
+        let from = self.committed_or_start().unwrap_or(0).min(self.read_to_at_commit.unwrap_or(i64::MAX));
+        self.prefetch.on_interruption(interruption, from..self.end_of_last_read());
     }
 
     fn end_of_last_read(&self) -> i64 {
@@ -359,7 +362,7 @@ impl GroupProgress {
                     .is_some_and(|previous| Some(previous) != producer_id),
             });
         }
-        self.committed = Some((offset, producer_id));
+        (self.committed, self.read_to_at_commit) = (Some((offset, producer_id)), self.read.last().map(|last| last.offset + 1));
         self.uncommitted_reads.drain(..self.uncommitted_reads.partition_point(|(offsets, _)| offsets.end <= offset));
         if let Some((offsets, _)) = self.uncommitted_reads.front_mut() {
             offsets.start = offsets.start.max(offset);
