@@ -659,5 +659,13 @@ fn a_member_that_closes_may_not_have_delivered_what_it_has_fetched() {
 #[test]
 fn a_commit_does_not_cover_a_record_that_is_fetched_later() {
     // Why: the record was dropped with the buffer and had no output, but it counted as read and committed.
-    assert_eq!(assert_verdict(include_str!("runs/commit-beyond-read.txt"), "effect-once", (Broken, Some(Finding::SkippedInput))), 1);
+    for recording in [include_str!("runs/commit-beyond-read.txt"), include_str!("runs/commit-beyond-read-seek.txt")] {
+        assert_eq!(assert_verdict(recording, "effect-once", (Broken, Some(Finding::SkippedInput))), 1);
+    }
+}
+
+#[test]
+fn a_reset_does_not_undo_what_a_pipeline_has_committed() {
+    // Why: the input above the reset counted as dropped, and broke the promise. Only the second reset, which passes input, is a doubt.
+    assert_verdict(include_str!("runs/reset-and-corrected.txt"), "effect-once", (NotTested, Some(Finding::PlainCommit)));
 }

@@ -146,8 +146,9 @@ pub(super) struct GroupProgress {
     is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
-    /// How far the group had read at that commit. A commit that goes further says nothing about the records that are fetched later.
-    read_to_at_commit: Option<i64>,
+    /// The end of the records that the group has fetched and then committed. A commit says nothing about the records that are fetched
+    /// later, and an operator's reset nothing about any.
+    confirmed_to: Option<i64>,
     /// The owner's latest read: the reader, and the end of the read.
     last_read: Option<(NodeId, i64)>,
     reading_from: i64,
@@ -236,8 +237,12 @@ impl GroupProgress {
 
     /// Notes that all that was fetched and not committed may be gone.
     fn interrupt(&mut self, interruption: Interruption) {
-        let from = self.committed_or_start().unwrap_or(0).min(self.read_to_at_commit.unwrap_or(i64::MAX));
-        self.prefetch.on_interruption(interruption, from..self.end_of_last_read());
+        self.prefetch.on_interruption(interruption, self.first_unconfirmed()..self.end_of_last_read());
+    }
+
+    /// The offset from which fetched records may not have been processed.
+    fn first_unconfirmed(&self) -> i64 {
+        self.confirmed_to.or(self.committed_or_start()).unwrap_or(0)
     }
 
     fn end_of_last_read(&self) -> i64 {
@@ -265,7 +270,7 @@ impl GroupProgress {
     pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
         if self.members.last() == Some(&node) {
             // A client goes back to the first record that it has not passed to the application.
-            let from = offset.max(self.committed_or_start().unwrap_or(0));
+            let from = self.first_unconfirmed().max(if Some(offset) > self.committed_or_start() { offset } else { 0 });
             self.prefetch.on_interruption(Interruption::Dropped, from..self.position.min(self.end_of_last_read()));
             self.prefetch.on_position(offset);
             self.move_to(offset, when);
@@ -310,6 +315,7 @@ impl GroupProgress {
         }
         if is_rewind {
             self.rewinds.push(when.fact);
+            self.confirmed_to = self.confirmed_to.min(self.committed_or_start().max(Some(first.from)));
             self.fetched_before_restart = None;
             self.uncommitted_reads.retain_mut(|(offsets, _)| {
                 offsets.end = offsets.end.min(first.from);
@@ -345,6 +351,7 @@ impl GroupProgress {
             self.interrupt(Interruption::Dropped);
         } else {
             self.prefetch.on_commit(offset, producer_id.is_some(), when);
+            self.confirmed_to = self.confirmed_to.max(self.read.last().map(|last| offset.min(last.offset + 1)));
         }
         let from = self.committed_or_start().unwrap_or(offset);
         if producer_id.is_some() || (from < offset && self.plain_commits.len() < MAX_PLAIN_COMMITS) {
@@ -362,7 +369,7 @@ impl GroupProgress {
                     .is_some_and(|previous| Some(previous) != producer_id),
             });
         }
-        (self.committed, self.read_to_at_commit) = (Some((offset, producer_id)), self.read.last().map(|last| last.offset + 1));
+        self.committed = Some((offset, producer_id));
         self.uncommitted_reads.drain(..self.uncommitted_reads.partition_point(|(offsets, _)| offsets.end <= offset));
         if let Some((offsets, _)) = self.uncommitted_reads.front_mut() {
             offsets.start = offsets.start.max(offset);
