@@ -669,3 +669,11 @@ fn a_reset_does_not_undo_what_a_pipeline_has_committed() {
     // Why: the input above the reset counted as dropped, and broke the promise. Only the second reset, which passes input, is a doubt.
     assert_verdict(include_str!("runs/reset-and-corrected.txt"), "effect-once", (NotTested, Some(Finding::PlainCommit)));
 }
+
+#[test]
+fn a_subscribed_topic_that_is_never_assigned_is_not_read() {
+    // Why: only the assigned partitions were expected to be read, so half of the records were unread and all promises were kept.
+    for promise in ["read-all", "read-within 3s"] {
+        assert_verdict(include_str!("runs/unassigned-topic.txt"), promise, (NotTested, Some(Finding::NeverStarted)));
+    }
+}

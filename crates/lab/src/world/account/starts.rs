@@ -28,6 +28,7 @@ impl ClientAccounting {
             Prerequisite::Leader(_) => (is_writer, is_reader && !self.is_member(node)),
             Prerequisite::Topic { may_create, .. } => (is_writer && may_create, false),
             Prerequisite::ProducerId => (true, false),
+            Prerequisite::Assignment { .. } => (false, false),
             Prerequisite::GroupCoordinator | Prerequisite::Membership(_) | Prerequisite::Position => (false, true),
         };
         if wait.is_over || matches!(wait.prerequisite, Prerequisite::Leader(broker) if !world.leads_user_partition(broker)) {
@@ -48,6 +49,12 @@ impl ClientAccounting {
             // librdkafka leaves a missing topic out of its subscription, and looks for it again only after five minutes.
             (Prerequisite::Topic { topic, .. }, group) if setup.is_consumer => {
                 let reader = group.clone().map_or(ReportedClient::Consumer(node), ReportedClient::Group);
+                written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
+            }
+            // The leader of a KafkaJS group assigns only the topics that it has subscribed to itself. A topic that was deleted and created
+            // again may not be the one that the client wanted.
+            (Prerequisite::Assignment { group, topic }, _) if self.deleted.iter().all(|of| of.partition.topic != *topic) => {
+                let reader = ReportedClient::Group(group.clone());
                 written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
             }
             // The cluster does not learn the topics of a group that it never admits.

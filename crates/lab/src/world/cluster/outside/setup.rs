@@ -3,7 +3,7 @@
 
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::share::{ShareRequest, ShareResponse};
-use crate::kafka::protocol::subscription::CONSUMER_PROTOCOL_TYPE;
+use crate::kafka::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, Subscription};
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::kafka::protocol::{Api, Request, Response};
 use crate::kafka::record::{Topic, is_internal};
@@ -36,6 +36,11 @@ pub(crate) enum Prerequisite {
     Membership(Rc<str>),
     /// The offset at which a consumer with `assign` begins.
     Position,
+    /// The assignment of a subscribed topic's partitions. Any member can get them, so only the group's reads show whether the wait is over.
+    Assignment {
+        group: Rc<str>,
+        topic: Topic,
+    },
 }
 
 /// A series of attempts to get a prerequisite.
@@ -97,7 +102,7 @@ impl Setup {
             prerequisite_of(request).filter(|of| !is_active || !matches!(of, Prerequisite::GroupCoordinator | Prerequisite::Position));
         self.is_producer |= wanted == Some(Prerequisite::ProducerId) || request.api() == Api::Produce;
         self.is_consumer |= wanted == Some(Prerequisite::GroupCoordinator) || matches!(request.api(), Api::Fetch | Api::ListOffsets);
-        wanted.into_iter().for_each(|wanted| self.begin_attempt(now, wanted));
+        wanted.into_iter().chain(assignments_of(request)).for_each(|wanted| self.begin_attempt(now, wanted));
     }
 
     /// Handles a request whose connection has ended.
@@ -156,6 +161,18 @@ impl Setup {
     fn current(&mut self, wanted: &Prerequisite) -> Option<&mut SetupWait> {
         self.waits.iter_mut().find(|wait| !wait.is_over && wait.prerequisite == *wanted)
     }
+}
+
+/// What a member of a classic group asks for when it joins. The group's leader computes the assignment, and can leave out a topic.
+fn assignments_of(request: &Request) -> impl Iterator<Item = Prerequisite> {
+    let join = match request {
+        Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER_PROTOCOL_TYPE => Some(join),
+        _ => None,
+    };
+    let subscription = join.and_then(|join| Some((&join.group, Subscription::decode(&join.protocols.first()?.1, &[])?.0)));
+    subscription
+        .into_iter()
+        .flat_map(|(group, of)| of.topics.into_iter().map(|topic| Prerequisite::Assignment { group: group.clone(), topic }))
 }
 
 fn prerequisite_of(request: &Request) -> Option<Prerequisite> {
