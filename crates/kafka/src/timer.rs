@@ -59,6 +59,7 @@ pub enum BrokerTimer {
     IsrCheck,
     /// Write the high watermarks to disk.
     HighWatermarkCheckpoint,
+    /// Write the log start offsets to disk.
     StartOffsetCheckpoint,
     /// Propose ISR changes again.
     AlterPartition,

@@ -436,8 +436,8 @@ impl ClientAccounting {
                 } else if let Some(group) = of.presumed.get(&node).filter(|_| !is_member) {
                     self.tallies.add_restart_before_commit(at, group, partition);
                 } else {
-                    let is_certain = !self.outside.contains(&before) || reader.was_delivered(lowest.offset);
-                    self.tallies.add_reread(&client, again, repeated.len(), is_certain);
+                    let was_delivered = !self.outside.contains(&before) || reader.was_delivered(lowest.offset);
+                    self.tallies.add_reread(&client, again, repeated.len(), was_delivered);
                 }
             }
             let latest = self.order.entry(client.clone()).or_default();
@@ -645,8 +645,8 @@ impl Tallies {
         self.findings.add(Finding::RestartedBeforeCommit, 1, Some(case));
     }
 
-    /// Counts a group's repeated read of `count` records. Unless `is_certain`, the application may have got them only once.
-    fn add_reread(&mut self, group: &ReportedClient, again: Reread, count: u64, is_certain: bool) {
+    /// Counts a group's repeated read of `count` records. Unless `was_delivered`, the application may have got them only once.
+    fn add_reread(&mut self, group: &ReportedClient, again: Reread, count: u64, was_delivered: bool) {
         let reader = ReportedClient::Consumer(again.reader);
         for client in [group.clone(), ReportedClient::Consumer(again.previous_reader), reader.clone()] {
             self.clients.entry(client).or_default().last_reread = Some(again.clone());
@@ -655,7 +655,7 @@ impl Tallies {
             self.clients.entry(client).or_default().read_twice += count;
         }
         self.partition(&again.partition).read_twice += count;
-        if !is_certain {
+        if !was_delivered {
             let case = WorstCase::of_record(&again.partition, again.first, Some(FactAt { at: again.at, fact: again.fact }), again.at);
             return self.findings.add(Finding::FetchedAgain, count, Some(WorstCase { client: Some(group.clone()), ..case }));
         }

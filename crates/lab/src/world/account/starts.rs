@@ -4,7 +4,7 @@ use super::finding::{Finding, WorstCase};
 use super::report::ReportedClient;
 use super::writes::no_partition;
 use super::{ClientAccounting, Tallies};
-use crate::kafka::record::TopicPartition;
+use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::cluster::{OutsideNode, Prerequisite, SetupWait};
@@ -45,17 +45,18 @@ impl ClientAccounting {
         let is_stuck = time.end - time.start > SECOND;
         tallies.findings.add(Finding::DelayedStart, u64::from(is_stuck && may_write), None);
         let mut written = self.partitions.iter().filter(|(_, of)| of.end > 0);
+        let mut never_read = |topic: &Topic, reader: ReportedClient| {
+            written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
+        };
         let unread = match (&wait.prerequisite, &client.group) {
             // librdkafka leaves a missing topic out of its subscription, and looks for it again only after five minutes.
             (Prerequisite::Topic { topic, .. }, group) if setup.is_consumer => {
-                let reader = group.clone().map_or(ReportedClient::Consumer(node), ReportedClient::Group);
-                written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
+                never_read(topic, group.clone().map_or(ReportedClient::Consumer(node), ReportedClient::Group))
             }
             // The leader of a KafkaJS group assigns only the topics that it has subscribed to itself. A topic that was deleted and created
             // again may not be the one that the client wanted.
             (Prerequisite::Assignment { group, topic }, _) if self.deleted.iter().all(|of| of.partition.topic != *topic) => {
-                let reader = ReportedClient::Group(group.clone());
-                written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
+                never_read(topic, ReportedClient::Group(group.clone()))
             }
             // The cluster does not learn the topics of a group that it never admits.
             (Prerequisite::Membership(group), _) if !self.tallies.clients.contains_key(&ReportedClient::Group(group.clone())) => {

@@ -146,8 +146,8 @@ pub(super) struct GroupProgress {
     is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
-    /// The end of the records that the group has fetched and then committed. A commit says nothing about the records that are fetched
-    /// later, and an operator's reset nothing about any.
+    /// The end of the records that the group has fetched and then committed. A commit does not confirm records that are fetched
+    /// after it. An operator's reset does not change this offset.
     confirmed_to: Option<i64>,
     /// The owner's latest read: the reader, and the end of the read.
     last_read: Option<(NodeId, i64)>,

@@ -156,8 +156,8 @@ impl ClientAccounting {
                 was_committed: first.offset < reader.committed,
                 fact,
             };
-            let is_certain = !self.outside.contains(&previous_reader) || reader.was_delivered(first.offset);
-            self.tallies.add_reread(&client, again, repeated.len(), is_certain);
+            let was_delivered = !self.outside.contains(&previous_reader) || reader.was_delivered(first.offset);
+            self.tallies.add_reread(&client, again, repeated.len(), was_delivered);
         }
         (reader.last, reader.furthest) = (own.last, own.furthest.or(reader.furthest));
         reader.read_count += own.read_count;
