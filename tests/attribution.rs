@@ -674,6 +674,9 @@ fn a_reset_does_not_undo_what_a_pipeline_has_committed() {
 fn a_subscribed_topic_that_is_never_assigned_is_not_read() {
     // Why: only the assigned partitions were expected to be read, so half of the records were unread and all promises were kept.
     for promise in ["read-all", "read-within 3s"] {
-        assert_verdict(include_str!("runs/unassigned-topic.txt"), promise, (NotTested, Some(Finding::NeverStarted)));
+        for teardown in ["", "delete refunds · wait 1s"] {
+            let recording = format!("{}{teardown}", include_str!("runs/unassigned-topic.txt"));
+            assert_verdict(&recording, promise, (NotTested, Some(Finding::NeverStarted)));
+        }
     }
 }

@@ -297,10 +297,14 @@ fn a_consumer_without_its_first_position_has_not_begun_to_read() {
 }
 
 #[test]
-fn an_admin_client_that_asks_for_a_missing_topic_is_no_stuck_producer() {
-    // Why: a test that checked that a topic is absent left `write-within` open.
+fn only_a_client_that_keeps_asking_for_a_missing_topic_may_be_a_stuck_producer() {
+    // Why: a test that checked that a topic is absent left `write-within` open. But a producer that may not create its topic sends the same
+    // request until its records time out.
     let check = Request::Metadata { topics: vec!["missing".into()], allow_auto_topic_creation: false };
-    assert_verdict(&with_retrying_client("heal", &check, &[]), "write-within 5s", (Kept, None));
+    let repeated = with_retrying_client("heal", &check, &[]);
+    assert_verdict(&repeated, "write-within 5s", (NotTested, Some(Finding::DelayedStart)));
+    let once = repeated.lines().filter(|line| !line.contains(" request ") || line.contains(" request 0 "));
+    assert_verdict(&Vec::from_iter(once).join("\n"), "write-within 5s", (Kept, None));
 }
 
 #[test]

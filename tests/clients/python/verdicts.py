@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
 CLUSTER = "cluster brokers=3\ntopic orders replicas=1,2,3\ntopic other replicas=1,2,3\n"
 CASES = {}
@@ -608,6 +608,63 @@ def a_consumer_that_crashes_before_its_commit_reads_again():
     write(writer, "b")
     subprocess.run([sys.executable, __file__, "--case", "crash_after_a_read"], check=True)
     assert [record.value() for record in read(consumer("third"), 1)] == [b"b"]
+
+
+@case("read-once", "NOT TESTED")
+def a_reset_after_a_crash_does_not_make_a_dropped_fetch_a_repeat():
+    write(producer(), "a", "b")
+    subprocess.run([sys.executable, __file__, "--case", "crash_after_a_read"], check=True)
+    time.sleep(7)
+    command("reset g orders-0@0")
+    time.sleep(1)
+    for name in "third", "fourth":
+        reader = consumer(name)
+        reader.commit(read(reader, 1)[0], asynchronous=False)
+        reader.close()
+
+
+@case("write-within 1s", "NOT TESTED")
+def a_producer_can_give_up_on_a_topic_that_does_not_exist():
+    write(producer(), "a")
+    write(producer("misspelt", allow_auto_create_topics=False, message_timeout_ms=4000), "b", topic="ordres")
+
+
+def run_first_test(**more):
+    """Writes a record to `orders`, reads and commits it, and closes the consumer."""
+    write(producer(), "a")
+    reader = consumer(**more)
+    reader.commit(read(reader, 1)[0], asynchronous=False)
+    reader.close()
+
+
+@case("read-all", "NOT TESTED")
+def a_refused_member_of_a_known_group_has_not_read_its_topic():
+    run_first_test(group_protocol="consumer")
+    write(producer(), "b", topic="other")
+    assert not read(consumer("refused", "other", group_protocol="consumer", group_remote_assignor="unknown"), 1, seconds=2)
+
+
+@case("read-all", "NOT TESTED")
+def a_refused_member_has_not_read_a_topic_that_reuses_a_name():
+    run_first_test()
+    admin = AdminClient(settings("admin", {}))
+    admin.delete_topics(["orders"])["orders"].result()
+    admin.create_topics([NewTopic("orders", 1, 3)])["orders"].result()
+    write(producer("second"), "b")
+    assert not read(consumer(session_timeout_ms=1000, heartbeat_interval_ms=300), 1, seconds=3)
+
+
+@case("read-all", "NOT TESTED")
+def a_deleted_group_need_not_read_a_new_partition():
+    run_first_test()
+    admin = AdminClient(settings("admin", {}))
+    admin.delete_consumer_groups(["g"])["g"].result()
+    admin.create_partitions([NewPartitions("orders", 2)])["orders"].result()
+    time.sleep(1)
+    writer = producer("second")
+    writer.produce("orders", value="b", partition=1)
+    writer.flush()
+    assert not read(consumer(auto_offset_reset="latest"), 1, seconds=5)
 
 
 def crash_after_a_read():

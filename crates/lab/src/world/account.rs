@@ -79,6 +79,8 @@ struct DeletedPartition {
     partition: TopicPartition,
     account: PartitionAccount,
     at: Micros,
+    /// The time at which the next topic with this name was created.
+    replaced_at: Option<Micros>,
 }
 
 /// The figures that go into a report.
@@ -406,7 +408,10 @@ impl ClientAccounting {
                 self.tallies.add_failed_transaction(when)
             }
             Fact::Subscribed { group, topics } => self.on_subscribed(at, node, group, topics),
-            Fact::TopicCreated { topic, partitions, .. } => self.inherit_readers(at, topic, *partitions),
+            Fact::TopicCreated { topic, partitions, .. } => {
+                self.deleted.iter_mut().filter(|of| of.partition.topic == *topic).for_each(|of| _ = of.replaced_at.get_or_insert(at));
+                self.inherit_readers(at, topic, *partitions);
+            }
             Fact::PartitionsAdded { topic, from, to } => self.on_partitions_added(at, topic, *from..*to),
             // The records of a simulated consumer without a group wait for its restart.
             Fact::Killed if !self.outside.contains(&node) && !self.groups.contains_key(&node) => _ = self.killed.insert(node, at),
@@ -501,6 +506,7 @@ impl ClientAccounting {
                     partition: partition.clone(),
                     account: of.clone(),
                     at,
+                    replaced_at: None,
                 }));
                 self.partitions.retain(|partition, _| partition.topic != *topic);
             }

@@ -215,6 +215,7 @@ impl ClientAccounting {
         let Some(reader) = self.group_reader(group, partition).filter(|reader| offset < reader.read_to) else { return };
         reader.before_reset.get_or_insert((reader.read_to, reader.since));
         (reader.committed, reader.read_to, reader.since) = (offset, offset, at);
+        reader.forget_deliveries_from(offset);
         reader.replayed.add_all(&reader.records.within(offset..i64::MAX));
         reader.records = reader.records.within(0..offset);
         // The records that it has never read have waited until now.

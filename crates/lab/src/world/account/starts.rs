@@ -3,11 +3,12 @@
 use super::finding::{Finding, WorstCase};
 use super::report::ReportedClient;
 use super::writes::no_partition;
-use super::{ClientAccounting, Tallies};
+use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::cluster::{OutsideNode, Prerequisite, SetupWait};
+use std::collections::BTreeMap;
 
 impl ClientAccounting {
     pub(super) fn add_delayed_starts(&self, world: &World, now: Micros, tallies: &mut Tallies) {
@@ -26,7 +27,8 @@ impl ClientAccounting {
             Prerequisite::Contact => (is_writer, is_reader),
             // The records of a group member's partitions wait for it from their assignment on.
             Prerequisite::Leader(_) => (is_writer, is_reader && !self.is_member(node)),
-            Prerequisite::Topic { may_create, .. } => (is_writer && may_create, false),
+            // An admin client can ask for a topic long before it exists. A client that keeps asking in vain may hold records for it.
+            Prerequisite::Topic { may_create, .. } => (is_writer && (may_create || !wait.is_over), false),
             Prerequisite::ProducerId => (true, false),
             Prerequisite::Assignment { .. } => (false, false),
             Prerequisite::GroupCoordinator | Prerequisite::Membership(_) | Prerequisite::Position => (false, true),
@@ -44,7 +46,7 @@ impl ClientAccounting {
         }
         let is_stuck = time.end - time.start > SECOND;
         tallies.findings.add(Finding::DelayedStart, u64::from(is_stuck && may_write), None);
-        let mut written = self.partitions.iter().filter(|(_, of)| of.end > 0);
+        let mut written = self.partitions_wanted(wait.since, time.end).filter(|(_, of)| of.end > 0);
         let mut never_read = |topic: &Topic, reader: ReportedClient| {
             written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
         };
@@ -53,11 +55,8 @@ impl ClientAccounting {
             (Prerequisite::Topic { topic, .. }, group) if setup.is_consumer => {
                 never_read(topic, group.clone().map_or(ReportedClient::Consumer(node), ReportedClient::Group))
             }
-            // The leader of a KafkaJS group assigns only the topics that it has subscribed to itself. A topic that was deleted and created
-            // again may not be the one that the client wanted.
-            (Prerequisite::Assignment { group, topic }, _) if self.deleted.iter().all(|of| of.partition.topic != *topic) => {
-                never_read(topic, ReportedClient::Group(group.clone()))
-            }
+            // The leader of a KafkaJS group assigns only the topics that it has subscribed to itself.
+            (Prerequisite::Assignment { group, topic }, _) => never_read(topic, ReportedClient::Group(group.clone())),
             // The cluster does not learn the topics of a group that it never admits.
             (Prerequisite::Membership(group), _) if !self.tallies.clients.contains_key(&ReportedClient::Group(group.clone())) => {
                 written.next().map(|_| no_partition())
@@ -65,6 +64,19 @@ impl ClientAccounting {
             _ => written.next().filter(|_| is_stuck && may_read).map(|_| no_partition()),
         };
         unread.into_iter().for_each(|partition| tallies.add_never_started(ReportedClient::Consumer(node), &partition, now));
+    }
+
+    /// The partitions that a client can have meant if it asked for them from `since` to `until`: the first of each name that existed after
+    /// `since`, and those that had replaced it by `until`. A test's teardown may delete a topic, and a later test may reuse the name.
+    fn partitions_wanted(&self, since: Micros, until: Micros) -> impl Iterator<Item = (&TopicPartition, &PartitionAccount)> {
+        let deleted = self.deleted.iter().filter(move |of| of.at > since).map(|of| (&of.partition, &of.account, of.replaced_at));
+        let mut created_at = BTreeMap::new();
+        deleted.chain(self.partitions.iter().map(|(partition, account)| (partition, account, None))).filter_map(
+            move |(partition, account, replaced_at)| {
+                let is_wanted = created_at.insert(partition, replaced_at).flatten().is_none_or(|at| at <= until);
+                is_wanted.then_some((partition, account))
+            },
+        )
     }
 }
 

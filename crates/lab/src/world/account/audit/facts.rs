@@ -222,7 +222,7 @@ impl Audit {
             Fact::PartitionsAdded { topic, from, to } => {
                 let partitions = &mut self.topics.get_mut(topic)?.partitions;
                 let started = partitions.values().flat_map(|of| &of.groups).filter(|(_, of)| of.was_assigned && of.start.is_some());
-                let groups: SortedMap<_, _> = started.map(|(group, _)| (group.clone(), GroupProgress::assigned_at(0))).collect();
+                let groups: SortedMap<_, _> = started.map(|(group, of)| (group.clone(), of.in_new_partition())).collect();
                 (*from..*to).for_each(|index| partitions.entry(index).or_default().groups = groups.clone());
             }
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),

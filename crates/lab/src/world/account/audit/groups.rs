@@ -167,6 +167,12 @@ impl GroupProgress {
         GroupProgress { was_assigned: true, ..GroupProgress::starting_at(offset) }
     }
 
+    /// The group's progress in a partition that is added to the topic.
+    pub(super) fn in_new_partition(&self) -> GroupProgress {
+        let is_deleted = self.while_deleted.last().is_some_and(|offsets| offsets.end == i64::MAX);
+        GroupProgress { while_deleted: Vec::from_iter(is_deleted.then_some(0..i64::MAX)), ..GroupProgress::assigned_at(0) }
+    }
+
     fn committed_or_start(&self) -> Option<i64> {
         self.committed.map(|(offset, _)| offset).or(self.start)
     }

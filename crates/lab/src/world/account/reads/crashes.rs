@@ -30,6 +30,13 @@ impl ReaderProgress {
     pub(super) fn was_delivered(&self, offset: i64) -> bool {
         offset < self.committed.max(self.ignored_commit).max(self.crashes.read_to_at_crash)
     }
+
+    /// Handles an operator's reset. The records from `offset` on are meant to be delivered again, so their earlier deliveries do not count.
+    pub(super) fn forget_deliveries_from(&mut self, offset: i64) {
+        for end in [&mut self.ignored_commit, &mut self.crashes.read_to_at_disconnect, &mut self.crashes.read_to_at_crash] {
+            *end = offset.min(*end);
+        }
+    }
 }
 
 impl ClientAccounting {

@@ -37,6 +37,7 @@ pub(crate) enum Prerequisite {
     /// The offset at which a consumer with `assign` begins.
     Position,
     /// The assignment of a subscribed topic's partitions. Any member can get them, so only the group's reads show whether the wait is over.
+    /// Each request with the subscription is an attempt that ends at once.
     Assignment {
         group: Rc<str>,
         topic: Topic,
@@ -102,7 +103,11 @@ impl Setup {
             prerequisite_of(request).filter(|of| !is_active || !matches!(of, Prerequisite::GroupCoordinator | Prerequisite::Position));
         self.is_producer |= wanted == Some(Prerequisite::ProducerId) || request.api() == Api::Produce;
         self.is_consumer |= wanted == Some(Prerequisite::GroupCoordinator) || matches!(request.api(), Api::Fetch | Api::ListOffsets);
-        wanted.into_iter().chain(assignments_of(request)).for_each(|wanted| self.begin_attempt(now, wanted));
+        wanted.into_iter().for_each(|wanted| self.begin_attempt(now, wanted));
+        for wanted in assignments_of(request) {
+            self.begin_attempt(now, wanted.clone());
+            self.end_attempt(now, &wanted, false);
+        }
     }
 
     /// Handles a request whose connection has ended.
@@ -138,7 +143,8 @@ impl Setup {
         if self.satisfied.contains(&wanted) {
             return;
         }
-        let given_up_at = self.current(&wanted).and_then(|wait| wait.until).filter(|until| now - until > MAX_RETRY_DELAY);
+        let needs_retries = !matches!(wanted, Prerequisite::Assignment { .. });
+        let given_up_at = self.current(&wanted).and_then(|wait| wait.until).filter(|until| needs_retries && now - until > MAX_RETRY_DELAY);
         given_up_at.into_iter().for_each(|at| self.end_attempt(at, &wanted, true));
         if let Some(wait) = self.current(&wanted) {
             wait.until = None;
@@ -163,16 +169,20 @@ impl Setup {
     }
 }
 
-/// What a member of a classic group asks for when it joins. The group's leader computes the assignment, and can leave out a topic.
+/// What a member asks for with its subscription. It may be refused or close too early, and the leader of a classic group can leave out a topic.
 fn assignments_of(request: &Request) -> impl Iterator<Item = Prerequisite> {
-    let join = match request {
-        Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER_PROTOCOL_TYPE => Some(join),
+    let subscription = match request {
+        Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER_PROTOCOL_TYPE => {
+            join.protocols.first().and_then(|(_, metadata)| Subscription::decode(metadata, &[])).map(|(of, _)| (&join.group, of.topics))
+        }
+        Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => {
+            heartbeat.topics.clone().map(|topics| (&heartbeat.group, topics))
+        }
         _ => None,
     };
-    let subscription = join.and_then(|join| Some((&join.group, Subscription::decode(&join.protocols.first()?.1, &[])?.0)));
     subscription
         .into_iter()
-        .flat_map(|(group, of)| of.topics.into_iter().map(|topic| Prerequisite::Assignment { group: group.clone(), topic }))
+        .flat_map(|(group, topics)| topics.into_iter().map(|topic| Prerequisite::Assignment { group: group.clone(), topic }))
 }
 
 fn prerequisite_of(request: &Request) -> Option<Prerequisite> {
