@@ -456,6 +456,11 @@ impl Fact {
         }
     }
 
+    /// Whether this is the deletion of a partition's topic. Later facts about that name are about another partition.
+    pub fn deletes(&self, partition: &TopicPartition) -> bool {
+        matches!(self, Fact::TopicDeleted { topic } if *topic == partition.topic)
+    }
+
     /// Whether the fact is about the record at `offset` in the given partition.
     pub fn is_about_record(&self, of: &TopicPartition, offset: i64) -> bool {
         matches!(self.subject(), Some(FactSubject::Records(partition, offsets)) if partition == of && offsets.contains(&offset))

@@ -301,7 +301,8 @@ impl<'a> CauseSearch<'a> {
 
     /// The first matching fact about a partition, starting at fact number `from`.
     fn next_of(&self, partition: &TopicPartition, from: u64, is_it: impl Fn(&TraceEntry) -> bool) -> Option<NumberedFact<'a>> {
-        self.facts.since(from).find(|(_, e)| e.fact.partition() == Some(partition) && is_it(e))
+        let mut later = self.facts.since(from).take_while(|(_, e)| !e.fact.deletes(partition));
+        later.find(|(_, e)| e.fact.partition() == Some(partition) && is_it(e))
     }
 
     /// Whether a fact only repeats the command that caused it.
@@ -532,8 +533,7 @@ impl<'a> CauseSearch<'a> {
             Fact::BecameLeader { leader_epoch, start_offset, .. } => leader_epoch >= since && start_offset <= offset,
             _ => false,
         };
-        let is_same_topic = |(_, e): &NumberedFact| !matches!(&e.fact, Fact::TopicDeleted { topic } if *topic == partition.topic);
-        let mut earlier = self.before(appended).take_while(is_same_topic);
+        let mut earlier = self.before(appended).take_while(|(_, e)| !e.fact.deletes(partition));
         let earlier = earlier.find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(e, epoch.saturating_add(1)));
         let loses_topic = |e: &TraceEntry| matches!(&e.fact, Fact::MetadataLost { topics } if topics.contains(&partition.topic));
         let later = earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(e, epoch)));
