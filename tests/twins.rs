@@ -5,7 +5,7 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::alternatives::{Alternatives, ChangeKind};
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::comparison::{Comparison, DifferenceKind, RunDifference, RunDigest, Side};
+use kafka_playground::lab::comparison::{Comparison, DifferenceKind, RunDifference, Side};
 use kafka_playground::lab::pair::TwinPair;
 use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::lab::twin::{Twin, TwinStopReason};
@@ -372,7 +372,7 @@ fn two_recordings_name_the_acks_that_were_changed() {
         server.run(3 * SECOND);
         server.open_recording()
     });
-    let comparison = Comparison::new([&RunDigest::from_run(&before), &RunDigest::from_run(&after)], &Default::default());
+    let comparison = Comparison::of_finished([&before, &after]);
     let said = say::comparison_lines(Lang::En, [&before, &after], &comparison, 9).join("\n");
     assert!(said.contains("Only in A does shop write with acks=1.") && said.contains("Only in B does shop write with acks=all."), "{said}");
     assert!(!said.contains("gets the ack"), "{said}");
@@ -403,7 +403,7 @@ fn what_cannot_be_compared_is_refused_with_its_reason() {
     assert!(say::explain_nothing_in_common(Lang::En, &nothing).text().contains("A has the topics orders, and B has invoices"));
     // Two recordings of the same test, made before and after a change to the application, can be compared.
     let after = run_scenario(&LOST.replace("acks=1", "acks=all").replace("seed=1", "seed=2"));
-    let compared = Comparison::new([&RunDigest::from_run(&lab), &RunDigest::from_run(&after)], &Default::default());
+    let compared = Comparison::of_finished([&lab, &after]);
     assert_eq!(compared.metrics.map(|outcome| outcome.lost), [1, 0]);
     assert!(!compared.differences.is_empty());
 }
@@ -439,4 +439,51 @@ fn records_that_retention_removes_unread_are_a_difference() {
     );
     let [a, b] = twin(&lab, "retention.ms=604800000").compare(&lab).metrics;
     assert!(a.has_harm_beyond(&b), "{a:?} {b:?}");
+}
+
+#[test]
+fn a_change_reaches_every_line_or_is_refused() {
+    // Why: each of these changed only a part of the run, or nothing, and the comparison found no difference.
+    let start = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nafter 1s producer late\nwait 2s\nproduce late t\n";
+    let lab = run_scenario(start);
+    for change in ["acks=1", "late acks=1"] {
+        let changed = twin(&lab, change).lab;
+        assert!(changed.world().producers().any(|(_, of)| *of.name == *"late" && of.client.config().acks == 1), "{change}");
+    }
+    let lab = run_scenario(&format!("{start}produce p created\n"));
+    let stopped = |change| Twin::simulate_to_playhead(&lab, Change::parse(change, lab.commands()).expect(change)).expect(change).stopped;
+    assert_eq!(stopped("flush.messages=1"), Some(TwinStopReason::UnreachedTopic("created".into())));
+    assert_eq!(stopped("t flush.messages=1"), None);
+    assert_eq!(stopped("wait 15s instead of wait 2s"), Some(TwinStopReason::Wait));
+}
+
+#[test]
+fn a_loss_is_a_difference_wherever_it_happens() {
+    // Why: no event was said to differ if the loss came after the other run's end, or directly from the changed command.
+    let start = "cluster brokers=1\ntopic t replicas=1\nproducer p\nproduce p t\nwait 2s\n";
+    let (short, long) = (run_scenario(start), run_scenario(&format!("{start}wait 5s\nlose-disk 1\nwait 5s\n")));
+    for comparison in [Comparison::of_finished([&short, &long]), twin(&long, "kill 1 instead of lose-disk 1").compare(&long)] {
+        assert!(comparison.differences.iter().any(|of| matches!(of.entry.fact, Fact::DataLost { .. })), "{:?}", comparison.differences);
+    }
+}
+
+#[test]
+fn a_slower_client_gets_all_of_its_commands() {
+    // Why: a `begin` that came during the previous commit, or a restart during the close, was dropped. That looked like harm, or like a cure.
+    let start = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p transactional.id=t\n";
+    let reader = "consumer c topics=t group=g isolation.level=read_committed auto.offset.reset=earliest\n";
+    let [committed, aborted] = ["commit", "abort"].map(|end| format!("begin p\nproduce p t\n{end} p\n"));
+    let lab = run_scenario(&format!("{start}{reader}{committed}{aborted}{committed}wait 8s\nclose c\n{reader}{committed}wait 10s\n"));
+    for change in ["linger.ms=50", "seed=1", "seed=2", "seed=5"] {
+        let [original, changed] = twin(&lab, change).compare(&lab).metrics;
+        assert_eq!((changed.read, changed.failed, changed.unread), (original.read, 0, 0), "{change}");
+    }
+}
+
+#[test]
+fn a_change_that_kafka_refuses_is_not_compared() {
+    // Why: the topic was not created, a producer created it with one replica, and the invalid setting seemed to prevent the loss.
+    let lab = run_scenario(LOST);
+    let stopped = Twin::simulate_to_playhead(&lab, Change::setting("retention.ms=7d")).expect("a topic").stopped;
+    assert!(matches!(stopped, Some(TwinStopReason::Refused(_))), "{stopped:?}");
 }

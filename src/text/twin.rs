@@ -342,6 +342,18 @@ pub fn explain_twin_stop(lang: Lang, stopped: &TwinStopReason) -> Rich {
             "이렇게 바꾸면 %0 명령이 거부되어 같은 실행을 반복할 수 없습니다.",
             &[Arg::Code(command)],
         ),
+        TwinStopReason::UnreachedTopic(topic) => say(
+            lang,
+            "The setting would not reach %0, which a client has created. Create it with a %1 line.",
+            "클라이언트가 만든 %0에는 이 설정이 적용되지 않습니다. %1 명령으로 만드세요.",
+            &[Arg::Name(topic), Arg::Code(&"topic")],
+        ),
+        TwinStopReason::Wait => say(
+            lang,
+            "A repeated run keeps the times of all commands. Change the scenario instead.",
+            "반복 실행은 모든 명령의 시각을 그대로 따릅니다. 대신 시나리오를 바꾸세요.",
+            &[],
+        ),
         TwinStopReason::Outside => say(
             lang,
             "External clients took part in this run, and the simulation can't tell what they would have done.",

@@ -43,8 +43,7 @@ impl CompareArgs {
                     return Ok(EXIT_ERROR);
                 }
                 writeln!(out, "A: {}\nB: {file}\n", self.file)?;
-                let comparison = Comparison::new([&RunDigest::from_run(&lab), &RunDigest::from_run(&other)], &Default::default());
-                print(&lab, &other, &comparison, out)
+                print(&lab, &other, &Comparison::of_finished([&lab, &other]), out)
             }
             words => {
                 let line = words.join(" ");
@@ -63,10 +62,10 @@ impl CompareArgs {
                 writeln!(out, "A: {}\nB: the same run, {line}\n", self.file)?;
                 let comparison = twin.compare(&lab);
                 let code = print(&lab, &twin.lab, &comparison, out)?;
-                print_harm_in_scenario(&text, [(&twin.change, &comparison)], out)?;
+                let is_worse = print_harm_in_scenario(&text, [(&twin.change, &comparison)], out)?;
                 writeln!(out)?;
                 report::print_link_hint("To see both side by side", &lab, &text, &ViewState::with_twin(&twin.change), out)?;
-                Ok(code)
+                Ok(if is_worse { EXIT_CHECK_FAILED } else { code })
             }
         }
     }
@@ -99,12 +98,13 @@ fn alternatives(lab: &Lab, scenario: &str, out: &mut impl Write) -> io::Result<u
     Ok(EXIT_SUCCESS)
 }
 
-/// Warns of the changes that only seem harmless, because a twin's commands come at the times of the original run.
+/// Warns of the changes that only seem harmless, because a twin's commands come at the times of the original run. Returns whether
+/// there are any.
 fn print_harm_in_scenario<'a>(
     scenario: &str,
     compared: impl IntoIterator<Item = (&'a Change, &'a Comparison)>,
     out: &mut impl Write,
-) -> io::Result<()> {
+) -> io::Result<bool> {
     let mut heading =
         Some("\nBut if the change is written into the scenario, where each command waits for the previous one, the outcome is worse:");
     for (change, Comparison { metrics: [original, twin], .. }) in compared {
@@ -116,5 +116,5 @@ fn print_harm_in_scenario<'a>(
             writeln!(out, "  {change}: {}", twin::summarize_run(Lang::En, &metrics))?;
         }
     }
-    Ok(())
+    Ok(heading.is_none())
 }

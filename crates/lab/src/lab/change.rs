@@ -1,12 +1,14 @@
 //! A single change to a run, in text form such as `acks=all`, `p1 acks=0`, `without stop 1` or `kill 1 instead of stop 1`.
 
-use super::RecordedCommand;
 use super::group_protocol::GroupProtocol;
+use super::{Lab, RecordedCommand};
+use crate::kafka::record::is_internal;
 use crate::world::apply::Refusal;
 use crate::world::command::Command;
 use crate::world::error::LineError;
 use crate::world::grammar::{ExpectedSyntax, ParseError};
 use crate::world::script::Script;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::rc::Rc;
 
@@ -105,6 +107,22 @@ impl Change {
         Some(text)
     }
 
+    /// A topic that a setting for all topics would not reach, because a client has created it.
+    pub(super) fn unreached_topic(&self, run: &Lab) -> Option<Rc<str>> {
+        let Change::Setting { of: None, setting } = self else { return None };
+        let commands = || run.commands().iter().map(|recorded| &*recorded.command);
+        let is_default = |name: &str| commands().any(|command| matches!(command, Command::Cluster(_)) && command.setting(name).is_some());
+        let mut names = setting.split_whitespace().filter_map(|setting| Some(setting.split_once('=')?.0));
+        names.find(|name| Command::is_topic_setting(name) && !is_default(name))?;
+        let declared: BTreeSet<_> = commands().filter_map(declared_topic).collect();
+        run.world().metadata()?.topics.keys().find(|topic| !is_internal(topic) && !declared.contains(topic)).cloned()
+    }
+
+    /// Whether the change omits or replaces a `wait`.
+    pub(super) fn is_of_wait(&self) -> bool {
+        matches!(self, Change::Without(of) | Change::Instead { of, .. } if matches!(**of, Command::Wait { .. }))
+    }
+
     /// Whether the change affects one command rather than all matching commands.
     pub(super) fn affects_one_command(&self) -> bool {
         matches!(self, Change::Without(_) | Change::Instead { .. })
@@ -123,6 +141,14 @@ impl Change {
         };
         // Return the original `Rc` if the change had no effect.
         Ok(Some(other.filter(|other| *other != **command).map_or_else(|| command.clone(), Rc::new)))
+    }
+}
+
+fn declared_topic(command: &Command) -> Option<&Rc<str>> {
+    match command {
+        Command::Topic { topic, .. } => Some(topic),
+        Command::After { command, .. } | Command::On { command, .. } => declared_topic(command),
+        _ => None,
     }
 }
 

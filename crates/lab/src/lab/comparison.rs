@@ -209,6 +209,13 @@ impl Comparison {
         if is_common || topics.iter().all(Vec::is_empty) { Ok(()) } else { Err(NoCommonTopicError(topics)) }
     }
 
+    /// Compares two runs that have ended. What the longer one does after the end of the other one is a difference too.
+    pub fn of_finished(runs: [&Lab; 2]) -> Comparison {
+        let until = runs[0].now().max(runs[1].now());
+        let [a, b] = runs.map(|run| RunDigest { until, ..RunDigest::from_run(run) });
+        Comparison::new([&a, &b], &Default::default())
+    }
+
     /// Compares the digests of two runs. `changed` holds the ids of each run's changed commands, which are not reported as differences.
     pub fn new(runs: [&RunDigest; 2], changed: &[Vec<u64>; 2]) -> Comparison {
         let is_recent = |side: usize| {
@@ -402,9 +409,9 @@ fn differences(runs: [&RunDigest; 2], changed: &[Vec<u64>; 2]) -> Vec<RunDiffere
         // A command is applied at the same instant in both runs, so it needs no grace period.
         let could_be_seen = entry.at <= if entry.cause == TraceCause::Command { until } else { until - GRACE_DURATION };
         let is_changed = matches!(entry.origin, Origin::Command(id) if changed[*side as usize].contains(&id));
-        // These facts only restate the change itself.
+        // These facts only restate the change itself, but a loss is its result.
         let repeats = is_changed && (entry.cause == TraceCause::Command || matches!(entry.fact, Fact::ConfigChanged { .. }));
-        could_be_seen && !repeats
+        could_be_seen && (!repeats || matches!(entry.fact, Fact::DataLost { .. }))
     });
     all.sort_by_cached_key(|(side, one)| (one.entry.at, *side, one.number));
     let mut told: Vec<RunDifference> = Vec::new();

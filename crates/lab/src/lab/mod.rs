@@ -1,6 +1,7 @@
 //! Records a simulation run, so that it can be rewound and replayed from any instant.
 
 pub mod alternatives;
+mod busy_clients;
 pub mod change;
 pub mod comparison;
 pub mod draft;

@@ -1,5 +1,6 @@
 //! Repeats a run with one change. The repeated run, or "twin", has its own recording and keeps up with the playhead of the original run.
 
+use super::busy_clients::BusyClients;
 use super::change::Change;
 use super::comparison::{Comparison, RunDigest};
 use super::group_protocol::GroupProtocol;
@@ -19,6 +20,10 @@ pub enum TwinStopReason {
     Unknown,
     /// The changed command is invalid or was rejected, or a fault names a node that the twin lacks.
     Refused(Rc<Command>),
+    /// The setting would not reach this topic, because no command creates it.
+    UnreachedTopic(Rc<str>),
+    /// The change is that of a `wait`. It would have no effect, because a twin applies its commands at the times of the original run.
+    Wait,
     /// External clients took part in the run, and their behavior after the change cannot be simulated.
     Outside,
     /// The twin exceeded its step budget.
@@ -40,6 +45,7 @@ pub struct Twin {
     replayed: CommandPrefix,
     /// A setup command that must complete before the next command is applied.
     awaited: Option<CommandId>,
+    clients: BusyClients,
     /// Whether the setup took longer in the twin than in the original run.
     is_late: bool,
     steps: u64,
@@ -55,8 +61,20 @@ impl Twin {
         let mut lab = run.clone();
         lab.seek_command(first);
         lab.branch();
-        let stopped = is_unknown.then_some(TwinStopReason::Unknown);
-        Some(Twin { change, lab, stopped, changed: Default::default(), first, replayed: given, awaited: None, is_late: false, steps: 0 })
+        let stopped = is_unknown.then_some(TwinStopReason::Unknown).or(change.is_of_wait().then_some(TwinStopReason::Wait));
+        let stopped = stopped.or_else(|| change.unreached_topic(run).map(TwinStopReason::UnreachedTopic));
+        Some(Twin {
+            change,
+            lab,
+            stopped,
+            changed: Default::default(),
+            first,
+            replayed: given,
+            awaited: None,
+            clients: BusyClients::default(),
+            is_late: false,
+            steps: 0,
+        })
     }
 
     /// Creates a twin and simulates it all the way to the run's playhead.
@@ -105,10 +123,11 @@ impl Twin {
             self.awaited = self.awaited.filter(|id| self.lab.take_answer(*id).is_none() && !self.has_just_started());
             let next =
                 run.commands().get(self.replayed.count()).filter(|_| self.replayed.count() < run.applied_count() && self.awaited.is_none());
-            match next {
-                Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.apply_next(run, recorded),
+            match (self.clients.take_ready(self.lab.world()), next) {
+                (Some(index), _) => self.apply(run, index),
+                (_, Some(recorded)) if !self.lab.world().is_due_before(recorded.when) => self.apply_next(run, recorded),
                 // Do not run an event that is due exactly at the playhead. A command with the same timestamp may have to be applied first.
-                None if self.lab.world().next_at().is_none_or(|next| next >= now) => {
+                (_, None) if self.lab.world().next_at().is_none_or(|next| next >= now) => {
                     self.lab.idle_to(now);
                     break;
                 }
@@ -120,7 +139,19 @@ impl Twin {
                 self.stopped = Some(TwinStopReason::TooLong);
             }
         }
+        if is_changed && self.stopped.is_none() {
+            self.stopped = self.refused_change(run).map(TwinStopReason::Refused);
+        }
         is_changed
+    }
+
+    /// A changed command that Kafka has refused after it was applied, unless the original run has as many refusals.
+    fn refused_change(&self, run: &Lab) -> Option<Rc<Command>> {
+        let [original, own] =
+            [run, &self.lab].map(|lab| Vec::from_iter(lab.world().unapplied_commands().filter(|of| of.refusal.is_some())));
+        let changed = || self.lab.commands().iter().filter(|recorded| self.changed[1].contains(&recorded.id.0));
+        let refused = own.iter().filter(|_| own.len() > original.len()).find(|of| changed().any(|recorded| recorded.command == of.line))?;
+        Some(refused.line.clone())
     }
 
     /// Whether all brokers of a new ZooKeeper cluster know each other. The twin does not wait for the `cluster` command itself, because
@@ -138,12 +169,26 @@ impl Twin {
         self.replayed.is_prefix_of(run.commands()) && (self.is_late || self.awaited.is_some() || is_in_time())
     }
 
-    /// Applies the original run's next command to the twin. The command is modified first if the twin's change affects it.
+    /// Applies the original run's next command to the twin, or holds it back until its client is ready for it.
     fn apply_next(&mut self, run: &Lab, recorded: &RecordedCommand) {
-        let (command, index) = (&recorded.command, self.replayed.count());
+        let index = self.replayed.count();
         let sets_up = index < run.setup_len();
         self.lab.idle_to(recorded.when.at);
         self.is_late = self.lab.now() > recorded.when.at;
+        if !self.clients.hold(run, index, self.lab.world()) {
+            self.apply(run, index);
+        }
+        self.replayed = CommandPrefix::from_commands(&run.commands()[..=index]);
+        if sets_up {
+            // The command belongs to the original run's setup, so it must not count as a user action in the twin.
+            self.lab.mark_setup(self.lab.commands().len());
+        }
+    }
+
+    /// Applies a command of the original run. It is modified first if the twin's change affects it.
+    fn apply(&mut self, run: &Lab, index: usize) {
+        let Some(recorded) = run.commands().get(index) else { return };
+        let (command, mut own) = (&recorded.command, None);
         let is_concerned = index == self.first || !self.change.affects_one_command();
         let other = if is_concerned { self.change.apply_to(command) } else { Ok(Some(command.clone())) };
         if let Command::Outside(_) = **command {
@@ -158,7 +203,7 @@ impl Twin {
                     self.stopped = Some(TwinStopReason::Refused(command.clone()));
                 }
                 // Ignore a command that is impossible in the twin, such as starting a broker that was never stopped.
-                applied => self.awaited = applied.ok(),
+                applied => own = applied.ok(),
             }
         } else {
             self.changed[0].push(recorded.id.0);
@@ -167,20 +212,18 @@ impl Twin {
                 Ok(Some(other)) => match self.lab.apply(&other).ok().filter(|_| other.config_error().is_none()) {
                     Some(id) => {
                         self.changed[1].push(id.0);
-                        self.awaited = Some(id);
+                        own = Some(id);
                     }
                     None => self.stopped = Some(TwinStopReason::Refused(other)),
                 },
                 Err(_) => self.stopped = Some(TwinStopReason::Refused(command.clone())),
             }
         }
+        let Some((id, applied)) = own.zip(self.lab.commands().last()) else { return };
+        self.clients.on_applied(recorded.id, id, &applied.command);
         // Do not wait for client commands to complete: the run's timestamps decide when the next command is applied.
-        let makes_cluster = matches!(**command, Command::Cluster(_) | Command::Broker { .. } | Command::Topic { .. });
-        self.replayed = CommandPrefix::from_commands(&run.commands()[..=index]);
-        self.awaited = self.awaited.filter(|_| makes_cluster && self.replayed.count() < run.setup_len());
-        if sets_up {
-            // The command belongs to the original run's setup, so it must not count as a user action in the twin.
-            self.lab.mark_setup(self.lab.commands().len());
+        if matches!(**command, Command::Cluster(_) | Command::Broker { .. } | Command::Topic { .. }) && index + 1 < run.setup_len() {
+            self.awaited = Some(id);
         }
     }
 }

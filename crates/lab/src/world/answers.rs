@@ -95,8 +95,12 @@ impl CommandTracker {
     }
 
     pub(super) fn take_output(&mut self, id: CommandId) -> Option<Vec<String>> {
-        let has_answer = id.0 <= self.commands && !self.pending.contains_key(&id.0);
+        let has_answer = id.0 <= self.commands && !self.is_pending(id);
         has_answer.then(|| self.done.remove(&id.0).unwrap_or_default())
+    }
+
+    pub(super) fn is_pending(&self, id: CommandId) -> bool {
+        self.pending.contains_key(&id.0)
     }
 
     pub(super) fn pending_count(&self) -> usize {

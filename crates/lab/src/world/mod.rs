@@ -213,6 +213,11 @@ impl World {
         self.answers.take_output(id)
     }
 
+    /// Whether a command has been accepted and has not completed yet.
+    pub(crate) fn is_pending(&self, id: CommandId) -> bool {
+        self.answers.is_pending(id)
+    }
+
     /// Takes the replies for external clients from the last step or command. The next step or command discards any remaining replies,
     /// because a replay has no clients to receive them.
     pub fn take_replies(&mut self) -> Vec<OutsideReply> {

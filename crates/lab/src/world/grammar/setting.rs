@@ -8,6 +8,11 @@ impl Command {
     /// Returns a copy of the command with a setting such as `acks=all` added or replaced. Returns `None` if the setting does not apply to
     /// this command. The argument `of` optionally restricts the setting to one client or topic.
     pub(crate) fn with_setting(&self, of: Option<&str>, setting: &str) -> Option<Result<Command, ParseError>> {
+        if let Command::After { command, .. } | Command::On { command, .. } = self
+            && let Some(changed) = command.with_setting(of, setting)
+        {
+            return Some(changed.map(|changed| self.deferring(changed)));
+        }
         let (name, _) = setting.split_once('=')?;
         let line = self.settings_line()?;
         let (words, _) = words(&line).ok()?;
@@ -18,6 +23,20 @@ impl Command {
         }
         let others = words.iter().filter(|word| !is_it(word)).map(|word| word.raw.as_str());
         Some(Command::parse(&others.chain([setting]).collect::<Vec<_>>().join(" ")))
+    }
+
+    /// A copy of an `after` or `on` line that defers another command.
+    fn deferring(&self, other: Command) -> Command {
+        let mut line = self.clone();
+        if let Command::After { command, .. } | Command::On { command, .. } = &mut line {
+            *command = other.into();
+        }
+        line
+    }
+
+    /// Whether this setting applies to topics, and to no client.
+    pub(crate) fn is_topic_setting(name: &str) -> bool {
+        lookup(Scope::Topic, name).is_some() && [Scope::Producer, Scope::Consumer].into_iter().all(|scope| lookup(scope, name).is_none())
     }
 
     /// The value that the command sets for an option or configuration.
@@ -39,7 +58,7 @@ impl Command {
         match self {
             Command::Producer { .. } => is_known(Scope::Producer),
             Command::Consumer { .. } | Command::Share { .. } => is_known(Scope::Consumer),
-            Command::Topic { .. } => is_known(Scope::Topic) && !is_of_clients,
+            Command::Topic { .. } => Command::is_topic_setting(name),
             Command::Cluster(_) => {
                 CLUSTER_OPTIONS.contains(&name) || (is_known(Scope::Broker) && !is_known(Scope::Topic) && !is_of_clients)
             }

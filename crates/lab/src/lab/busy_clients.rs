@@ -1,0 +1,80 @@
+//! Keeps the commands of each client of a twin in order, when one of them takes longer than in the original run.
+
+use super::Lab;
+use crate::world::World;
+use crate::world::apply::CommandId;
+use crate::world::command::Command;
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+/// The latest command of a client that blocks its application, such as `commit` or `close`.
+#[derive(Clone, Debug)]
+struct BlockingCommand {
+    in_original: CommandId,
+    in_twin: CommandId,
+    /// The indexes of the original run's commands that wait for it.
+    held: VecDeque<usize>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct BusyClients(BTreeMap<Rc<str>, BlockingCommand>);
+
+impl BusyClients {
+    /// Notes that the twin has applied `command`.
+    pub(super) fn on_applied(&mut self, in_original: CommandId, in_twin: CommandId, command: &Command) {
+        let blocks = matches!(
+            command,
+            Command::Producer { .. }
+                | Command::Begin { .. }
+                | Command::Offsets { .. }
+                | Command::Commit { .. }
+                | Command::Abort { .. }
+                | Command::Close { .. }
+                | Command::Start { .. }
+        );
+        if let Some(client) = client_of(command).filter(|_| blocks) {
+            let held = self.0.remove(&client).map(|earlier| earlier.held).unwrap_or_default();
+            self.0.insert(client, BlockingCommand { in_original, in_twin, held });
+        }
+    }
+
+    /// Holds back the command of `run` at `index` if its client is busy in the `twin`, and was not in `run`. Returns whether it does.
+    pub(super) fn hold(&mut self, run: &Lab, index: usize, twin: &World) -> bool {
+        let client = run.commands().get(index).and_then(|recorded| client_of(&recorded.command));
+        let Some(blocking) = client.and_then(|client| self.0.get_mut(&client)) else { return false };
+        let was_ready = || run.world_before(index).is_some_and(|original| !original.is_pending(blocking.in_original));
+        let must_wait = !blocking.held.is_empty() || (twin.is_pending(blocking.in_twin) && was_ready());
+        blocking.held.extend(must_wait.then_some(index));
+        must_wait
+    }
+
+    /// Takes the index of a held command whose client is ready for it.
+    pub(super) fn take_ready(&mut self, twin: &World) -> Option<usize> {
+        self.0.values_mut().find(|blocking| !blocking.held.is_empty() && !twin.is_pending(blocking.in_twin))?.held.pop_front()
+    }
+}
+
+/// The client that a command is for. A fault of a broker has no such client, and so keeps its time.
+fn client_of(command: &Command) -> Option<Rc<str>> {
+    match command {
+        Command::Producer { producer: client, .. }
+        | Command::Produce { producer: client, .. }
+        | Command::Send { producer: client, .. }
+        | Command::Rate { producer: client, .. }
+        | Command::RateOff { producer: client }
+        | Command::Begin { producer: client }
+        | Command::Offsets { producer: client, .. }
+        | Command::Commit { client }
+        | Command::Abort { producer: client }
+        | Command::Consumer { consumer: client, .. }
+        | Command::Share { consumer: client, .. }
+        | Command::Subscribe { consumer: client, .. }
+        | Command::Seek { consumer: client, .. }
+        | Command::Poll { consumer: client, .. }
+        | Command::Close { client } => Some(client.clone()),
+        Command::Start { node, .. } | Command::Kill { node } => {
+            Some(node.to_string()).filter(|name| name.parse::<i32>().is_err()).map(Rc::from)
+        }
+        _ => None,
+    }
+}
