@@ -557,6 +557,15 @@ fn the_odds_are_not_tested_if_the_writes_end_early() {
     assert!(count.acknowledged > 0 && !count.is_tested(), "{count:?}");
 }
 
+#[test]
+fn restarts_without_a_part_of_the_scenario_have_no_odds() {
+    // Why: no run lost a record, because the fault had a misspelt topic, or because the stream with acks=1 had ended.
+    let start = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 1/s\n";
+    let said = describe_result(Lang::En, &count_restarts(&format!("{start}on Produce typo-0 lose-disk 1\n"), 2));
+    assert!(said.starts_with("Not tested") && said.contains("typo-0"), "{said}");
+    assert!(!count_restarts(&format!("{start}producer fast acks=1\nrate fast t 1/s\nafter 1ms rate fast off\n"), 2).is_tested());
+}
+
 fn count_restarts(scenario: &str, runs: usize) -> LossCount {
     let mut odds = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL).expect("a valid scenario");
     while odds.outcomes().len() < runs {

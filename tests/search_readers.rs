@@ -5,6 +5,8 @@ use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
+use kafka_playground::text::Lang;
+use kafka_playground::text::search::describe_remedy_rollout;
 use kafka_playground::world::command::{Command, Promise};
 
 #[test]
@@ -134,7 +136,9 @@ fn a_new_share_group_skips_records_unless_it_starts_at_the_earliest_offset() {
     let scenario = format!("{SAFE}share s topics=orders group=s\nwait 15s\n");
     let report = search(SearchSpec { promise: Promise::ReadAll, ..spec(&scenario, &[FaultKind::Stop], 1) });
     assert_eq!(found_faults(&report), ["stop 1"]);
-    assert_eq!(remedy(&remedies(&report), "share.auto.offset.reset=earliest").helps(), Some(true));
+    let all = remedies(&report);
+    let rollout = describe_remedy_rollout(Lang::En, remedy(&all, "share.auto.offset.reset=earliest"));
+    assert!(rollout.is_some_and(|text| text.contains("config group=NAME share.auto.offset.reset=earliest")));
 }
 
 #[test]

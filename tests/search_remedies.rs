@@ -164,6 +164,13 @@ fn a_remedy_says_what_its_setting_alone_does_not_do() {
     let rollout = |all: &[RemedyResult], setting| describe_remedy_rollout(Lang::En, remedy(all, setting)).unwrap_or_default();
     let created = remedies_for("cluster brokers=3\nproducer p\nproduce p t\n", Promise::NothingLost, FaultKind::LoseDisk, 1);
     assert_eq!(rollout(&created, "default.replication.factor=3"), "A running cluster needs a reassignment of t.");
+    let grown = remedies_for(
+        "cluster brokers=1\ntopic t replicas=1\nbroker 2\nbroker 3\nproducer p\nwait 5s\n",
+        Promise::NothingLost,
+        FaultKind::LoseDisk,
+        1,
+    );
+    assert!(rollout(&grown, "replication.factor=3").contains("start the brokers of"));
     let clients = "producer p\nconsumer c group=g topics=t auto.offset.reset=earliest\nsend p t\nwait 10s\n";
     let pasted =
         format!("cluster brokers=1 offsets.topic.num.partitions=1\ntopic __consumer_offsets replicas=1\ntopic t replicas=1\n{clients}");

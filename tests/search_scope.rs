@@ -90,6 +90,18 @@ fn a_remedy_can_add_brokers_to_a_cluster_that_lists_its_ids() {
 }
 
 #[test]
+fn a_producer_that_starts_late_is_no_all_clear() {
+    // Why: only the producer with acks=all got traffic.
+    for late in
+        ["after 2s producer q acks=1", "producer q acks=1\nkill q\nafter 2s start q", "producer q acks=1\npause q\nafter 2s resume q"]
+    {
+        let scenario = format!("{CLUSTER}producer p\nwait 2s\n{late}\n");
+        let outcome = search(of_node(&scenario, Promise::NothingLost, FaultKind::Stop, "brokers", 1)).outcome();
+        assert_eq!(outcome, NotTested(NotTestedReason::LateProducer("q".into())), "{late}");
+    }
+}
+
+#[test]
 fn a_node_that_starts_late_is_no_all_clear() {
     // Why: the only replica moved to it, and it never lost its disk.
     let scenario = format!("{CLUSTER}producer p\nwait 2s\nafter 1s broker 4\nafter 3s reassign t-0 4\n");

@@ -453,6 +453,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0|은 탐색이 시작된 뒤에야 시작하므로 장애를 겪지 않음. 시나리오가 끝나기 전에 시작해야 함",
             &[Arg::Text(node)],
         ),
+        NotTestedReason::LateProducer(producer) => say(
+            lang,
+            "%0 starts only after the search has begun, and so wrote nothing; start it before the scenario ends",
+            "%0|은 탐색이 시작된 뒤에야 시작하므로 아무것도 쓰지 않음. 시나리오가 끝나기 전에 시작해야 함",
+            &[Arg::Text(producer)],
+        ),
         NotTestedReason::LatePartition(partition) => say(
             lang,
             "%0 is added after the search has begun, and got no record; add it before the scenario ends",
@@ -651,7 +657,8 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
 
 /// For a remedy that helps, names the clients and topics that also have to change. Returns `None` if there are none.
 pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<String> {
-    let Rollout { changes_all_clients, configured_topics, reassigned_topics, has_racks, spared_topics } = &tried.rollout;
+    let Rollout { changes_all_clients, configured_topics, reassigned_topics, starts_brokers_earlier, has_racks, spared_topics } =
+        &tried.rollout;
     let list = |topics: &[String]| match topics.len() {
         ..=MAX_LISTED_TOPICS => format_list(topics),
         count => say(lang, "%0 topics (%1)", "토픽 %0개(%1)", &[Arg::Text(&count), Arg::Text(&first_few(topics))]).text(),
@@ -665,6 +672,17 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
             "A running cluster needs a reassignment of %0.",
             "실행 중인 클러스터에서는 %0의 파티션 재할당이 필요합니다.",
         ),
+        starts_brokers_earlier.then(|| {
+            let (en, ko) = (
+                "In the scenario, start the brokers of %0 lines with the cluster.",
+                "시나리오에서는 %0 줄의 브로커를 클러스터와 함께 시작하세요.",
+            );
+            say(lang, en, ko, &[Arg::Code(&"broker")])
+        }),
+        tried.setting.starts_with("share.auto.offset.reset").then(|| {
+            let (en, ko) = ("Set it for the group, not for its members: %0.", "멤버가 아니라 그룹에 설정하세요: %0.");
+            say(lang, en, ko, &[Arg::Code(&format!("config group=NAME {}", tried.setting))])
+        }),
         (*has_racks && !reassigned_topics.is_empty()).then(|| {
             let (en, ko) = (
                 "Put each new replica in the rack that has the fewest replicas of that partition.",

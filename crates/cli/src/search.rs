@@ -300,6 +300,8 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     let count = LossCount::new("", outcomes);
     if count.stalled > 0 {
         writeln!(out, "{}.", describe_stalled_runs(Lang::En, &count))?;
+    } else if let Some(line) = count.idle_line.clone().filter(|_| !count.is_tested()) {
+        writeln!(out, "Not tested: {}.", describe_not_tested(Lang::En, &NotTestedReason::IdleLine(line)))?;
     } else if !count.is_tested() {
         writeln!(
             out,

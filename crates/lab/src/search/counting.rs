@@ -22,6 +22,8 @@ pub struct LossCount {
     pub acknowledged: u64,
     /// The number of runs that ended early without a loss. See [`TrialOutcome::is_stalled`].
     pub stalled: usize,
+    /// An `on` or `after` line of the scenario that had no effect in any run.
+    pub idle_line: Option<String>,
     /// The time of the first loss of an acknowledged record, with one entry per run that had a loss. The times are relative to the start of
     /// the run, and sorted.
     pub lost_at: Vec<Micros>,
@@ -114,7 +116,9 @@ impl LossCount {
         lost_at.sort_unstable();
         let acknowledged = outcomes.iter().map(|outcome| outcome.acknowledged).sum();
         let stalled = outcomes.iter().filter(|outcome| outcome.is_stalled && outcome.lost_at.is_none()).count();
-        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, lost_at }
+        let is_always_idle = |line: &&String| outcomes.iter().all(|outcome| outcome.idle_lines.contains(line));
+        let idle_line = outcomes.first().and_then(|first| first.idle_lines.iter().find(is_always_idle)).cloned();
+        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, idle_line, lost_at }
     }
 
     /// The number of runs that have lost a record or have reached their end. Shares are computed from these.
@@ -122,8 +126,9 @@ impl LossCount {
         self.runs - self.stalled
     }
 
-    /// Whether the runs say anything about loss. They do if one has lost a record, or if records were acknowledged and no run stalled.
+    /// Whether the runs say anything about loss. They do if one has lost a record, or if records were acknowledged, no run stalled,
+    /// and every line had an effect.
     pub fn is_tested(&self) -> bool {
-        (self.acknowledged > 0 && self.stalled == 0) || !self.lost_at.is_empty()
+        (self.acknowledged > 0 && self.stalled == 0 && self.idle_line.is_none()) || !self.lost_at.is_empty()
     }
 }

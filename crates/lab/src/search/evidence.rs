@@ -137,6 +137,8 @@ pub enum NotTestedReason {
     TooManyChanges,
     /// This node may fail, but starts only after the search has begun.
     LateNode(String),
+    /// This producer runs only after the search has begun, so the default traffic leaves it out, and it has written nothing.
+    LateProducer(String),
     /// This partition is added after the search has begun, and the default traffic does not write to it.
     LatePartition(String),
     /// The scenario has broken the promise before the search began, and the search found no further harm.
@@ -245,7 +247,7 @@ impl Evidence {
         };
         self.failed_producers = report.clients.iter().filter(|of| has_failed(&of.tally)).map(|of| of.name.to_string()).collect();
         self.has_traffic |= !self.failed_producers.is_empty();
-        self.idle_lines = idle_lines(run);
+        self.idle_lines = idle_lines(&run.world);
         self.refused = self.refused.take().or_else(|| refused_line(&run.world));
         (self.initial_resets, self.initial_losses) = (run.risky_resets, count_lost_after_read(run));
         let world = &run.world;
@@ -283,7 +285,7 @@ impl Evidence {
             self.near_miss = self.near_miss.take().or_else(|| overrun_in(run, &verdict.promise));
             return;
         }
-        self.idle_lines.retain(|line| idle_lines(run).contains(line));
+        self.idle_lines.retain(|line| idle_lines(&run.world).contains(line));
         self.has_election_race |= run.has_election_race();
         self.near_miss = self.near_miss.take().or_else(|| self.near_miss_in(run, &verdict.promise));
         match SearchOutcome::of(verdict) {
@@ -457,7 +459,8 @@ fn count_lost_after_read(run: &SearchRun) -> usize {
     run.world.lost_records().iter().filter(|(partition, position)| run.world.fate(partition, *position).read).count()
 }
 
-fn idle_lines(run: &SearchRun) -> Vec<String> {
-    let lines = run.world.unapplied_commands().map(|of| &*of.line);
+/// The `on` and `after` lines that have had no effect.
+pub(super) fn idle_lines(world: &World) -> Vec<String> {
+    let lines = world.unapplied_commands().map(|of| &*of.line);
     lines.filter(|line| matches!(line, Command::On { .. } | Command::After { .. })).map(ToString::to_string).collect()
 }

@@ -187,6 +187,8 @@ impl FaultSearch {
         evidence.blind_spot = blind_spots::find(&scope, &earlier).filter(|_| question.meanwhile.is_empty());
         evidence.has_untried_changes = scope.has_untried_changes;
         let late_node = scope.late_node(&question).map(|node| NotTestedReason::LateNode(scope.trial.world.name(node).to_string()));
+        let late_producer = scope.late_producer().filter(|_| question.meanwhile.is_empty());
+        let late_node = late_node.or(late_producer.map(|node| NotTestedReason::LateProducer(scope.trial.world.name(node).to_string())));
         evidence.late_addition = late_node.or_else(|| Some(NotTestedReason::LatePartition(scope.late_partition()?.to_string())));
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));

@@ -18,6 +18,8 @@ pub struct Rollout {
     pub configured_topics: Vec<String>,
     /// The existing topics that get more replicas or other brokers, internal ones first. No setting does that to an existing topic.
     pub reassigned_topics: Vec<String>,
+    /// Whether brokers that the scenario adds later start with the cluster, so that its topics can use them.
+    pub starts_brokers_earlier: bool,
     /// Whether the new replicas were placed by rack.
     pub has_racks: bool,
     /// The topics that keep their minimum ISR, because they have fewer replicas than the remedy asks for.
@@ -30,6 +32,7 @@ impl Rollout {
         let (after, is_used) = (&scope.base.world, |topic: &str| scope.partitions.iter().any(|partition| *partition.topic == *topic));
         let commands = |text: &str| Vec::from_iter(Script::parse(text).unwrap_or_default().steps.into_iter().map(|step| step.command));
         let (old, mut changed) = (commands(scenario), commands(&remedy.scenario));
+        let starts_brokers_earlier = old.iter().any(|command| matches!(command, Command::Broker { .. }) && !changed.contains(command));
         changed.retain(|command| !old.contains(command) && remedy.is_set_by(command));
         let internal_topic = |command: &Command| match command {
             Command::Topic { topic, .. } if is_internal(topic) && is_used(topic) => Some(topic.to_string()),
@@ -50,6 +53,7 @@ impl Rollout {
                 && changed.iter().any(|command| matches!(command, Command::Consumer { .. } | Command::Share { .. })),
             configured_topics: changed.iter().filter_map(internal_topic).collect(),
             reassigned_topics: [internal, others].concat(),
+            starts_brokers_earlier,
             has_racks: before.racks().len() > 1,
             spared_topics: remedy.topics_with_too_few_replicas(&scope.trial.world).map(ToString::to_string).collect(),
         }

@@ -175,6 +175,14 @@ impl Scope {
         classes.filter_map(late).next()
     }
 
+    /// A producer that a waiting line starts or resumes, and that sends nothing afterwards.
+    pub(super) fn late_producer(&self) -> Option<NodeId> {
+        let (before, after) = (&self.base.world, &self.trial.world);
+        let latest = |world: &World, node| world.ledger.recent_sends(node).next_back().map(|sent| sent.record);
+        let is_late = |node: &NodeId| after.is_running(node.0) && !before.is_running(node.0);
+        after.producers().map(|(node, _)| *node).filter(is_late).find(|node| latest(before, *node) == latest(after, *node))
+    }
+
     /// A partition that is added during the search to a topic of the traffic, and that gets no record.
     pub(super) fn late_partition(&self) -> Option<TopicPartition> {
         let topics: BTreeSet<&Rc<str>> = self.traffic.iter().filter_map(traffic::send_of).map(|(_, send)| &send.topic).collect();

@@ -137,7 +137,12 @@ pub fn transactional_producers(world: &World) -> Vec<Rc<str>> {
 
 /// Whether a running producer sends a steady stream.
 pub fn has_stream(world: &World) -> bool {
-    world.producers().any(|(node, producer)| world.is_up(*node) && producer.rate.is_some())
+    streams(world).next().is_some()
+}
+
+/// The running producers that send a steady stream.
+pub(super) fn streams(world: &World) -> impl Iterator<Item = NodeId> {
+    world.producers().filter(|(node, producer)| world.is_up(**node) && producer.rate.is_some()).map(|(node, _)| *node)
 }
 
 /// What the producers write during a search.
