@@ -23,6 +23,8 @@ const MAX_TIMELINE_LINES: usize = 9;
 const STALLED_REBALANCE_DURATION: Micros = 2 * SECOND;
 /// A read this shortly before the test ended is part of its final check. A consumer that is stuck keeps the test waiting for longer.
 const FINAL_CHECK_DURATION: Micros = 2 * SECOND;
+/// How much longer than its first start a restart of the application may take, for example on a busy machine.
+const RESTART_MARGIN: Micros = 2 * SECOND;
 
 /// The result of one run.
 #[derive(Clone)]
@@ -120,7 +122,7 @@ impl Judge<'_> {
                 return doubt.map(Verdict::NotTested).or(unfinished).unwrap_or(Verdict::Passed);
             }
             let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
-            if ended.next_back().is_some_and(|gone| !self.has_reconnected(gone)) {
+            if ended.next_back().is_some_and(|gone| !self.has_reconnected(gone) && !self.had_time_to_restart(gone)) {
                 let reason = "the application did not connect again after it was ended; if nothing restarts it, see --app";
                 return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
@@ -174,6 +176,13 @@ impl Judge<'_> {
         self.has_after(gone.at, |entry| is_active(&entry.fact) && self.is_application(entry.node))
     }
 
+    /// Whether `--app` was started again, and the test then went on for clearly longer than the client had needed for its first start.
+    fn had_time_to_restart(&self, gone: &TraceEntry) -> bool {
+        let (activity, has_restarted) = (&self.test.activity, self.test.was_app_restarted);
+        let times = activity.exit.zip(activity.startup_times.get(&gone.node));
+        has_restarted && times.is_some_and(|(exit, startup)| exit.at - gone.at > 2 * startup + RESTART_MARGIN)
+    }
+
     fn harms_only_spared(&self, verdict: &PromiseVerdict) -> bool {
         let is_spared = |client: &ReportedClient| matches!(client, ReportedClient::Producer(node) if !self.is_application(*node));
         let harmed = self.test.review.report.clients.iter().filter(|of| match verdict.finding {
@@ -189,8 +198,14 @@ impl Judge<'_> {
         let (exit, facts) = (self.test.activity.exit?, self.facts());
         let is_delayed = |entry: &TraceEntry| matches!(entry.fact, Fact::FaultInjected { fault: RequestFault::Delay(_, by), .. } if entry.at + by > exit.at);
         // If the application has stopped trying and the test has then begun to read, the test has not merely given up.
-        let last_failure = self.own_facts().rfind(|entry| matches!(entry.fact, Fact::RequestFailed { .. })).or(facts.first())?;
-        let has_checked = self.has_after(last_failure.at, |entry| matches!(entry.fact, Fact::PositionReset { .. }));
+        let last_failure = self.own_facts().rfind(|entry| matches!(entry.fact, Fact::RequestFailed { .. }));
+        // A delayed request fails only if the application gives up on it.
+        let is_waiting =
+            last_failure.is_none() && facts.iter().any(is_delayed) && self.own_facts().all(|entry| entry.fact != Fact::Disconnected);
+        let since = last_failure.or(facts.first())?.at;
+        let has_checked = !is_waiting && self.has_after(since, |entry| matches!(entry.fact, Fact::PositionReset { .. }));
+        // An application with a new transactional id for each process does not abort the transaction of its predecessor.
+        let is_abandoned = |began: &Micros| self.has_after(*began - 1, |entry| entry.fact == Fact::ProcessKilled);
         let is_stalled = |entry: &TraceEntry| match &entry.fact {
             Fact::RebalanceStarted { group, .. } if exit.at - entry.at > STALLED_REBALANCE_DURATION => {
                 let is_end = |of: &TraceEntry| matches!(&of.fact, Fact::GroupStable { group: of, .. } | Fact::GroupEmpty { group: of } if of == group);
@@ -211,6 +226,8 @@ impl Judge<'_> {
             Some("the test gave up before the fault had ended")
         } else if self.test.activity.read_too_early.values().any(|at| exit.at - at < FINAL_CHECK_DURATION) {
             Some("the test read a partition before its new leader had made the last acknowledged records readable")
+        } else if self.test.activity.open_transactions.values().any(is_abandoned) {
+            Some("the test gave up while the killed process's transaction was open; a stable transactional.id aborts it at the restart")
         } else if facts.iter().any(is_stalled) {
             Some("the test gave up while the group waited for a member's session timeout")
         } else {
@@ -258,6 +275,7 @@ impl Judge<'_> {
             had_fatal_error: self
                 .own_facts()
                 .any(|of| matches!(of.fact, Fact::RequestFailed { error: Some(error), .. } if fatal.contains(&error))),
+            has_harm_in_log: self.test.review.verdicts.iter().any(|verdict| self.test.review.fails_run(verdict)),
             loops: report.notes.iter().any(|note| matches!(note, Note::RepeatedRequest { .. })),
         }
     }

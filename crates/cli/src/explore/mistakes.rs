@@ -24,6 +24,8 @@ pub(super) struct Signs {
     pub(super) stopped_writing: bool,
     /// The producer was fenced, or its sequence numbers were refused.
     pub(super) had_fatal_error: bool,
+    /// Whether a promise is broken, or in a doubt that fails the run.
+    pub(super) has_harm_in_log: bool,
     pub(super) loops: bool,
 }
 
@@ -63,7 +65,8 @@ pub(super) const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "reused-sequence",
         title: "the client library reuses a sequence number",
-        fix: "Update the client library. Until then, replace the producer after a failed send.",
+        fix: "Wait for the result of each send before the next one, and replace the producer after a failed send. Or use a library without \
+              this bug; KafkaJS 2.2.4 has it.",
         fit: |signs| fit(signs.reused_sequence, false),
     },
     Mistake {
@@ -82,8 +85,9 @@ pub(super) const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "reordering",
         title: "retries reorder records",
-        fix: "Set enable.idempotence=true, or allow only one request in flight. Leave the retries to the producer.",
-        fit: |signs| fit(signs.reordered, false),
+        fix: "Set enable.idempotence=true, and leave the retries to the producer. With KafkaJS, or with a library that has no idempotence, \
+              wait for the result of each send before the next one instead.",
+        fit: |signs| fit(signs.reordered && !signs.reused_sequence, false),
     },
     Mistake {
         name: "off-by-one",
@@ -94,8 +98,9 @@ pub(super) const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "failed-producer",
         title: "a producer that has failed for good is never replaced",
-        fix: "After a fatal error, such as being fenced, close the producer and create a new one, or exit and let a supervisor restart the \
-              application. If the error should not be fatal, update the client library.",
+        fix: "After a fatal error, such as being fenced, exit and let a supervisor restart the application. Or create a new producer, \
+              send again what has failed, and in a pipeline, seek the consumer back to its committed offsets. If the error should not be \
+              fatal, update the client library.",
         fit: |signs| fit(signs.had_fatal_error && signs.stopped_writing, signs.stopped_writing),
     },
     Mistake {
@@ -119,9 +124,9 @@ pub(super) const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "resend",
         title: "a record is sent again although its first copy was stored",
-        fix: "Set enable.idempotence=true, and leave the retries to the producer: it can't recognize a record that you send again. Otherwise \
-              let consumers drop duplicates by an id.",
-        fit: |signs| fit(signs.stored_twice && !signs.reread && !signs.was_restarted, signs.has_equal_records),
+        fix: "Let consumers drop duplicates by an id. Or use an idempotent producer, if your library has one, and leave the retries to it: it \
+              can't recognize a record that you send again. With KafkaJS, also wait for each send before the next, or it can lose records.",
+        fit: |signs| fit(signs.stored_twice && !signs.reread && !signs.was_restarted && !signs.reused_sequence, signs.has_equal_records),
     },
     Mistake {
         name: "stuck-client",
@@ -133,13 +138,20 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "late-transaction-request",
         title: "a late request ends the wrong transaction (KAFKA-17754)",
         fix: "Use a client and brokers with transaction version 2 (KIP-890), such as those of Kafka 4.0.",
+        fit: |signs| fit(false, signs.has_harm_in_log || signs.aborted),
+    },
+    Mistake {
+        name: "commit-timeout",
+        title: "a transaction's commit that has timed out is not repeated",
+        fix: "After a timeout, call commit again, or close the producer and start over from the committed offsets. Don't abort or begin \
+              another transaction: the first commit may still succeed.",
         fit: |_| Fit::Possible,
     },
     Mistake {
         name: "early-commit",
         title: "offsets are committed before the work is done",
-        fix: "Commit a record only after it and all records before it are processed. Turn off automatic commits if the work is asynchronous; \
-              with parallel workers, commit only up to the first unfinished record.",
+        fix: "Commit a record only after it and all records before it are processed. Turn off automatic commits: some libraries, such as \
+              librdkafka, commit even during synchronous work. With parallel workers, commit only up to the first unfinished record.",
         fit: |signs| fit(false, signs.was_restarted),
     },
     Mistake {
@@ -169,4 +181,17 @@ pub(super) fn diagnose(signs: &Signs, exposes: &[String]) -> Vec<&'static Mistak
     let mut best = choices.into_iter().find(|mistakes| !mistakes.is_empty()).unwrap_or_default();
     best.dedup_by_key(|mistake| mistake.name);
     best
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_producer_that_reuses_a_sequence_number_is_not_told_to_be_idempotent() {
+        // Why: it is idempotent already. The duplicate and the wrong order are effects of the reuse, whatever the fault usually exposes.
+        let signs = Signs { reused_sequence: true, stored_twice: true, reordered: true, ..Signs::default() };
+        let found = diagnose(&signs, &["resend".into(), "reordering".into()]);
+        assert_eq!(Vec::from_iter(found.iter().map(|mistake| mistake.name)), ["reused-sequence"]);
+    }
 }

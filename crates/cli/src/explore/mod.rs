@@ -126,6 +126,9 @@ impl ExploreArgs {
                 let plans = self.plans(&recipes, &profile, &mut report).map_err(io::Error::other)?;
                 self.explore(plans, began, &mut report, out)?;
                 report.print_summary(began.elapsed(), out)?;
+                for pattern in profile.ambiguous_topics() {
+                    writeln!(out, "Several topics match {pattern}, so faults may have missed some. Begin each name with its own word.")?;
+                }
                 report.exit_code()
             }
         };

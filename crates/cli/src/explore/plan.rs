@@ -97,8 +97,9 @@ pub(super) struct Profile<'a> {
 type Variables = BTreeMap<String, String>;
 
 /// Values with which the syntax of a recipe can be checked.
-const SAMPLE_VARIABLES: [(&str, &str); 7] = [
+const SAMPLE_VARIABLES: [(&str, &str); 8] = [
     ("$client", "app"),
+    ("$member", "app"),
     ("$topic", "orders"),
     ("$partition", "orders-0"),
     ("$more_partitions", "3"),
@@ -141,6 +142,14 @@ impl Profile<'_> {
         clients.into_iter().map(|(client, does)| format!("{client} {}", Vec::from_iter(does.into_iter().map(phrase)).join("; "))).collect()
     }
 
+    /// The patterns that stand for several topics of one client. A fault that waits for such a pattern may never strike some of them.
+    pub(super) fn ambiguous_topics(&self) -> BTreeSet<String> {
+        let topics = self.occurrences().into_iter().filter_map(|(client, _, subject, _)| Some((client, topic_of(subject)?)));
+        let mut seen = BTreeSet::new();
+        let patterns = BTreeSet::from_iter(topics).into_iter().map(|(client, topic)| (client, generalize(topic)));
+        patterns.filter(|pattern| !seen.insert(pattern.clone())).map(|(_, pattern)| pattern).collect()
+    }
+
     /// The plans with one fault of this recipe. There are none if no client does what the recipe waits for.
     ///
     /// # Errors
@@ -175,6 +184,14 @@ impl Profile<'_> {
         Ok(plans)
     }
 
+    /// The pattern that finds a client again in the next run. It must not match a client that faults have to spare.
+    fn pattern_of(&self, client: &str) -> String {
+        let pattern = generalize(client);
+        let mut spared = self.activity.counts.keys().map(|(other, ..)| other).filter(|other| !is_selected(self.clients, other));
+        let is_too_wide = spared.any(|other| matches_pattern(other, &pattern));
+        self.clients.iter().find(|given| is_too_wide && matches_pattern(client, given)).cloned().unwrap_or(pattern)
+    }
+
     /// The variables for each client and subject that the recipe's first line can wait for, with the number of its occurrences.
     fn targets(&self, recipe: &Recipe, variant: &Variables) -> Vec<(Variables, u64)> {
         let first = recipe.lines.first().map(|line| substitute(line, variant)).unwrap_or_default();
@@ -187,7 +204,7 @@ impl Profile<'_> {
             let own = || all.iter().filter(|(other, ..)| other == client);
             let has_sent = |request: &str| own().any(|(_, name, ..)| *name == request);
             let topic = topic_of(subject).or_else(|| own().find_map(|(_, name, of, _)| topic_of(of).filter(|_| *name == "RecordsRead")));
-            let (client, name) = (generalize(client), generalize(&topic_of(subject).map_or(variable(subject).1, ToString::to_string)));
+            let (client, name) = (self.pattern_of(client), generalize(&topic_of(subject).map_or(variable(subject).1, ToString::to_string)));
             // One partition stands for its topic.
             if !recipe.needs.iter().all(|request| has_sent(request)) || !known.insert((client.clone(), name)) {
                 continue;
@@ -199,6 +216,14 @@ impl Profile<'_> {
             }
             variables.extend(topic.map(|topic| ("$more_partitions".into(), (3 * self.world.partitions(topic).len()).to_string())));
             let protocol = if has_sent("ConsumerGroupHeartbeat") { "group.protocol=consumer".into() } else { classic_protocol() };
+            // The application's consumer can have another client id than its producer.
+            let members = || {
+                all.iter()
+                    .filter(|(_, name, ..)| matches!(*name, "JoinGroup" | "ConsumerGroupHeartbeat"))
+                    .map(|(member, ..)| self.pattern_of(member))
+            };
+            let member = members().find(|member| *member == client).or_else(|| members().next().filter(|_| !self.clients.is_empty()));
+            variables.insert("$member".into(), member.unwrap_or_else(|| client.clone()));
             variables.extend([("$client".into(), client), ("$protocol".into(), protocol)]);
             targets.push((variables, *count));
         }
@@ -238,8 +263,9 @@ fn generalize(name: &str) -> String {
     let replace = |part: &Captures| {
         let (part, digits) = (&part[0], part[0].bytes().filter(u8::is_ascii_digit).count());
         let is_hex = part.len() >= 8 && part.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_numbered_word = part.trim_end_matches(|last: char| last.is_ascii_digit()).len() + digits == part.len() && digits <= 2;
         let is_kept =
-            part.starts_with(|first: char| first.is_ascii_alphanumeric()) && !is_hex && digits < 4 && (digits == 0 || part.len() < 6);
+            part.starts_with(|first: char| first.is_ascii_alphanumeric()) && !is_hex && digits < 4 && (is_numbered_word || part.len() < 6);
         if is_kept { part.to_owned() } else { "*".to_owned() }
     };
     PART.replace_all(name, replace).into_owned()
@@ -300,6 +326,7 @@ mod tests {
         for (name, pattern) in [
             ("consumer-billing-1", "consumer-billing-1"),
             ("orders.v2", "orders.v2"),
+            ("billing1", "billing1"),
             ("eos-c276870a-1111-4bcd-abcd-0123456789ab-StreamThread-1-producer", "eos-*-StreamThread-1-producer"),
             ("test_1766448000123", "test_*"),
             ("orders-k3jzhq", "orders-*"),

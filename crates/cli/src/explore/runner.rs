@@ -78,6 +78,7 @@ impl Runner {
         let test = live.start_test(&ProcessOptions { folder: Some(folder.path().to_owned()), ..self.processes.clone() })?;
         let (limit, ids_end) = (Instant::now() + self.run_limit, player.lab.commands().len() as u64 + 1);
         test.activity.fault_ids = ids_end.saturating_sub(lines.len() as u64)..ids_end;
+        (test.activity.earlier_clients, test.activity.began_at) = (player.lab.world().clients.keys().copied().collect(), player.lab.now());
         test.is_overdue = Box::new(move || is_interrupted() || Instant::now() > deadline.map_or(limit, |deadline| deadline.min(limit)));
         live.run(&mut io::sink())?;
         let test = live.finish()?.expect("the test was started above");

@@ -54,6 +54,14 @@ pub(crate) struct Activity {
     pub(crate) weak_acks: BTreeMap<Rc<str>, i16>,
     /// The ids of the commands that inject faults.
     pub(crate) fault_ids: Range<u64>,
+    /// The clients that the scenario had when the test began.
+    pub(crate) earlier_clients: BTreeSet<NodeId>,
+    /// The time at which the test began.
+    pub(crate) began_at: Micros,
+    /// How long after that time each client connected for the first time.
+    pub(crate) startup_times: BTreeMap<NodeId, Micros>,
+    /// The time at which each open transaction began, until the test exits.
+    pub(crate) open_transactions: BTreeMap<Rc<str>, Micros>,
     /// The latest read or commit before the first fault.
     pub(crate) before_fault: Option<TraceEntry>,
     /// The facts from the first fault until the exit of the test, without those of replication.
@@ -95,6 +103,11 @@ impl Activity {
                 *read_to = (last_offset + 1).max(*read_to);
                 self.on_read(world, partition);
             }
+            Fact::Connected => _ = self.startup_times.entry(entry.node).or_insert(entry.at - self.began_at),
+            Fact::TransactionExtended { id, began: true, .. } if self.exit.is_none() => {
+                _ = self.open_transactions.insert(id.clone(), entry.at)
+            }
+            Fact::TransactionDecided { id, .. } if self.exit.is_none() => _ = self.open_transactions.remove(id),
             Fact::PositionReset { partition, .. } => self.on_read(world, partition),
             Fact::BatchAcknowledged { partition, last_offset, acks: -1, .. } => {
                 self.acknowledged_to.insert(partition.clone(), last_offset + 1);
@@ -107,7 +120,11 @@ impl Activity {
             }
             _ => {}
         }
-        let is_fault = matches!(entry.origin, Origin::Command(id) if self.fault_ids.contains(&id));
+        // The command that starts a rival producer has no fact of its own.
+        let is_rival = matches!(entry.fact, Fact::ProducerIdAssigned { .. })
+            && world.outside_client(entry.node).is_none()
+            && !self.earlier_clients.contains(&entry.node);
+        let is_fault = is_rival || matches!(entry.origin, Origin::Command(id) if self.fault_ids.contains(&id));
         let is_replication = matches!(
             entry.fact,
             Fact::Replicated { .. }

@@ -62,6 +62,7 @@ struct Shared {
     app: Option<Pid>,
     /// Whether the application must be restarted even if it exits successfully.
     is_app_stopping: bool,
+    was_app_restarted: bool,
     is_over: bool,
     /// The first two processes that have connected to the cluster.
     connected: BTreeSet<Pid>,
@@ -131,6 +132,10 @@ impl Processes {
             self.paused.entry(client.clone()).or_default().extend(&targets);
         }
         !targets.is_empty()
+    }
+
+    pub(super) fn was_app_restarted(&self) -> bool {
+        lock(&self.shared).was_app_restarted
     }
 
     /// Whether the test or one of its children owns these sockets.
@@ -211,6 +216,6 @@ async fn supervise(mut child: Child, mut command: Command, shared: Arc<Mutex<Sha
         let Some(next) = (!shared.is_over).then(|| spawn(&mut command).inspect_err(|error| eprintln!("{error}")).ok()).flatten() else {
             return;
         };
-        (shared.app, child) = (next.id(), next);
+        (shared.app, shared.was_app_restarted, child) = (next.id(), true, next);
     }
 }

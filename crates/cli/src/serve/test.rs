@@ -34,6 +34,8 @@ pub(crate) struct FinishedTest {
     pub(crate) failure: Option<String>,
     /// Whether the command was stopped because it was overdue.
     pub(crate) was_stopped: bool,
+    /// Whether the process of `--app` has ended and was started again.
+    pub(crate) was_app_restarted: bool,
     pub(crate) unreached: BTreeMap<Rc<str>, bool>,
     pub(crate) review: RunReview,
     pub(crate) activity: Activity,
@@ -94,13 +96,14 @@ impl TestCommandRun {
     }
 
     pub(super) fn finish(self, review: RunReview, world: World, recording: String) -> FinishedTest {
+        let was_app_restarted = self.processes.was_app_restarted();
         let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
         let failure = match status.filter(|_| !was_stopped) {
             Some(status) if status.success() => None,
             Some(status) => Some(format!("The command failed: {status}")),
             None => Some("The command did not finish".to_owned()),
         };
-        FinishedTest { command, failure, was_stopped, unreached, review, activity, world, recording }
+        FinishedTest { command, failure, was_stopped, was_app_restarted, unreached, review, activity, world, recording }
     }
 }
 
