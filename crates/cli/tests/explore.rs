@@ -141,6 +141,19 @@ fn a_named_application_is_restarted() {
 }
 
 #[test]
+fn an_application_that_does_not_come_back_after_its_restart_is_a_finding() {
+    // Why: this one stumbles over its own lock. That was excused as if nothing had restarted it.
+    let folder = folder("stale-lock");
+    let list = String::from_utf8(Command::new(PROGRAM).args(["explore", "--list"]).output().unwrap().stdout).unwrap();
+    let others = list.lines().filter_map(|line| line.strip_suffix(".txt")).filter(|name| *name != "crash-before-write");
+    let without = String::from_iter(others.map(|name| format!(",--without,{name}")));
+    let app = "sh -c 'mkdir $TMPDIR/lock && sh write app && touch $TMPDIR/done; sleep 60'";
+    let test = "for i in $(seq 60); do [ -e $TMPDIR/done ] && exit 0; sleep 0.1; done; exit 1";
+    let (code, said) = run(&folder, &format!("explore,cluster.txt,--jobs,4,--faults,1,--app,{app}{without}"), test);
+    assert!(code == Some(1) && said.contains("with the fault crash-before-write"), "{said}");
+}
+
+#[test]
 fn no_process_outlives_a_timeout_or_an_interrupt() {
     // Why: a forgotten consumer keeps a core busy, and may join the next run. This one has even left its parent and its session.
     let folder = folder("leftovers");

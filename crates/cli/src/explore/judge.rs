@@ -205,7 +205,8 @@ impl Judge<'_> {
         let since = last_failure.or(facts.first())?.at;
         let has_checked = !is_waiting && self.has_after(since, |entry| matches!(entry.fact, Fact::PositionReset { .. }));
         // An application with a new transactional id for each process does not abort the transaction of its predecessor.
-        let is_abandoned = |began: &Micros| self.has_after(*began - 1, |entry| entry.fact == Fact::ProcessKilled);
+        let is_abandoned =
+            |began: &Micros| self.has_after(*began - 1, |entry| entry.fact == Fact::ProcessKilled && self.has_reconnected(entry));
         let is_stalled = |entry: &TraceEntry| match &entry.fact {
             Fact::RebalanceStarted { group, .. } if exit.at - entry.at > STALLED_REBALANCE_DURATION => {
                 let is_end = |of: &TraceEntry| matches!(&of.fact, Fact::GroupStable { group: of, .. } | Fact::GroupEmpty { group: of } if of == group);

@@ -65,8 +65,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "reused-sequence",
         title: "the client library reuses a sequence number",
-        fix: "Wait for the result of each send before the next one, and replace the producer after a failed send. Or use a library without \
-              this bug; KafkaJS 2.2.4 has it.",
+        fix: "Use a library without this bug; KafkaJS 2.2.4 has it. Or turn idempotence off, and let consumers drop duplicates by an id.",
         fit: |signs| fit(signs.reused_sequence, false),
     },
     Mistake {
@@ -125,7 +124,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "resend",
         title: "a record is sent again although its first copy was stored",
         fix: "Let consumers drop duplicates by an id. Or use an idempotent producer, if your library has one, and leave the retries to it: it \
-              can't recognize a record that you send again. With KafkaJS, also wait for each send before the next, or it can lose records.",
+              can't recognize a record that you send again. Don't use that of KafkaJS 2.2.4, which can lose records.",
         fit: |signs| fit(signs.stored_twice && !signs.reread && !signs.was_restarted && !signs.reused_sequence, signs.has_equal_records),
     },
     Mistake {

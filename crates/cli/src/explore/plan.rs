@@ -335,4 +335,25 @@ mod tests {
             assert_eq!(generalize(name), pattern);
         }
     }
+
+    #[test]
+    fn a_fault_reaches_the_whole_application_and_no_other_client() {
+        // Why: `kill *` hit the test, the killed process's consumer kept its session, and the second topic silently got no fault.
+        let counts = [
+            ("s3sink", "Produce", Subject::Topic("out-k3jzhq".into())),
+            ("s3sink", "Produce", Subject::Topic("out-x7abcd".into())),
+            ("reader", "JoinGroup", Subject::Group("g".into())),
+            ("test", "Produce", Subject::Topic("in".into())),
+        ];
+        let mut activity = Activity::default();
+        activity.counts.extend(counts.map(|(client, name, subject)| ((client.into(), name, subject), 1)));
+        let profile = Profile { activity: &activity, world: &World::new(), clients: &["s3*".into(), "reader".into()] };
+        let plans =
+            profile.plans(&Recipe::parse("crash", "on Produce $topic kill $client\non Produce $topic expire $member")).expect("valid");
+        assert_eq!(
+            Vec::from_iter(plans.iter().flat_map(|plan| &plan.lines)),
+            ["on Produce out-* kill s3*", "on Produce out-* expire reader"]
+        );
+        assert_eq!(profile.ambiguous_topics(), ["out-*".to_owned()].into());
+    }
 }
