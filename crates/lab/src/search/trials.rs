@@ -66,10 +66,13 @@ pub struct RemedyResult {
 impl RemedyResult {
     /// Whether the remedy saves the found run, also with other seeds, and the repeated search found nothing. `None` until that is known.
     pub fn helps(&self) -> Option<bool> {
+        self.search.as_ref().map(|_| self.has_held() && !self.depends_on_timing)
+    }
+
+    /// Whether the repeated search has ended, and no run has broken the promise so far.
+    fn has_held(&self) -> bool {
         let saves_run = self.replay != SearchOutcome::Broken && !self.only_refuses_writes;
-        self.search
-            .as_ref()
-            .map(|search| *search == SearchOutcome::Kept && saves_run && !self.depends_on_timing && self.breaking_seed.is_none())
+        self.search == Some(SearchOutcome::Kept) && saves_run && self.breaking_seed.is_none()
     }
 }
 
@@ -108,7 +111,7 @@ impl Trial {
         result.depends_on_timing = !is_broken && report.depends_on_timing();
         result.longest_wait = report.evidence.longest_wait;
         result.search = (is_broken || !goes_on).then(|| report.outcome());
-        if result.helps() == Some(true)
+        if result.has_held()
             && let Some(seed) = self.seeds.next()
         {
             self.try_seed(found, seed);
