@@ -1,10 +1,11 @@
 //! Keeps the commands of each client of a twin in order, when one of them takes longer than in the original run.
 
 use super::Lab;
+use crate::sim::SortedMap;
 use crate::world::World;
 use crate::world::apply::CommandId;
 use crate::world::command::Command;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// The latest command of a client that blocks its application, such as `commit` or `close`.
@@ -17,7 +18,7 @@ struct BlockingCommand {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct BusyClients(BTreeMap<Rc<str>, BlockingCommand>);
+pub(super) struct BusyClients(SortedMap<Rc<str>, BlockingCommand>);
 
 impl BusyClients {
     /// Notes that the twin has applied `command`.
@@ -50,7 +51,12 @@ impl BusyClients {
 
     /// Takes the index of a held command whose client is ready for it.
     pub(super) fn take_ready(&mut self, twin: &World) -> Option<usize> {
-        self.0.values_mut().find(|blocking| !blocking.held.is_empty() && !twin.is_pending(blocking.in_twin))?.held.pop_front()
+        self.0
+            .iter_mut()
+            .map(|(_, blocking)| blocking)
+            .find(|blocking| !blocking.held.is_empty() && !twin.is_pending(blocking.in_twin))?
+            .held
+            .pop_front()
     }
 }
 

@@ -5,10 +5,9 @@ use super::report::ReportedClient;
 use super::writes::no_partition;
 use super::{ClientAccounting, PartitionAccount, Tallies};
 use crate::kafka::record::{Topic, TopicPartition};
-use crate::sim::{Micros, NodeId, SECOND};
+use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::cluster::{OutsideNode, Prerequisite, SetupWait};
-use std::collections::BTreeMap;
 
 impl ClientAccounting {
     pub(super) fn add_delayed_starts(&self, world: &World, now: Micros, tallies: &mut Tallies) {
@@ -70,7 +69,7 @@ impl ClientAccounting {
     /// `since`, and those that had replaced it by `until`. A test's teardown may delete a topic, and a later test may reuse the name.
     fn partitions_wanted(&self, since: Micros, until: Micros) -> impl Iterator<Item = (&TopicPartition, &PartitionAccount)> {
         let deleted = self.deleted.iter().filter(move |of| of.at > since).map(|of| (&of.partition, &of.account, of.replaced_at));
-        let mut created_at = BTreeMap::new();
+        let mut created_at = SortedMap::new();
         deleted.chain(self.partitions.iter().map(|(partition, account)| (partition, account, None))).filter_map(
             move |(partition, account, replaced_at)| {
                 let is_wanted = created_at.insert(partition, replaced_at).flatten().is_none_or(|at| at <= until);
