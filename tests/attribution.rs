@@ -400,7 +400,7 @@ fn a_share_group_reads_again_when_a_new_leader_has_forgotten_the_delivery() {
     let scenario = "cluster brokers=3 · topic a replicas=1,2,3 · producer p · config group=g share.auto.offset.reset=earliest \
         · share s topics=a group=g · wait 15s · cut s -> 1 · produce p a · wait 100ms · kill 1 · wait 1m";
     assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice))), 1);
-    assert_says(&run(&format!("{scenario} · promise read-once")), &["A share group first got a-0@0 again", "What led to it"]);
+    assert_says(&run(&format!("{scenario} · promise read-once")), &["that a share group got again is a-0@0", "What led to it"]);
 }
 
 #[test]
@@ -679,4 +679,18 @@ fn a_subscribed_topic_that_is_never_assigned_is_not_read() {
             assert_verdict(&recording, promise, (NotTested, Some(Finding::NeverStarted)));
         }
     }
+}
+
+#[test]
+fn a_share_consumer_can_release_what_it_has_only_fetched() {
+    // Why: the application got each record once, and the promise was broken.
+    assert_verdict(include_str!("runs/share-closed-with-prefetch.txt"), "read-once", (NotTested, Some(Finding::FetchedAgain)));
+}
+
+#[test]
+fn a_send_can_wait_for_longer_than_the_outage() {
+    // Why: newer records were acknowledged while it paused, so every write seemed to have taken less than a millisecond.
+    let recording = include_str!("runs/overlapping-sends.txt");
+    assert_verdict(recording, "write-within 12s", (NotTested, Some(Finding::HeldBack)));
+    assert!(!crate::verdicts::report(&run(&format!("{recording}promise write-within 1m"))).contains("µs"));
 }

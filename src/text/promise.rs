@@ -135,7 +135,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "커밋되지 않은 트랜잭션의 레코드 %0개를 읽었습니다. 첫 레코드는 %1입니다.",
         ),
         Finding::ReadTwice if has_case => (
-            "%0 record|s read again. A share group first got %1 again.",
+            "%0 record|s read again. The first one that a share group got again is %1.",
             "레코드 %0개를 다시 읽었습니다. 공유 그룹이 처음으로 다시 받은 레코드는 %1입니다.",
         ),
         Finding::ReadTwice => ("%0 record|s read again.", "레코드 %0개를 다시 읽었습니다."),

@@ -388,7 +388,16 @@ impl ClientAccounting {
                 self.tallies.clients.entry(client.clone()).or_default().read_twice += count;
                 let first = read.without(&new).lowest().map(|first| first.offset);
                 let case = first.map(|offset| WorstCase::of_record(partition, offset, Some(FactAt { at, fact }), at));
-                self.tallies.findings.add(Finding::ReadTwice, count, case);
+                // An external member releases at its close what it has fetched ahead, so its application may not have got these records.
+                if reader.last.is_some_and(|(before, _)| self.outside.contains(&before)) {
+                    self.tallies.findings.add(
+                        Finding::FetchedAgain,
+                        count,
+                        case.map(|case| WorstCase { client: Some(client.clone()), ..case }),
+                    );
+                } else {
+                    self.tallies.findings.add(Finding::ReadTwice, count, case);
+                }
             }
             let returned = read.intersection(&reader.records).within(read_to..i64::MAX);
             let mut repeated = reader.add_read(ranges.iter().copied());

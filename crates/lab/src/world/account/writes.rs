@@ -15,6 +15,10 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::rc::Rc;
 
+/// How many times as long as an outage a write can take if the pause between its attempts doubles, with some jitter. In KafkaJS each
+/// `send()` has its own pauses, so an old one can still wait while newer ones are acknowledged.
+const MAX_BACKOFF_FACTOR: Micros = 3;
+
 /// A sent record that has been neither acknowledged nor failed.
 #[derive(Clone, Debug)]
 pub(super) struct UnackedRecord {
@@ -92,7 +96,9 @@ impl ClientAccounting {
                 if writes.waits_since.is_none() {
                     let first_fault = self.faults.first().map(|fault| fault.at).filter(|_| *may_be_older || timestamp.is_none());
                     // Each ack ends the time without one.
-                    writes.created_at = timestamp.into_iter().chain(first_fault).min().map(|from| from.max(writes.acknowledged_at));
+                    let from = timestamp.into_iter().chain(first_fault).min().map(|from| from.max(writes.acknowledged_at));
+                    let may_back_off = |from| *may_be_older && self.leaders.was_offline_since(partition, from);
+                    writes.created_at = from.map(|from| if may_back_off(from) { at - MAX_BACKOFF_FACTOR * (at - from) } else { from });
                 }
                 writes.waits_since.get_or_insert(since);
             }
