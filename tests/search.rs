@@ -564,6 +564,7 @@ fn restarts_without_a_part_of_the_scenario_have_no_odds() {
     let said = describe_result(Lang::En, &count_restarts(&format!("{start}on Produce typo-0 lose-disk 1\n"), 2));
     assert!(said.starts_with("Not tested") && said.contains("typo-0"), "{said}");
     assert!(!count_restarts(&format!("{start}producer fast acks=1\nrate fast t 1/s\nafter 1ms rate fast off\n"), 2).is_tested());
+    assert!(count_restarts(&format!("{start}producer same\nrate same t 1/s\nafter 1ms rate same off\n"), 2).is_tested());
 }
 
 fn count_restarts(scenario: &str, runs: usize) -> LossCount {

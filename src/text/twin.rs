@@ -344,8 +344,8 @@ pub fn explain_twin_stop(lang: Lang, stopped: &TwinStopReason) -> Rich {
         ),
         TwinStopReason::UnreachedTopic(topic) => say(
             lang,
-            "The setting would not reach %0, which a client has created. Create it with a %1 line.",
-            "클라이언트가 만든 %0에는 이 설정이 적용되지 않습니다. %1 명령으로 만드세요.",
+            "The setting would not reach %0, which a client has created. Create it with a %1 line, or put the name of another topic before the setting.",
+            "클라이언트가 만든 %0에는 이 설정이 적용되지 않습니다. %1 명령으로 만들거나, 설정 앞에 다른 토픽의 이름을 쓰세요.",
             &[Arg::Name(topic), Arg::Code(&"topic")],
         ),
         TwinStopReason::Wait => say(

@@ -4,7 +4,7 @@ use super::Lab;
 use crate::sim::SortedMap;
 use crate::world::World;
 use crate::world::apply::CommandId;
-use crate::world::command::Command;
+use crate::world::command::{Command, NodeName};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -60,7 +60,7 @@ impl BusyClients {
     }
 }
 
-/// The client that a command is for. A fault of a broker has no such client, and so keeps its time.
+/// The client that a command is for. A fault has no such client, and so keeps its time.
 fn client_of(command: &Command) -> Option<Rc<str>> {
     match command {
         Command::Producer { producer: client, .. }
@@ -77,10 +77,8 @@ fn client_of(command: &Command) -> Option<Rc<str>> {
         | Command::Subscribe { consumer: client, .. }
         | Command::Seek { consumer: client, .. }
         | Command::Poll { consumer: client, .. }
-        | Command::Close { client } => Some(client.clone()),
-        Command::Start { node, .. } | Command::Kill { node } => {
-            Some(node.to_string()).filter(|name| name.parse::<i32>().is_err()).map(Rc::from)
-        }
+        | Command::Close { client }
+        | Command::Start { node: NodeName::Client(client), .. } => Some(client.clone()),
         _ => None,
     }
 }

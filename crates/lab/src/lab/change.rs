@@ -118,9 +118,14 @@ impl Change {
         run.world().metadata()?.topics.keys().find(|topic| !is_internal(topic) && !declared.contains(topic)).cloned()
     }
 
-    /// Whether the change omits or replaces a `wait`.
+    /// Whether the change omits a `wait`, or gives it another duration.
     pub(super) fn is_of_wait(&self) -> bool {
-        matches!(self, Change::Without(of) | Change::Instead { of, .. } if matches!(**of, Command::Wait { .. }))
+        let is_wait = |command: &Command| matches!(command, Command::Wait { .. });
+        match self {
+            Change::Without(of) => is_wait(of),
+            Change::Instead { of, command } => is_wait(of) && is_wait(command),
+            Change::Setting { .. } | Change::Protocol { .. } => false,
+        }
     }
 
     /// Whether the change affects one command rather than all matching commands.

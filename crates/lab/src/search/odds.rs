@@ -98,7 +98,7 @@ pub struct TrialOutcome {
     pub is_lost_in_compaction: bool,
     /// The number of records that were acknowledged during the run. Without any, the run has tested nothing.
     pub acknowledged: u64,
-    /// Whether the run ended early, because a node stayed down or a replica did not catch up, or a stream or all writes ended.
+    /// Whether the run ended early, because a node stayed down or a replica did not catch up, or the writes to a topic with some `acks` ended.
     pub is_stalled: bool,
     /// The `on` and `after` lines of the scenario that had no effect.
     pub idle_lines: Vec<String>,
@@ -186,7 +186,7 @@ impl OddsSampler {
                 attempt.lost_at.is_none() && attempt.history.as_ref().is_some_and(|history| history.has_new_loss(&attempt.world));
             let lost_at = attempt.lost_at.or(is_lost_in_compaction.then_some(attempt.world.now)).map(|at| at - EPOCH);
             let has_stopped_writing = acknowledged > 0 && at_end == attempt.acknowledged_before_failure;
-            let has_ended_stream = streams(&self.base).any(|node| streams(&attempt.world).all(|other| other != node));
+            let has_ended_stream = streams(&self.base).any(|stream| streams(&attempt.world).all(|other| other != stream));
             let (is_stalled, idle_lines) = (!attempt.is_done || has_stopped_writing || has_ended_stream, idle_lines(&attempt.world));
             self.outcomes.push(TrialOutcome { number, lost_at, is_lost_in_compaction, acknowledged, is_stalled, idle_lines, scenario });
             self.trial = None;

@@ -140,9 +140,10 @@ pub fn has_stream(world: &World) -> bool {
     streams(world).next().is_some()
 }
 
-/// The running producers that send a steady stream.
-pub(super) fn streams(world: &World) -> impl Iterator<Item = NodeId> {
-    world.producers().filter(|(node, producer)| world.is_up(**node) && producer.rate.is_some()).map(|(node, _)| *node)
+/// The topic and the `acks` of each running producer's steady stream.
+pub(super) fn streams(world: &World) -> impl Iterator<Item = (&Rc<str>, i16)> {
+    let running = world.producers().filter(|(node, _)| world.is_up(**node));
+    running.filter_map(|(_, producer)| Some((&producer.rate.as_ref()?.send.topic, producer.client.config().acks)))
 }
 
 /// What the producers write during a search.
