@@ -15,7 +15,7 @@ use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::search::{self, FaultSearch, SearchError};
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::odds::{
-    confidence_interval_label, describe_loss_in_compaction, describe_records_per_run, describe_stalled_runs,
+    confidence_interval_label, describe_loss_in_compaction, describe_records_per_run, describe_result, describe_stalled_runs,
 };
 use kafka_playground::text::report::{describe_note, format_cause_step};
 use kafka_playground::text::search::{
@@ -300,8 +300,8 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     let count = LossCount::new("", outcomes);
     if count.stalled > 0 {
         writeln!(out, "{}.", describe_stalled_runs(Lang::En, &count))?;
-    } else if let Some(line) = count.idle_line.clone().filter(|_| !count.is_tested()) {
-        writeln!(out, "Not tested: {}.", describe_not_tested(Lang::En, &NotTestedReason::IdleLine(line)))?;
+    } else if count.idle_line.is_some() && !count.is_tested() {
+        writeln!(out, "{}.", describe_result(Lang::En, &count))?;
     } else if !count.is_tested() {
         writeln!(
             out,

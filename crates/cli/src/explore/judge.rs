@@ -276,7 +276,7 @@ impl Judge<'_> {
             had_fatal_error: self
                 .own_facts()
                 .any(|of| matches!(of.fact, Fact::RequestFailed { error: Some(error), .. } if fatal.contains(&error))),
-            has_harm_in_log: self.test.review.verdicts.iter().any(|verdict| self.test.review.fails_run(verdict)),
+            has_failed_promise: self.test.review.verdicts.iter().any(|verdict| self.test.review.fails_run(verdict)),
             loops: report.notes.iter().any(|note| matches!(note, Note::RepeatedRequest { .. })),
         }
     }

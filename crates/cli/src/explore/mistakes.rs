@@ -25,7 +25,7 @@ pub(super) struct Signs {
     /// The producer was fenced, or its sequence numbers were refused.
     pub(super) had_fatal_error: bool,
     /// Whether a promise is broken, or in a doubt that fails the run.
-    pub(super) has_harm_in_log: bool,
+    pub(super) has_failed_promise: bool,
     pub(super) loops: bool,
 }
 
@@ -124,7 +124,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "resend",
         title: "a record is sent again although its first copy was stored",
         fix: "Let consumers drop duplicates by an id. Or use an idempotent producer, if your library has one, and leave the retries to it: it \
-              can't recognize a record that you send again. Don't use that of KafkaJS 2.2.4, which can lose records.",
+              can't recognize a record that you send again. In KafkaJS 2.2.4, leave idempotence off: it can lose records.",
         fit: |signs| fit(signs.stored_twice && !signs.reread && !signs.was_restarted && !signs.reused_sequence, signs.has_equal_records),
     },
     Mistake {
@@ -137,7 +137,7 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "late-transaction-request",
         title: "a late request ends the wrong transaction (KAFKA-17754)",
         fix: "Use a client and brokers with transaction version 2 (KIP-890), such as those of Kafka 4.0.",
-        fit: |signs| fit(false, signs.has_harm_in_log || signs.aborted),
+        fit: |signs| fit(false, signs.has_failed_promise || signs.aborted),
     },
     Mistake {
         name: "commit-timeout",

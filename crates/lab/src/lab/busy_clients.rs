@@ -17,6 +17,7 @@ struct BlockingCommand {
     held: VecDeque<usize>,
 }
 
+/// The latest blocking command of each client, by the client's name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct BusyClients(SortedMap<Rc<str>, BlockingCommand>);
 

@@ -98,7 +98,8 @@ pub struct TrialOutcome {
     pub is_lost_in_compaction: bool,
     /// The number of records that were acknowledged during the run. Without any, the run has tested nothing.
     pub acknowledged: u64,
-    /// Whether the run ended early, because a node stayed down or a replica did not catch up, or the writes to a topic with some `acks` ended.
+    /// Whether the run is incomplete: a node stayed down, a replica did not catch up, all writes stopped before the last failure, or a
+    /// stream ended and no other one has its topic and `acks`.
     pub is_stalled: bool,
     /// The `on` and `after` lines of the scenario that had no effect.
     pub idle_lines: Vec<String>,

@@ -73,9 +73,9 @@ impl Promise {
             (None, doubt) => (Outcome::NotTested, doubt),
         };
         let shown = finding.map(|finding| if finding == Finding::HiddenWait { Finding::Offline } else { finding });
-        // Without a finding, the only harms with a case are waits within the limit.
-        // A write can have waited in the client, so a shorter time would claim more than is known.
+        // A write can have waited in the client, so the time that a verdict gives must include that wait.
         let unseen = matches!(self, Promise::WriteWithin(_)).then_some(&Finding::HeldBack);
+        // Without a finding, the only harms with a case are waits within the limit.
         let longest_wait = || harms.iter().chain(unseen).filter_map(|harm| findings.worst(*harm)).max_by_key(|wait| wait.duration());
         let mut verdict = PromiseVerdict {
             promise: self.clone(),

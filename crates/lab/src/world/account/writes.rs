@@ -15,8 +15,8 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::rc::Rc;
 
-/// How many times as long as an outage a write can take if the pause between its attempts doubles, with some jitter. In KafkaJS each
-/// `send()` has its own pauses, so an old one can still wait while newer ones are acknowledged.
+/// With exponential backoff and jitter, a write can take this many times as long as the outage that delays it. In KafkaJS each `send()`
+/// has its own backoff, so an old one can still wait while newer ones are acknowledged.
 const MAX_BACKOFF_FACTOR: Micros = 3;
 
 /// A sent record that has been neither acknowledged nor failed.
