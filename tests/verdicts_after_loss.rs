@@ -96,3 +96,18 @@ fn deleted_records_that_come_back_are_still_aborted() {
         · consumer c assign=t-0 auto.offset.reset=earliest isolation.level=read_committed · wait 5s";
     assert_verdict(scenario, "no-aborted-read", (Kept, None));
 }
+
+#[test]
+fn a_deleted_record_is_not_lost_with_its_commit_marker() {
+    // Why: the abort marker of the next transaction seemed to undo a record that had been deleted on purpose.
+    let scenario = |before_loss: &str, after_abort: &str| {
+        format!(
+            "cluster brokers=2 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1 \
+             transaction.state.log.num.partitions=1 · topic t replicas=2 · producer x transactional.id=x \
+             · begin x · produce x t · commit x · {before_loss} · begin x · produce x t \
+             · power-loss 2 keep=t-0:1 · start 2 · wait 20s · abort x · wait 5s · {after_abort}"
+        )
+    };
+    assert_verdict(&scenario("delete-records t-0 1", "wait 1s"), "nothing-lost", (Kept, None));
+    assert_verdict(&scenario("wait 1s", "delete-records t-0 1"), "nothing-lost", (Broken, Some(Finding::Lost)));
+}

@@ -146,7 +146,7 @@ impl Audit {
         let of = deleted.map_or_else(|| self.existing(partition), |(.., topic)| topic.partitions.get(&partition.partition));
         let gone = RecordSet::default();
         [TransactionOutcome::Aborted, TransactionOutcome::Open].map(|wanted| {
-            let outcomes = of.into_iter().flat_map(|of| of.transactions.outcomes(&gone));
+            let outcomes = of.into_iter().flat_map(|of| of.outcomes(&gone));
             outcomes.filter(|(_, outcome)| *outcome == wanted).map(|(batch, _)| batch.offsets).collect()
         })
     }

@@ -115,7 +115,7 @@ impl Audit {
             refused_outputs.into_iter().for_each(|case| summary.tallies.findings.add(Finding::MissingOutput, 1, Some(case)));
             let mut outputs = Vec::new();
             for (partition, audit, gone, revived) in &losses {
-                for (batch, outcome) in audit.transactions.outcomes(gone) {
+                for (batch, outcome) in audit.outcomes(gone) {
                     if revived.overlaps(batch.offsets) && inputs.iter().any(|input| input.producers.contains(&batch.producer_id)) {
                         let case = WorstCase::of_record(partition, batch.offsets.from, None, summary.now);
                         summary.tallies.findings.add(Finding::AbortedOutputCommitted, record_count(batch), Some(case));
@@ -323,7 +323,7 @@ impl<'a> Fates<'a> {
         let mut losses =
             deleted_at.map_or_else(|| world.ledger.losses(world, &partition), |at| world.ledger.losses_at_deletion(&partition, at));
         let [mut aborted, mut revived, mut open, mut undone] = [(); 4].map(|()| RecordSet::default());
-        for (batch, outcome) in audit.transactions.outcomes(&losses.gone) {
+        for (batch, outcome) in audit.outcomes(&losses.gone) {
             match outcome {
                 TransactionOutcome::Committed => {}
                 TransactionOutcome::Open => open.add(batch.offsets),

@@ -1,5 +1,6 @@
 //! The transactional batches of a partition, and what their markers made of them.
 
+use super::PartitionAudit;
 use crate::kafka::record::{Digests, OffsetRange, RecordDigest, Topic, TopicPartition};
 use crate::sim::{NodeId, SortedMap};
 use crate::world::account::history::FactAt;
@@ -67,25 +68,28 @@ pub(super) struct Transactions {
     pub(super) confirmed: RecordSet,
 }
 
-impl Transactions {
-    /// The outcome of each batch. `gone` holds the records and markers that the partition has lost.
+impl PartitionAudit {
+    /// The outcome of each transactional batch. `gone` holds the records and markers that the partition has lost.
     pub(super) fn outcomes<'a>(&'a self, gone: &'a RecordSet) -> impl Iterator<Item = (&'a TransactionalBatch, TransactionOutcome)> {
-        self.batches.iter().map(|batch| {
-            let markers = self.markers.get(&batch.producer_id).map_or(&[][..], Vec::as_slice);
+        let Transactions { batches, markers, confirmed, .. } = &self.transactions;
+        batches.iter().map(|batch| {
+            let markers = markers.get(&batch.producer_id).map_or(&[][..], Vec::as_slice);
             let later = &markers[markers.partition_point(|marker| marker.appended.fact < batch.appended.fact)..];
             // A deposed leader can append the marker of an earlier transaction late.
             let last = OffsetAndEpoch { epoch: batch.offsets.epoch, offset: batch.offsets.to - 1 };
             let following = || later.iter().filter(|marker| marker.position > last || marker.position.overwritten_at().is_some());
             let in_log = following().find(|marker| !gone.has(marker.position));
+            // The loss of its marker does not matter to a batch that is lost too, or that was removed before another marker took the place.
+            let is_in_log = || !gone.has(last) && !self.removed_before(in_log.map_or(u64::MAX, |marker| marker.appended.fact)).has(last);
             let outcome = match (following().next().map(|marker| marker.commit), in_log.map(|marker| marker.commit)) {
                 (None, _) => TransactionOutcome::Open,
-                (Some(false), _) if self.confirmed.has(last) => TransactionOutcome::Undone,
-                (Some(false), Some(true)) if !gone.has(last) => TransactionOutcome::Revived,
+                (Some(false), _) if confirmed.has(last) => TransactionOutcome::Undone,
+                (Some(false), Some(true)) if is_in_log() => TransactionOutcome::Revived,
                 (Some(false), _) => TransactionOutcome::Aborted,
                 // The commit marker was lost, and the marker of the next transaction takes its place.
-                (Some(true), Some(false)) if !gone.has(last) => TransactionOutcome::Undone,
+                (Some(true), Some(false)) if is_in_log() => TransactionOutcome::Undone,
                 // The commit marker was lost, so the transaction is open again in this log.
-                (Some(true), None) if !gone.has(last) => TransactionOutcome::Open,
+                (Some(true), None) if is_in_log() => TransactionOutcome::Open,
                 (Some(true), _) => TransactionOutcome::Committed,
             };
             (batch, outcome)
