@@ -126,9 +126,6 @@ impl ExploreArgs {
                 let plans = self.plans(&recipes, &profile, &mut report).map_err(io::Error::other)?;
                 self.explore(plans, began, &mut report, out)?;
                 report.print_summary(began.elapsed(), out)?;
-                for pattern in profile.ambiguous_topics() {
-                    writeln!(out, "Several topics match {pattern}, so faults may have missed some. Begin each name with its own word.")?;
-                }
                 report.exit_code()
             }
         };
@@ -187,6 +184,10 @@ impl ExploreArgs {
                 }
             };
             report.results.push((Plan::named(&recipe.name), PlanResult::LeftOut(reason)));
+        }
+        for pattern in profile.ambiguous_topics() {
+            let reason = "a fault can't tell them apart; begin each name with its own word".to_owned();
+            report.results.push((Plan::named(&format!("some of the topics that match {pattern}")), PlanResult::LeftOut(reason)));
         }
         singles.sort_by_cached_key(|plan| plan.rank);
         let pairs = if self.faults > 1 { plan::pairs(&singles) } else { Vec::new() };
