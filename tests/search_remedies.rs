@@ -353,3 +353,13 @@ fn a_remedy_that_leaves_acks_1_is_tried_with_other_seeds_too() {
     let all = remedies_for(scenario, Promise::NothingLost, FaultKind::Isolate, 50);
     assert!(remedy(&all, "replication.factor=4 brokers=4").breaking_seed.is_some(), "{all:?}");
 }
+
+#[test]
+fn a_topic_that_a_deferred_line_creates_gets_its_own_remedy() {
+    // Why: the remedy gave a fourth replica to the other topic, and named that one for the reassignment.
+    let scenario = "cluster brokers=3\ntopic o replicas=1,2,3\nafter 1s topic q replicas=1\nproducer p\n";
+    let all = remedies_for(scenario, Promise::OnlineWithin(30 * SECOND), FaultKind::Kill, 50);
+    let more_replicas = remedy(&all, "replication.factor=3");
+    assert_eq!(more_replicas.helps(), Some(true));
+    assert_eq!(describe_remedy_rollout(Lang::En, more_replicas).as_deref(), Some("A running cluster needs a reassignment of q."));
+}

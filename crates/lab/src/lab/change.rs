@@ -114,7 +114,7 @@ impl Change {
         let is_default = |name: &str| commands().any(|command| matches!(command, Command::Cluster(_)) && command.setting(name).is_some());
         let mut names = setting.split_whitespace().filter_map(|setting| Some(setting.split_once('=')?.0));
         names.find(|name| Command::is_topic_setting(name) && !is_default(name))?;
-        let declared: BTreeSet<_> = commands().filter_map(declared_topic).collect();
+        let declared: BTreeSet<_> = commands().filter_map(Command::declared_topic).collect();
         run.world().metadata()?.topics.keys().find(|topic| !is_internal(topic) && !declared.contains(topic)).cloned()
     }
 
@@ -146,14 +146,6 @@ impl Change {
         };
         // Return the original `Rc` if the change had no effect.
         Ok(Some(other.filter(|other| *other != **command).map_or_else(|| command.clone(), Rc::new)))
-    }
-}
-
-fn declared_topic(command: &Command) -> Option<&Rc<str>> {
-    match command {
-        Command::Topic { topic, .. } => Some(topic),
-        Command::After { command, .. } | Command::On { command, .. } => declared_topic(command),
-        _ => None,
     }
 }
 

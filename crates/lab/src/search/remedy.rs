@@ -77,12 +77,14 @@ impl Remedy {
 /// topic that the `found` run harms. `has_skip` says whether a reader misses a record in that run. Each variant applies its setting to
 /// every command that accepts it.
 pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: Option<&Rc<str>>, has_skip: bool) -> Vec<Remedy> {
-    let (world, promise) = (&scope.base.world, &scope.promise);
-    let harmed = harmed.filter(|harmed| user_topics(world).any(|topic| topic == *harmed));
+    // A deferred line or a producer can create the harmed topic after the end of the scenario.
+    let with_harmed =
+        [&scope.base.world, &scope.trial.world].into_iter().find(|world| user_topics(world).any(|topic| Some(topic) == harmed));
+    let (world, promise, harmed) = (with_harmed.unwrap_or(&scope.base.world), &scope.promise, with_harmed.and(harmed));
     let harmed: Vec<&Rc<str>> = user_topics(world).filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
     let is_too_slow = promise.time_limit().is_some() && !has_skip;
-    let settings = if is_too_slow { faster_settings(world, promise) } else { safer_settings(&script, scope, found, &harmed) };
+    let settings = if is_too_slow { faster_settings(world, promise) } else { safer_settings(&script, world, scope, found, &harmed) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
@@ -133,8 +135,8 @@ fn with_explicit_defaults(mut script: Script, world: &World) -> Script {
 }
 
 /// The settings that protect records.
-fn safer_settings(script: &Script, scope: &Scope, found: &Schedule, harmed: &[&Rc<str>]) -> Vec<String> {
-    let (world, promise) = (&scope.base.world, &scope.promise);
+fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedule, harmed: &[&Rc<str>]) -> Vec<String> {
+    let promise = &scope.promise;
     let commands = || script.steps.iter().map(|step| &step.command);
     let is_set =
         |name: &str, value: &str| commands().any(|command| command.setting(name).is_some_and(|set| set.eq_ignore_ascii_case(value)));
@@ -326,7 +328,7 @@ fn with_safer_quorum(script: &Script, world: &World, has_rack_failed: bool) -> O
 
 /// Whether a `topic` command creates the topic.
 fn is_declared(script: &Script, topic: &str) -> bool {
-    script.steps.iter().any(|step| matches!(&step.command, Command::Topic { topic: name, .. } if **name == *topic))
+    script.steps.iter().filter_map(|step| step.command.declared_topic()).any(|name| **name == *topic)
 }
 
 /// The smallest number of replicas of a topic's partitions once their reassignments have ended, or `None` if the topic does not exist.
@@ -556,11 +558,11 @@ fn with_new_ids(mut command: Command, settings: &str) -> Command {
 
 /// Applies `change` to a command, or to the one that it defers.
 fn change_command(command: Command, change: &impl Fn(Command) -> Command) -> Command {
-    let inner = |command: Rc<Command>| Rc::new(change_command(Rc::unwrap_or_clone(command), change));
-    match command {
-        Command::After { delay, command } => Command::After { delay, command: inner(command) },
-        Command::On { occurrence, times, command } => Command::On { occurrence, times, command: inner(command) },
-        command => change(command),
+    match &command {
+        Command::After { command: deferred, .. } | Command::On { command: deferred, .. } => {
+            command.deferring(change_command(Command::clone(deferred), change))
+        }
+        _ => change(command),
     }
 }
 

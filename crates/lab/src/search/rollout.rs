@@ -27,9 +27,9 @@ pub struct Rollout {
 }
 
 impl Rollout {
-    /// Compares `scenario` with the one of `remedy`. `before` is the world of the first, and `scope` the search of the second.
+    /// Compares `scenario` with the one of `remedy`. `before` is the first after its run without faults, and `scope` the search of the second.
     pub(super) fn new(scenario: &str, remedy: &Remedy, before: &World, scope: &Scope) -> Rollout {
-        let (after, is_used) = (&scope.base.world, |topic: &str| scope.partitions.iter().any(|partition| *partition.topic == *topic));
+        let (after, is_used) = (&scope.trial.world, |topic: &str| scope.partitions.iter().any(|partition| *partition.topic == *topic));
         let commands = |text: &str| Vec::from_iter(Script::parse(text).unwrap_or_default().steps.into_iter().map(|step| step.command));
         let (old, mut changed) = (commands(scenario), commands(&remedy.scenario));
         let starts_brokers_earlier = old.iter().any(|command| matches!(command, Command::Broker { .. }) && !changed.contains(command));
@@ -55,7 +55,7 @@ impl Rollout {
             reassigned_topics: [internal, others].concat(),
             starts_brokers_earlier,
             has_racks: before.racks().len() > 1,
-            spared_topics: remedy.topics_with_too_few_replicas(&scope.trial.world).map(ToString::to_string).collect(),
+            spared_topics: remedy.topics_with_too_few_replicas(after).map(ToString::to_string).collect(),
         }
     }
 }

@@ -386,6 +386,15 @@ impl Command {
         }
     }
 
+    /// The topic that the command creates, now or later.
+    pub(crate) fn declared_topic(&self) -> Option<&Rc<str>> {
+        match self {
+            Command::After { command, .. } | Command::On { command, .. } => command.declared_topic(),
+            Command::Topic { topic, .. } => Some(topic),
+            _ => None,
+        }
+    }
+
     /// The nodes whose process, disk or links the command changes.
     pub fn nodes(&self) -> Vec<NodeName> {
         self.clone().nodes_mut().into_iter().map(|name| name.clone()).collect()

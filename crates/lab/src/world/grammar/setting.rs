@@ -26,7 +26,7 @@ impl Command {
     }
 
     /// A copy of an `after` or `on` line that defers another command.
-    fn deferring(&self, other: Command) -> Command {
+    pub(crate) fn deferring(&self, other: Command) -> Command {
         let mut line = self.clone();
         if let Command::After { command, .. } | Command::On { command, .. } = &mut line {
             *command = other.into();
