@@ -694,3 +694,9 @@ fn a_send_can_wait_for_longer_than_the_outage() {
     assert_verdict(recording, "write-within 12s", (NotTested, Some(Finding::HeldBack)));
     assert!(!crate::verdicts::report(&run(&format!("{recording}promise write-within 1m"))).contains("µs"));
 }
+
+#[test]
+fn a_share_group_that_never_gets_a_subscribed_topic_gets_no_all_clear() {
+    // Why: the group had read its other topic, and only consumer groups were checked for a missing assignment.
+    assert_verdict(include_str!("runs/share-unassigned-topic.txt"), "read-all", (NotTested, Some(Finding::NeverStarted)));
+}

@@ -179,3 +179,28 @@ fn with_zookeeper_a_topic_ends_when_its_deletion_begins() {
     assert_verdict(scenario, "online-within 10s", (Kept, None));
     assert_verdict(scenario, "nothing-lost", (Kept, None));
 }
+
+#[test]
+fn a_share_group_is_expected_to_read_a_new_topic_whatever_it_did_before() {
+    // Why: only the very first assignment made a share group count as running.
+    for history in ["share s topics=t group=g · wait 15s · close s · wait 1s", "share s topics=u group=g · wait 15s"] {
+        let scenario = format!(
+            "cluster brokers=3 · topic t replicas=1,2,3 · topic u replicas=2,3,1 · producer p · {history} · share s2 topics=t group=g \
+             · wait 15s · produce p t count=3 · wait 2s · delete t · topic t replicas=1,2,3 · producer q · produce q t count=3 · wait 20s \
+             · produce q t · wait 5s"
+        );
+        assert_eq!(assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped))), 3);
+    }
+}
+
+#[test]
+fn a_running_group_that_begins_a_late_topic_at_its_end_gets_no_all_clear() {
+    // Why: the group seemed to have had the topic since its subscription.
+    for consumer in ["consumer c topics=t,late group=g group.protocol=consumer", "share c topics=t,late group=g"] {
+        let scenario = format!(
+            "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p · {consumer} · wait 15s · produce p t \
+             · wait 2s · topic late replicas=1,2,3 · produce p late count=3 · wait 20s · produce p late · wait 2s"
+        );
+        assert_verdict(&scenario, "read-all", (NotTested, Some(Finding::LateStart)));
+    }
+}

@@ -479,3 +479,11 @@ fn records_wait_exactly_while_some_consumer_of_the_reader_wants_them() {
         assert_verdict(&unwanted, "read-within 20s", (Kept, None));
     }
 }
+
+#[test]
+fn a_share_group_that_a_fault_makes_start_late_gets_no_all_clear() {
+    // Why: it begins at the end of the log by default, so it never got the records that were written meanwhile.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · share s topics=t group=g · isolate s · wait 3s \
+        · produce p t count=3 · wait 20s · heal s · wait 15s · produce p t · wait 5s";
+    assert_verdict(scenario, "read-all", (NotTested, Some(Finding::LateStart)));
+}

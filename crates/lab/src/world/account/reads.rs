@@ -76,7 +76,9 @@ pub(super) struct ReaderProgress {
     furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
     pub(super) owner: Option<NodeId>,
-    /// When that member released the partition.
+    /// The time of the first assignment. A simulated consumer can want the partition long before it.
+    assigned_at: Option<Micros>,
+    /// When the owner released the partition.
     pub(super) released_at: Option<Micros>,
     /// The end of the log when the simulated consumers of a group stopped subscribing to the topic, or the group was deleted.
     pub(super) unsubscribed_at_offset: Option<i64>,
@@ -163,7 +165,11 @@ impl ClientAccounting {
             if self.group_reader(group, partition).and_then(|reader| reader.requested_reset.take()) == Some(next) {
                 self.reset_group(at, group, partition, next);
             }
-            self.check_first_position(at, &ReportedClient::Group(group.clone()), partition, next);
+            let (client, member) =
+                (ReportedClient::Group(group.clone()), self.group_reader(group, partition).and_then(|reader| reader.owner));
+            self.check_first_position(at, &client, partition, next);
+            let late_start = member.and_then(|member| self.late_start(at, member, &client, partition, next));
+            self.tallies.findings.add(Finding::LateStart, u64::from(late_start.is_some()), late_start);
         }
         // A record that was compacted before the group came to it has waited too.
         let client = ReportedClient::Group(group.clone());
@@ -557,7 +563,8 @@ impl ClientAccounting {
     /// while the reader was reading other partitions and did not have this one yet.
     fn late_start(&self, at: Micros, node: NodeId, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
         let of = self.partitions.get(partition).filter(|_| to > 0)?;
-        let assigned_at = of.readers.get(client).filter(|reader| reader.next.is_none())?.since;
+        let reader = of.readers.get(client).filter(|reader| reader.next.is_none())?;
+        let assigned_at = reader.assigned_at.unwrap_or(reader.since);
         // A fault may have kept an external consumer from its assignment or from the leader.
         let connected_at = self.connected_at.get(&node).copied().filter(|_| !self.faults.is_empty());
         let readers = || self.partitions.values().filter_map(|of| of.readers.get(client));
@@ -577,7 +584,9 @@ impl ClientAccounting {
             readers.filter(|reader| reader.owner == Some(node)).for_each(|reader| reader.is_given_up = true);
         }
         for partition in partitions {
-            if !is_shared {
+            if is_shared {
+                self.audit.on_share_assigned(group, partition);
+            } else {
                 self.audit.on_assigned(node, self.outside.contains(&node), group, partition);
             }
             let since = self.subscriptions.since(group, partition).unwrap_or(started_at);
@@ -588,6 +597,7 @@ impl ClientAccounting {
                 readers.entry(client.clone()).or_insert_with(|| ReaderProgress { unsubscribed_at_offset, ..ReaderProgress::new(since) });
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
             reader.released_at = None;
+            reader.assigned_at.get_or_insert(at);
             reader.crashes.on_assigned();
             if self.outside.contains(&node) {
                 reader.on_wanted(at);

@@ -188,12 +188,16 @@ impl GroupProgress {
 
     /// Whether the group has a consumer for the partition. A coordinator is not told when a consumer with `assign` closes.
     pub(super) fn is_running(&self, departed: &BTreeSet<NodeId>) -> bool {
-        self.members.last().is_some_and(|owner| if self.is_manual { !departed.contains(owner) } else { !self.is_empty })
+        match self.members.last() {
+            Some(owner) if self.is_manual => !departed.contains(owner),
+            owner => !self.is_empty && (owner.is_some() || self.is_share_group),
+        }
     }
 
     /// The progress of the same members in a new topic with the same name.
     pub(super) fn for_new_topic(&self) -> GroupProgress {
-        GroupProgress { members: self.members.clone(), is_manual: self.is_manual, ..GroupProgress::assigned_at(0) }
+        let GroupProgress { is_manual, is_share_group, .. } = *self;
+        GroupProgress { members: self.members.clone(), is_manual, is_share_group, ..GroupProgress::assigned_at(0) }
     }
 
     /// Makes a consumer that assigns its partitions itself the owner. `reads` is what it has read before its group was known.

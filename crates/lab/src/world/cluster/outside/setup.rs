@@ -178,6 +178,7 @@ fn assignments_of(request: &Request) -> impl Iterator<Item = Prerequisite> {
         Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => {
             heartbeat.topics.clone().map(|topics| (&heartbeat.group, topics))
         }
+        Request::Share(ShareRequest::Heartbeat { group, topics, .. }) => topics.clone().map(|topics| (group, topics)),
         _ => None,
     };
     subscription
