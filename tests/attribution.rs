@@ -625,7 +625,7 @@ fn the_restart_of_a_pipelines_consumer_is_no_seek() {
 #[test]
 fn an_expired_member_with_the_owners_client_id_does_not_pass_for_a_seek() {
     // Why: a process woke up and delivered records that its successor had committed, and the promise was kept.
-    assert_verdict(include_str!("runs/expired-member-one-id.txt"), "read-once", (NotTested, Some(Finding::SeekOrFormerMember)));
+    assert_verdict(include_str!("runs/expired-member-one-id.txt"), "read-once", (NotTested, Some(Finding::SeekOrOtherConsumer)));
 }
 
 #[test]
@@ -699,4 +699,20 @@ fn a_send_can_wait_for_longer_than_the_outage() {
 fn a_share_group_that_never_gets_a_subscribed_topic_gets_no_all_clear() {
     // Why: the group had read its other topic, and only consumer groups were checked for a missing assignment.
     assert_verdict(include_str!("runs/share-unassigned-topic.txt"), "read-all", (NotTested, Some(Finding::NeverStarted)));
+}
+
+#[test]
+fn a_second_consumer_with_the_same_client_id_does_not_pass_for_a_seek() {
+    // Why: the application got each record twice, and the promise was kept.
+    for recording in [include_str!("runs/two-instances-one-id.txt"), include_str!("runs/restart-beside-producer.txt")] {
+        assert_verdict(recording, "read-once", (NotTested, Some(Finding::SeekOrOtherConsumer)));
+    }
+}
+
+#[test]
+fn a_second_tombstone_is_no_retry_of_one_that_is_in_flight() {
+    // Why: it was reported as a duplicate that had arrived out of order.
+    let recording = include_str!("runs/two-tombstones-in-flight.txt");
+    assert_verdict(recording, "stored-once", (NotTested, Some(Finding::EqualContents)));
+    assert_verdict(recording, "key-order", (NotTested, Some(Finding::OldValueRepeated)));
 }

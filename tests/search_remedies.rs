@@ -355,11 +355,19 @@ fn a_remedy_that_leaves_acks_1_is_tried_with_other_seeds_too() {
 }
 
 #[test]
-fn a_topic_that_a_deferred_line_creates_gets_its_own_remedy() {
-    // Why: the remedy gave a fourth replica to the other topic, and named that one for the reassignment.
-    let scenario = "cluster brokers=3\ntopic o replicas=1,2,3\nafter 1s topic q replicas=1\nproducer p\n";
-    let all = remedies_for(scenario, Promise::OnlineWithin(30 * SECOND), FaultKind::Kill, 50);
-    let more_replicas = remedy(&all, "replication.factor=3");
-    assert_eq!(more_replicas.helps(), Some(true));
-    assert_eq!(describe_remedy_rollout(Lang::En, more_replicas).as_deref(), Some("A running cluster needs a reassignment of q."));
+fn a_remedy_gives_more_replicas_to_the_later_topics_that_need_them() {
+    // Why: a topic that did not exist at the end of the scenario was left out, and another one got a fourth replica.
+    for (topics, reassigned) in [
+        ("topic t replicas=1,2,3\nafter 1s topic q replicas=1\nafter 5m delete q", "q"),
+        ("topic t replicas=1\nafter 1s topic q replication=1", "q, t"),
+        ("topic t replicas=1\nafter 1s topic q replication=3", "t"),
+        ("topic t replicas=1\ntopic u replicas=2\nafter 30s reassign u-0 1,2,3", "t, u"),
+    ] {
+        let all =
+            remedies_for(&format!("cluster brokers=4\n{topics}\nproducer p\n"), Promise::OnlineWithin(30 * SECOND), FaultKind::Kill, 50);
+        let more_replicas = remedy(&all, "replication.factor=3");
+        assert_eq!(more_replicas.helps(), Some(true), "{topics}");
+        let rollout = describe_remedy_rollout(Lang::En, more_replicas);
+        assert_eq!(rollout, Some(format!("A running cluster needs a reassignment of {reassigned}.")));
+    }
 }

@@ -204,3 +204,33 @@ fn a_running_group_that_begins_a_late_topic_at_its_end_gets_no_all_clear() {
         assert_verdict(&scenario, "read-all", (NotTested, Some(Finding::LateStart)));
     }
 }
+
+#[test]
+fn a_group_that_resumes_at_the_offset_of_a_deleted_topic_skips_records() {
+    // Why: that offset was taken for the first position that the group had chosen.
+    let scenario = |consumer: &str, reset: &str, deletion: &str| {
+        format!(
+            "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p · produce p t count=3 \
+             · consumer c {consumer} group=g auto.offset.reset=earliest · wait 10s · close c · {deletion} · topic t replicas=1,2,3 \
+             · produce p t count=3 · consumer d {consumer} group=g auto.offset.reset={reset} · wait 30s · produce p t · wait 5s"
+        )
+    };
+    let missed = "kill coordinator:g · delete t · wait 15s · start coordinator:g · wait 10s";
+    for consumer in ["topics=t", "assign=t-0"] {
+        assert_eq!(assert_verdict(&scenario(consumer, "earliest", missed), "read-all", (Broken, Some(Finding::Skipped))), 3);
+        assert_verdict(&scenario(consumer, "latest", "delete t · wait 5s"), "read-all", (Kept, None));
+    }
+}
+
+#[test]
+fn a_consumer_that_has_dropped_out_of_its_group_is_still_expected_to_read_a_new_topic() {
+    // Why: a short fault broke the promise, and a longer one kept it.
+    for time in ["20s", "60s"] {
+        let scenario = format!(
+            "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g \
+             · wait 10s · produce p t count=3 · wait 10s · isolate c · wait {time} · delete t · wait 5s · topic t replicas=1,2,3 \
+             · produce p t count=5 · heal · wait 30s · produce p t · wait 5s"
+        );
+        assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped)));
+    }
+}

@@ -264,9 +264,9 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 fetched %0 uncommitted record|s again, first %1. Only your application knows whether it got them twice.",
             "그룹 %3|이 커밋하지 않은 레코드 %0개를 다시 가져갔습니다. 첫 레코드는 %1입니다. 두 번 받았는지는 애플리케이션만 알 수 있습니다.",
         ),
-        Finding::SeekOrFormerMember => (
-            "%1 was read again after its commit. That was either a seek, or a member with the same `client.id` whose session had expired.",
-            "%1|을 커밋한 뒤에 다시 읽었습니다. seek일 수도 있고, `client.id`가 같고 세션이 만료된 멤버가 읽은 것일 수도 있습니다.",
+        Finding::SeekOrOtherConsumer => (
+            "%1 was read again after its commit. That was either a seek, or another consumer with the same `client.id`.",
+            "%1|을 커밋한 뒤에 다시 읽었습니다. seek일 수도 있고, `client.id`가 같은 다른 컨슈머가 읽은 것일 수도 있습니다.",
         ),
         Finding::PossibleRestart => (
             "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that record waited %2 for the restart.",

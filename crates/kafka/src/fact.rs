@@ -143,6 +143,8 @@ pub enum Fact {
         /// The records that the application got. Transaction markers and hidden aborted records lie between the ranges.
         ranges: Rc<[OffsetRange]>,
         isolation: Isolation,
+        /// The connection on which an external client fetched the records. Several consumers can share its client id.
+        connection: Option<u64>,
     },
     /// A consumer skipped offsets that have no readable record: transaction markers, aborted records, or records removed by compaction.
     OffsetsSkipped { partition: TopicPartition, from: i64, to: i64, isolation: Isolation },
@@ -445,6 +447,7 @@ impl Fact {
             records: (to - from) as i32,
             ranges,
             isolation,
+            connection: None,
         }
     }
 

@@ -69,7 +69,7 @@ impl FetchedPartition {
 
 impl Delivery {
     /// The facts that report the delivered records, and the offsets that were skipped after them.
-    pub fn facts(&self, partition: &TopicPartition, isolation: Isolation) -> impl Iterator<Item = Fact> + use<> {
+    pub fn facts(&self, partition: &TopicPartition, isolation: Isolation, connection: Option<u64>) -> impl Iterator<Item = Fact> + use<> {
         let read = self.ranges.first().zip(self.ranges.last()).map(|(first, last)| Fact::RecordsRead {
             partition: partition.clone(),
             topic_id: Some(self.topic_id),
@@ -78,6 +78,7 @@ impl Delivery {
             records: self.records as i32,
             ranges: self.ranges[..].into(),
             isolation,
+            connection,
         });
         let (from, to) = (self.ranges.last().map_or(self.fetch_offset, |last| last.to), self.next_offset);
         read.into_iter().chain((from < to).then(|| Fact::OffsetsSkipped { partition: partition.clone(), from, to, isolation }))

@@ -41,8 +41,8 @@ impl Fact {
             }
             Fact::BatchRetried { partition: _, records, error: _ } => *records = 0,
             Fact::ProducerIdAssigned { producer_id, epoch } => (*producer_id, *epoch) = (0, 0),
-            Fact::RecordsRead { partition: _, topic_id, first_offset, last_offset, records, ranges, isolation } => {
-                *topic_id = None;
+            Fact::RecordsRead { partition: _, topic_id, first_offset, last_offset, records, ranges, isolation, connection } => {
+                (*topic_id, *connection) = (None, None);
                 (*first_offset, *last_offset, *records, *ranges, *isolation) = (0, 0, 0, Rc::default(), Isolation::HighWatermark)
             }
             Fact::OffsetsSkipped { partition: _, from, to, isolation } => (*from, *to, *isolation) = (0, 0, Isolation::HighWatermark),

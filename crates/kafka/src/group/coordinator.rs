@@ -452,11 +452,8 @@ impl GroupCoordinator {
 
     /// Removes the offsets that were committed for a deleted topic (OffsetMetadataManager.onPartitionsDeleted).
     pub(crate) fn on_topic_deleted(&mut self, now: Micros, topic: &str, out: &mut CoordinatorEffects) {
-        let (groups, mut cx) = self.groups_and_context(now, out);
-        for (name, group) in groups.iter() {
-            let gone: Vec<_> = group.offsets.keys().filter(|of| *of.topic == *topic).map(|of| (of.clone(), None)).collect();
-            append_offsets(name, group.partition, gone, None, &mut cx);
-        }
+        // The coordinator before 4.0, which has no consumer protocol, also drops the groups (GroupMetadataManager.cleanupGroupMetadata).
+        self.remove_offsets(now, self.config.consumer.is_none(), out, |_, _, of, _| *of.topic == *topic);
     }
 
     fn schedule_retention(&mut self, now: Micros, out: &mut CoordinatorEffects) {
@@ -468,19 +465,30 @@ impl GroupCoordinator {
     /// Removes offsets that have been unused for `offsets.retention.minutes`, and then groups that have neither members nor offsets
     /// (OffsetMetadataManager.cleanupExpiredOffsets).
     fn expire_offsets(&mut self, now: Micros, out: &mut CoordinatorEffects) {
+        self.remove_offsets(now, true, out, |cx, (name, group), of, committed| {
+            let retention_ms = cx.config.offsets_retention_minutes.max(0).saturating_mul(60_000);
+            group.has_expired(of, committed, cx.now_ms(), retention_ms) && !cx.transactions.has_pending(name, Some(of))
+        });
+    }
+
+    /// Removes the selected offsets. If `deletes_groups`, also removes the groups that then have neither members nor offsets.
+    fn remove_offsets(
+        &mut self,
+        now: Micros,
+        deletes_groups: bool,
+        out: &mut CoordinatorEffects,
+        is_selected: impl Fn(&GroupContext, (&Rc<str>, &Group), &TopicPartition, &CommittedOffset) -> bool,
+    ) {
         let (groups, mut cx) = self.groups_and_context(now, out);
-        let (now_ms, retention_ms) = (cx.now_ms(), cx.config.offsets_retention_minutes.max(0).saturating_mul(60_000));
         let mut deleted = Vec::new();
         for (name, group) in groups.iter() {
-            let is_over = |of: &TopicPartition, committed| {
-                group.has_expired(of, committed, now_ms, retention_ms) && !cx.transactions.has_pending(name, Some(of))
-            };
-            let expired: Vec<_> = group.offsets.iter().filter(|(of, c)| is_over(of, c)).map(|(of, _)| of.clone()).collect();
-            let all = expired.len() == group.offsets.len();
-            if all && group.state() == GroupState::Empty && !cx.transactions.has_pending(name, None) {
+            let selected = group.offsets.iter().filter(|(of, committed)| is_selected(&cx, (name, group), of, committed));
+            let tombstones: Vec<_> = selected.map(|(of, _)| (of.clone(), None)).collect();
+            let all = tombstones.len() == group.offsets.len();
+            if deletes_groups && all && group.state() == GroupState::Empty && !cx.transactions.has_pending(name, None) {
                 deleted.push(name.clone());
             }
-            append_offsets(name, group.partition, expired.into_iter().map(|of| (of, None)).collect(), None, &mut cx);
+            append_offsets(name, group.partition, tombstones, None, &mut cx);
         }
         for name in deleted {
             if let Some(group) = groups.remove(&name) {

@@ -77,10 +77,8 @@ impl Remedy {
 /// topic that the `found` run harms. `has_skip` says whether a reader misses a record in that run. Each variant applies its setting to
 /// every command that accepts it.
 pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: Option<&Rc<str>>, has_skip: bool) -> Vec<Remedy> {
-    // A deferred line or a producer can create the harmed topic after the end of the scenario.
-    let with_harmed =
-        [&scope.base.world, &scope.trial.world].into_iter().find(|world| user_topics(world).any(|topic| Some(topic) == harmed));
-    let (world, promise, harmed) = (with_harmed.unwrap_or(&scope.base.world), &scope.promise, with_harmed.and(harmed));
+    let (world, promise) = (&scope.world_with_later_topics(), &scope.promise);
+    let harmed = harmed.filter(|harmed| user_topics(world).any(|topic| topic == *harmed));
     let harmed: Vec<&Rc<str>> = user_topics(world).filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
     let is_too_slow = promise.time_limit().is_some() && !has_skip;
@@ -476,7 +474,8 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
         }
         command
     });
-    Some(Remedy { setting: with_enough_brokers(script, world, "replication.factor", count), can_compare: false, scenario })
+    let setting = Vec::from_iter([with_enough_brokers(script, world, "replication.factor", count)].into_iter().chain(default)).join(" ");
+    Some(Remedy { setting, can_compare: false, scenario })
 }
 
 /// The world right after the line that creates `topic`, or `None` if the script never reassigns one of its partitions.

@@ -27,9 +27,10 @@ pub struct Rollout {
 }
 
 impl Rollout {
-    /// Compares `scenario` with the one of `remedy`. `before` is the first after its run without faults, and `scope` the search of the second.
+    /// Compares `scenario` with the one of `remedy`. `before` is the world of the first, and `scope` the search of the second.
     pub(super) fn new(scenario: &str, remedy: &Remedy, before: &World, scope: &Scope) -> Rollout {
-        let (after, is_used) = (&scope.trial.world, |topic: &str| scope.partitions.iter().any(|partition| *partition.topic == *topic));
+        let (after, is_used) =
+            (&scope.world_with_later_topics(), |topic: &str| scope.partitions.iter().any(|partition| *partition.topic == *topic));
         let commands = |text: &str| Vec::from_iter(Script::parse(text).unwrap_or_default().steps.into_iter().map(|step| step.command));
         let (old, mut changed) = (commands(scenario), commands(&remedy.scenario));
         let starts_brokers_earlier = old.iter().any(|command| matches!(command, Command::Broker { .. }) && !changed.contains(command));
@@ -43,7 +44,9 @@ impl Rollout {
             before.metadata().filter(|_| remedy.setting.contains("replication.factor")).into_iter().flat_map(|of| of.topics.keys());
         let is_moved = |topic: &str| {
             let ((old_count, old_brokers), (count, brokers)) = (replicas_of(before, topic), replicas_of(after, topic));
-            (count > old_count || !brokers.is_subset(&old_brokers)) && (is_used(topic) || !is_internal(topic))
+            // A topic that is created later gets its brokers at random.
+            let has_new_broker = !brokers.is_subset(&old_brokers) && replicas_of(&scope.base.world, topic).0 > 0;
+            (count > old_count || has_new_broker) && (is_used(topic) || !is_internal(topic))
         };
         let (internal, others): (Vec<_>, _) =
             topics.filter(|topic| is_moved(topic)).map(ToString::to_string).partition(|topic| is_internal(topic));
@@ -55,7 +58,7 @@ impl Rollout {
             reassigned_topics: [internal, others].concat(),
             starts_brokers_earlier,
             has_racks: before.racks().len() > 1,
-            spared_topics: remedy.topics_with_too_few_replicas(after).map(ToString::to_string).collect(),
+            spared_topics: remedy.topics_with_too_few_replicas(&scope.trial.world).map(ToString::to_string).collect(),
         }
     }
 }

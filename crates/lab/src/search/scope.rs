@@ -8,6 +8,7 @@ use super::traffic::{LateWrite, Traffic};
 use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{SearchError, durations, traffic};
 use crate::kafka::clients::producer::ProducerConfig;
+use crate::kafka::protocol::Placement;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
@@ -54,6 +55,22 @@ pub(super) struct Scope {
 }
 
 impl Scope {
+    /// The world at the end of the scenario, together with the topics that a deferred line or the traffic would create later.
+    pub(super) fn world_with_later_topics(&self) -> World {
+        let declared = self.base.world.deferred_lines().map(|line| line.undeferred().clone());
+        let placement = Placement::Automatic { partitions: -1, replication_factor: -1 };
+        let with_defaults = |topic: &Rc<str>| Command::Topic { topic: topic.clone(), placement: placement.clone(), configs: Vec::new() };
+        let mut world = self.base.world.clone();
+        for command in declared.chain(user_topics(&self.trial.world).map(with_defaults)) {
+            if command.declared_topic().is_some_and(|topic| user_topics(&world).all(|other| other != topic))
+                && let Ok(id) = world.apply(&command)
+            {
+                while world.is_pending(id) && world.step() {}
+            }
+        }
+        world
+    }
+
     /// Resolves `spec` for the run `base` at the end of its scenario.
     pub(super) fn new(mut base: SearchRun, spec: &SearchSpec) -> Result<Scope, SearchError> {
         let (world, follows_readers) = (&base.world, base.follows_readers);

@@ -148,7 +148,7 @@ pub struct RemedyTrials {
     given_up_without: u64,
     /// The line that Kafka refuses even without a remedy.
     refused_without: Option<RefusedLine>,
-    /// The world after the run without faults and without a remedy.
+    /// The world at the end of the scenario without a remedy, with its later topics.
     world_without: World,
     /// The classes of which some node may fail.
     failing_classes: Vec<NodeClass>,
@@ -191,7 +191,7 @@ impl RemedyTrials {
         trials.waits_without = availability::measure(&scope.base, &report.traffic, found, harmed);
         trials.given_up_without = run.as_ref().map_or(0, given_up);
         trials.refused_without = report.evidence.refused.clone();
-        trials.world_without = scope.trial.world.clone();
+        trials.world_without = scope.world_with_later_topics();
         trials.failing_classes = NodeClass::ALL.into_iter().filter(|class| !scope.left_out.roles.contains(class)).collect();
         trials.found = found.clone();
         Ok(trials)

@@ -378,21 +378,25 @@ impl Command {
     /// Whether the command injects a fault, now or later.
     pub fn is_fault(&self) -> bool {
         use Command::{Cut, Disk, Expire, Fail, Fault, Freeze, Isolate, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
-        match self {
-            Command::After { command, .. } | Command::On { command, .. } => command.is_fault(),
+        match self.undeferred() {
             Kill { .. } | Stop { .. } | PowerLoss { .. } | LoseDisk { .. } | LoseDir { .. } | Pause { .. } | Freeze { .. } => true,
             Cut { .. } | Isolate { .. } | Slow { .. } | Disk { .. } | Fault { .. } | Fail { .. } | Expire { .. } => true,
             _ => false,
         }
     }
 
+    /// The command without the `after` and `on` that defer it.
+    pub(crate) fn undeferred(&self) -> &Command {
+        match self {
+            Command::After { command, .. } | Command::On { command, .. } => command.undeferred(),
+            command => command,
+        }
+    }
+
     /// The topic that the command creates, now or later.
     pub(crate) fn declared_topic(&self) -> Option<&Rc<str>> {
-        match self {
-            Command::After { command, .. } | Command::On { command, .. } => command.declared_topic(),
-            Command::Topic { topic, .. } => Some(topic),
-            _ => None,
-        }
+        let Command::Topic { topic, .. } = self.undeferred() else { return None };
+        Some(topic)
     }
 
     /// The nodes whose process, disk or links the command changes.

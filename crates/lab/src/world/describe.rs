@@ -250,8 +250,11 @@ fn record_at(log: &Log, position: OffsetAndEpoch) -> Option<Record> {
 }
 
 fn describe_group(world: &World, group: &Rc<str>) -> Vec<String> {
+    // Before 4.0, Kafka describes an unknown group as dead (KIP-1043).
+    let is_old = world.created.as_ref().is_some_and(|cluster| !cluster.profile.has_consumer_protocol());
+    let unknown = || if is_old { vec!["Dead protocol=".into(), "committed".into()] } else { vec!["GROUP_ID_NOT_FOUND".into()] };
     if !world.metadata().is_some_and(|image| image.topics.contains_key(OFFSETS_TOPIC)) {
-        return vec!["GROUP_ID_NOT_FOUND".into()]; // No group can exist before the offsets topic does.
+        return unknown(); // No group can exist before the offsets topic does.
     }
     let Some(broker) = world.coordinator(group).and_then(|id| world.brokers.get(&id)) else {
         return vec!["COORDINATOR_NOT_AVAILABLE".into()];
@@ -259,7 +262,7 @@ fn describe_group(world: &World, group: &Rc<str>) -> Vec<String> {
     if let Some(lines) = describe_share_group(world, group) {
         return lines;
     }
-    let Some(g) = broker.groups.describe(group) else { return vec!["GROUP_ID_NOT_FOUND".into()] };
+    let Some(g) = broker.groups.describe(group) else { return unknown() };
     let mut lines = vec![format!("{} protocol={}", g.state.name(), g.protocol)];
     for member in &g.members {
         lines.push(member_line(&member.client_id, &member.assignment));

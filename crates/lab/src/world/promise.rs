@@ -190,7 +190,7 @@ impl Promise {
                     F::FetchedAgain,
                     F::UnattributedReads,
                     F::RestartedBeforeCommit,
-                    F::SeekOrFormerMember,
+                    F::SeekOrOtherConsumer,
                     F::ReadOfFormerTopic,
                 ],
             ),

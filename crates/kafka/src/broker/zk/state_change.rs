@@ -11,6 +11,7 @@ use crate::record::{DirectoryId, TopicPartition};
 use crate::sim::Micros;
 use crate::sim::network::Ticket;
 use crate::timer::{BrokerTimer, ZkTimer};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 impl Broker {
@@ -47,6 +48,10 @@ impl Broker {
                     }
                     for partition in deleted {
                         remove_topic_of(image, partition);
+                    }
+                    // `KafkaApis.handleUpdateMetadataRequest` calls `GroupCoordinator.onPartitionsDeleted`.
+                    for topic in BTreeSet::from_iter(deleted.iter().map(|partition| &partition.topic)) {
+                        self.delete_topic_offsets(now, topic, out);
                     }
                     self.run_fetchers(now, out);
                     self.retry_forwards(now, out);

@@ -489,6 +489,6 @@ fn deliver(
     position.high_watermark = got.high_watermark;
     position.offset = delivery.next_offset;
     position.offset_epoch = delivery.leader_epoch.unwrap_or(position.offset_epoch);
-    delivery.facts(&got.partition, isolation).for_each(|fact| out.fact(fact));
+    delivery.facts(&got.partition, isolation, None).for_each(|fact| out.fact(fact));
     delivery.records
 }

@@ -136,7 +136,8 @@ impl Audit {
     /// The readers that a new partition has inherited from a deleted topic, each with its consumer.
     pub(super) fn inherited_readers(&self, partition: &TopicPartition) -> Vec<(ReportedClient, Option<NodeId>)> {
         let Some(of) = self.existing(partition) else { return Vec::new() };
-        let groups = of.groups.iter().map(|(group, progress)| (ReportedClient::Group(group.clone()), progress.members.last().copied()));
+        let groups = of.groups.iter().filter(|(_, progress)| progress.was_assigned);
+        let groups = groups.map(|(group, progress)| (ReportedClient::Group(group.clone()), progress.members.last().copied()));
         groups.chain(of.reads_without_group.keys().map(|node| (ReportedClient::Consumer(*node), None))).collect()
     }
 

@@ -104,8 +104,8 @@ pub enum Finding {
     RestartedBeforeCommit,
     /// An external consumer fetched records that its group had fetched and not committed. The first copy may never have left a client's buffer.
     FetchedAgain,
-    /// An external member read committed records again, and a session in its group has expired. The expired member may have its client id.
-    SeekOrFormerMember,
+    /// An external client read committed records again on another connection. That may be a second consumer with the same client id.
+    SeekOrOtherConsumer,
     /// The longest time that a record waited at the position of an external consumer with an unknown group, until a group with `assign`
     /// began to read.
     PossibleRestart,

@@ -7,6 +7,7 @@ use super::finding::{Finding, WorstCase};
 use super::history::FactAt;
 use super::report::{ClientWait, ReportedClient, Reread};
 use super::{ClientAccounting, Tallies};
+use crate::kafka::fact::Fact;
 use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
@@ -69,6 +70,8 @@ pub(super) struct ReaderProgress {
     crashes: Crashes,
     /// The consumer that read most recently, and the time of that read.
     pub(super) last: Option<(NodeId, Micros)>,
+    /// The connection of that read, if the consumer is external.
+    connection: Option<u64>,
     read_count: u64,
     /// The fact of the first read.
     pub(super) first: Option<FactAt>,
@@ -342,13 +345,14 @@ impl ClientAccounting {
         self.tallies.reads.record_event(at);
         let group = self.group_of(node, partition, first);
         let is_member = group.as_ref().is_some_and(|group| self.is_member_of(node, group));
-        let may_be_former_member =
-            is_member && self.outside.contains(&node) && group.as_ref().is_some_and(|group| self.groups_with_expiry.contains(group));
         let (has_group, was_compacted) = (group.is_some(), self.audit.was_compacted(partition));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
         readers(node, group.as_ref()).for_each(|client| self.check_first_read(at, &client, partition, first));
         let of = self.partitions.entry(partition.clone()).or_default();
-        let has_gone_back = of.readers.get(&ReportedClient::Consumer(node)).is_some_and(|own| first < own.read_to);
+        let own = of.readers.get(&ReportedClient::Consumer(node));
+        let has_gone_back = own.is_some_and(|own| first < own.read_to);
+        let connection = if let Fact::RecordsRead { connection, .. } = entry.fact { connection } else { None };
+        let is_other_connection = own.and_then(|own| own.connection).is_some_and(|before| Some(before) != connection);
         // A response can arrive after the log has lost its records, and has given their offsets to others.
         let lost = ranges.iter().find_map(|range| Some((range.epoch, of.history.first_lost(*range)?)));
         let lost_from = lost.map_or(i64::MAX, |(_, (offset, _))| offset);
@@ -411,7 +415,7 @@ impl ClientAccounting {
             repeated.add_all(&returned);
             ranges.iter().for_each(|range| reader.records.add(*range));
             reader.next = reader.next.max(Some(last + 1));
-            reader.last = Some((node, at));
+            (reader.last, reader.connection) = (Some((node, at)), connection);
             reader.first.get_or_insert(FactAt { at, fact });
             reader.read_count += records;
             reader.furthest = if repeated.len() < records { reader.last } else { before };
@@ -446,9 +450,9 @@ impl ClientAccounting {
                     fact,
                 };
                 if is_seek {
-                    // The owner and a member that has been removed can share a client id.
+                    // Two consumers can share a client id. A consumer that seeks keeps its connection.
                     let case = WorstCase::of_record(partition, lowest.offset, Some(FactAt { at, fact }), at);
-                    self.tallies.findings.add(Finding::SeekOrFormerMember, u64::from(may_be_former_member), Some(case));
+                    self.tallies.findings.add(Finding::SeekOrOtherConsumer, u64::from(is_other_connection), Some(case));
                 } else if let Some(group) = of.presumed.get(&node).filter(|_| !is_member) {
                     self.tallies.add_restart_before_commit(at, group, partition);
                 } else {

@@ -207,7 +207,7 @@ impl Cluster {
         }
         match &response {
             Response::Produce(produced) => self.emit_acks(client, request, produced),
-            Response::Fetch(fetched) => self.emit_reads(client, request, fetched),
+            Response::Fetch(fetched) => self.emit_reads(client, connection, request, fetched),
             Response::Share(response) => self.emit_share_reads(client, response),
             _ => {}
         }
@@ -236,13 +236,13 @@ impl Cluster {
     }
 
     /// Emits the facts about the records that a consumer takes from a fetch response.
-    fn emit_reads(&mut self, client: NodeId, request: &Request, fetched: &[FetchedPartition]) {
+    fn emit_reads(&mut self, client: NodeId, connection: u64, request: &Request, fetched: &[FetchedPartition]) {
         let Request::Fetch(fetch) = request else { return };
         for got in fetched.iter().filter(|got| !got.batches.is_empty()) {
             let Some(asked) = fetch.partitions.iter().find(|asked| asked.partition == got.partition) else { continue };
             if self.outside_client(client).is_some_and(|node| node.is_reading(&got.partition)) {
                 let delivery = got.deliver(asked.fetch_offset, usize::MAX, |_, _| {});
-                delivery.facts(&got.partition, fetch.isolation).for_each(|fact| self.add_fact(client, fact));
+                delivery.facts(&got.partition, fetch.isolation, Some(connection)).for_each(|fact| self.add_fact(client, fact));
             }
         }
     }

@@ -226,11 +226,6 @@ impl Audit {
                 (*from..*to).for_each(|index| partitions.entry(index).or_default().groups = groups.clone());
             }
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
-            // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
-            Fact::TopicCreated { topic, .. } if self.lost_topics.remove(topic) => {
-                self.topics.get_mut(topic)?.partitions.iter_mut().for_each(|(_, of)| of.removals.clear());
-            }
-            Fact::TopicCreated { topic, partitions, .. } => self.on_topic_created(topic, *partitions),
             Fact::TopicDeleted { topic } => {
                 self.lost_topics.remove(topic);
                 self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit)));
@@ -261,15 +256,28 @@ impl Audit {
     }
 
     /// A consumer that outlives its topic is expected to read a new topic with the same name from its beginning. It keeps its positions
-    /// though, and applies them to the new partitions.
-    fn on_topic_created(&mut self, topic: &Topic, count: i32) {
+    /// though, and applies them to the new partitions. `is_subscribed` selects the groups that count as running even without a member.
+    pub(in crate::world::account) fn on_topic_created(
+        &mut self,
+        topic: &Topic,
+        count: i32,
+        has_faults: bool,
+        is_subscribed: &impl Fn(&Rc<str>) -> bool,
+    ) {
+        // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
+        if self.lost_topics.remove(topic) {
+            return self.topics.get_mut(topic).into_iter().flat_map(|of| of.partitions.iter_mut()).for_each(|(_, of)| of.removals.clear());
+        }
         let Some((.., before)) = self.deleted.iter().rfind(|(name, ..)| name == topic) else { return };
-        let subscribers = before.partitions.values().flat_map(|of| of.running_groups()).filter(|(_, of)| !of.is_manual);
+        let subscribers = before.partitions.values().flat_map(|of| of.running_groups(is_subscribed)).filter(|(_, of)| !of.is_manual);
         let subscribers: SortedMap<_, _> = subscribers.map(|(group, _)| (group.clone(), GroupProgress::assigned_at(0))).collect();
         for index in 0..count {
             let (mut groups, mut others) = (subscribers.clone(), SortedMap::new());
             if let Some(of) = before.partitions.get(&index) {
-                groups.extend(of.running_groups().map(|(group, of)| (group.clone(), of.for_new_topic())));
+                // A coordinator that misses the deletion keeps the offsets of the old topic.
+                let committed = of.groups.iter().filter(|(group, _)| has_faults && !subscribers.contains_key(*group));
+                groups.extend(committed.filter_map(|(group, of)| Some((group.clone(), of.with_stale_commit()?))));
+                groups.extend(of.running_groups(is_subscribed).map(|(group, of)| (group.clone(), of.for_new_topic())));
                 let running = of.reads_without_group.keys().filter(|node| !of.departed.contains(node));
                 others.extend(running.map(|node| (*node, UngroupedReads::for_new_topic())));
             }

@@ -146,6 +146,8 @@ pub(super) struct GroupProgress {
     is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
+    /// The offset that the group had committed for a deleted topic with the same name.
+    stale_commit: Option<i64>,
     /// The end of the records that the group has fetched and then committed. A commit does not confirm records that are fetched
     /// after it. An operator's reset does not change this offset.
     confirmed_to: Option<i64>,
@@ -198,6 +200,11 @@ impl GroupProgress {
     pub(super) fn for_new_topic(&self) -> GroupProgress {
         let GroupProgress { is_manual, is_share_group, .. } = *self;
         GroupProgress { members: self.members.clone(), is_manual, is_share_group, ..GroupProgress::assigned_at(0) }
+    }
+
+    /// The progress in a new topic with the same name, if the group is not running. Returns `None` if it has not committed an offset.
+    pub(super) fn with_stale_commit(&self) -> Option<GroupProgress> {
+        Some(GroupProgress { stale_commit: Some(self.committed?.0), ..GroupProgress::default() })
     }
 
     /// Makes a consumer that assigns its partitions itself the owner. `reads` is what it has read before its group was known.
@@ -291,7 +298,10 @@ impl GroupProgress {
         self.while_deleted.last_mut().filter(|offsets| offsets.end == i64::MAX).into_iter().for_each(|offsets| offsets.end = offset);
         if self.start.is_none() {
             self.started_in = when.fact;
-        } else if offset > self.position {
+            // A group that resumes at the offset of a deleted topic has not chosen to leave out the earlier records.
+            self.start = (self.stale_commit == Some(offset)).then_some(0);
+        }
+        if self.start.is_some() && offset > self.position {
             self.jumps.push((self.position..offset, when));
         }
         // A first position that is out of range is replaced before anything is read.

@@ -111,8 +111,10 @@ impl PartitionAudit {
         position.map_or(first, |position| position.min(first))
     }
 
-    pub(super) fn running_groups(&self) -> impl Iterator<Item = (&Rc<str>, &GroupProgress)> {
-        self.groups.iter().filter(|(_, progress)| progress.is_running(&self.departed))
+    pub(super) fn running_groups(&self, is_subscribed: &impl Fn(&Rc<str>) -> bool) -> impl Iterator<Item = (&Rc<str>, &GroupProgress)> {
+        self.groups
+            .iter()
+            .filter(|(group, progress)| progress.is_running(&self.departed) || (progress.was_assigned && is_subscribed(group)))
     }
 
     /// Handles records that a broker has given to a `read_committed` reader. The reader has now passed `offsets`.

@@ -150,13 +150,15 @@ impl Records {
         // The cluster can't see whether a client has read an ack. Sarama has sent a retried batch again after its ack.
         let has_reason = last_trouble > known.first.when.fact || (known.latest.wants_ack && waited >= SLOW_ACK_DURATION);
         // An application can give its values a unique part, but all tombstones of a key are equal.
-        let may_be_new = !has_reason || (digest.is_tombstone() && (known.acknowledged_at.is_some() || !known.latest.wants_ack));
+        let is_same_batch = known.latest.max_timestamp_ms == send.max_timestamp_ms;
+        let is_awaited = known.acknowledged_at.is_none() && known.latest.wants_ack;
+        let may_be_new = !has_reason || (digest.is_tombstone() && !(is_same_batch && is_awaited));
         known.is_ambiguous |= may_be_new;
         known.may_be_retried = has_reason;
         self.has_equal_records |= may_be_new;
         // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order. But a
         // client that has timed out does not read a slow acknowledgement, and retries the batch with its timestamps.
-        let is_client_retry = waited >= SLOW_ACK_DURATION && known.latest.max_timestamp_ms == send.max_timestamp_ms;
+        let is_client_retry = waited >= SLOW_ACK_DURATION && is_same_batch;
         if (known.acknowledged_at.take().is_some() && !is_client_retry) || !known.latest.wants_ack {
             self.sends += 1;
             (known.sequence, known.first) = (self.sends, send);
