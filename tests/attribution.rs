@@ -704,9 +704,21 @@ fn a_share_group_that_never_gets_a_subscribed_topic_gets_no_all_clear() {
 #[test]
 fn a_second_consumer_with_the_same_client_id_does_not_pass_for_a_seek() {
     // Why: the application got each record twice, and the promise was kept.
-    for recording in [include_str!("runs/two-instances-one-id.txt"), include_str!("runs/restart-beside-producer.txt")] {
-        assert_verdict(recording, "read-once", (NotTested, Some(Finding::SeekOrOtherConsumer)));
-    }
+    assert_verdict(include_str!("runs/two-instances-one-id.txt"), "read-once", (NotTested, Some(Finding::SeekOrOtherConsumer)));
+}
+
+#[test]
+fn a_producer_with_the_same_client_id_does_not_hide_the_restart_of_a_consumer() {
+    // Why: the end of the consumer was noticed only if it had a fetch in flight.
+    assert_verdict(include_str!("runs/restart-beside-producer.txt"), "read-once", (Broken, Some(Finding::ReadTwice)));
+    assert_verdict(include_str!("runs/skip-beside-producer.txt"), "read-all", (NotTested, Some(Finding::FetchedBeforeRestart)));
+}
+
+#[test]
+fn the_ack_of_one_tombstone_does_not_count_for_the_next() {
+    // Why: both promises were kept, although the deletion of the key was overtaken in one run and refused in the other.
+    assert_verdict(include_str!("runs/tombstone-overtakes-retry.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
+    assert_verdict(include_str!("runs/second-tombstone-refused.txt"), "write-within 10s", (Broken, Some(Finding::WriteFailed)));
 }
 
 #[test]

@@ -137,7 +137,7 @@ macro_rules! kinds {
 }
 
 kinds! { Fact, FACTS, fact_name:
-    RecordSent RecordAcknowledged BatchSent BatchAcknowledged RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset PartitionsRevoked PartitionsAssigned
+    RecordSent RecordAcknowledged BatchSent BatchAcknowledged RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset FetchConnectionClosed PartitionsRevoked PartitionsAssigned
     PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty GroupDeleted OffsetsCommitted RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced InternalRecordsCommitted HighWatermarkLearned BecameLeader BecameFollower LeaderReplicaDeleted RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
     SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
@@ -236,6 +236,13 @@ const SCENES: &[&str] = &[
      wait 1s
      delete t
      outside 1 request 2 Produce AgAAAoCJegABAXQAZAACANDfj6WYYwABAQEA
+     wait 1s
+     outside 1 close",
+    // A stock consumer with `assign`.
+    "cluster brokers=1 seed=1
+     topic orders replicas=1
+     outside 1 connect app 1
+     outside 1 request 0 Fetch AwDAmgwCgICAMoCAgAEBAAABBm9yZGVycwAHAAABAQA
      wait 1s
      outside 1 close",
     // An application that doesn't poll.

@@ -150,6 +150,8 @@ pub enum Fact {
     OffsetsSkipped { partition: TopicPartition, from: i64, to: i64, isolation: Isolation },
     /// A consumer's position was set by `auto.offset.reset`, or after it detected a truncation.
     PositionReset { partition: TopicPartition, offset: i64 },
+    /// An external consumer with `assign` closed the connection on which it had fetched a partition. The consumer may have ended.
+    FetchConnectionClosed { partition: TopicPartition },
     /// Partitions were revoked from a consumer.
     PartitionsRevoked { group: Rc<str>, partitions: Vec<TopicPartition> },
     /// Partitions were assigned to a consumer.
@@ -516,6 +518,7 @@ impl Fact {
             Fact::IsrProposed { partition, .. }
             | Fact::BecameLeader { partition, .. }
             | Fact::PositionReset { partition, .. }
+            | Fact::FetchConnectionClosed { partition }
             | Fact::LogCompacted { partition, .. }
             | Fact::ReplicaFailed { partition } => (Some(FactSubject::Partition(partition)), FactKind::Cluster),
             Fact::BecameFollower { partition, .. } | Fact::LeaderReplicaDeleted { partition } => {

@@ -156,6 +156,7 @@ impl Fact {
             | Fact::ProcessKilled
             | Fact::SessionsExpired
             | Fact::Disconnected
+            | Fact::FetchConnectionClosed { partition: _ }
             | Fact::PowerLost
             | Fact::DiskLost
             | Fact::DiskSlowed { latency: _ }

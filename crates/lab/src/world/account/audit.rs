@@ -31,8 +31,6 @@ use transactions::{Decision, ProducerTransaction, TransactionOutcome, Transactio
 struct TopicAudit {
     records: Records,
     partitions: SortedMap<i32, PartitionAudit>,
-    /// Whether a produce request of an external client has failed.
-    has_failed_writes: bool,
 }
 
 #[derive(Clone, Debug, Default)]

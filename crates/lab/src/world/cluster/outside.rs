@@ -65,6 +65,8 @@ impl Cluster {
                         .unwrap_or_default();
                     told.into_iter().for_each(|fact| self.add_fact(client, fact));
                 }
+                let told = self.outside_mut(client).map(|node| node.on_closed(connection)).unwrap_or_default();
+                told.into_iter().for_each(|fact| self.add_fact(client, fact));
                 self.network.disconnect(now, &mut self.network_rng, client, broker, connection);
                 self.connections.remove(&connection);
                 if self.connections.values().all(|(other, _)| *other != client) {

@@ -98,15 +98,13 @@ impl Audit {
             Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: Some(ErrorCode::OffsetOutOfRange) } => {
                 self.partition(partition).reads_without_group.get_mut(&node)?.on_out_of_range();
             }
-            Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: None } => {
-                self.partition(partition).on_disconnected(node);
-            }
+            Fact::FetchConnectionClosed { partition } => self.partition(partition).on_disconnected(node),
             Fact::RequestFailed { request, partition, .. } => {
                 if matches!(request, Api::Produce | Api::InitProducerId | Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn) {
                     self.last_trouble = when.fact;
                 }
                 if let (Api::Produce, Some(partition)) = (request, partition) {
-                    self.topic(partition).has_failed_writes = true;
+                    self.topic(partition).records.last_failed_write = Some(when.fact);
                 }
             }
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {

@@ -66,6 +66,8 @@ struct TrackedRecord {
     acknowledged_at: Option<Micros>,
     /// Whether the content stands for several records.
     is_ambiguous: bool,
+    /// How many equal records are in flight before the latest one. Their acknowledgements come first.
+    earlier_in_flight: u32,
     /// Whether the client had a reason to send the record again when it last did so.
     may_be_retried: bool,
     /// Whether another producer or process has sent the record after its first attempt. It may send in a different order.
@@ -104,6 +106,8 @@ pub(super) struct Records {
     /// The records that had no acknowledgement when their transaction was committed.
     unacknowledged_at_commit: BTreeSet<Identity>,
     sends: u64,
+    /// The number of the fact with which a write to the topic last failed.
+    pub(super) last_failed_write: Option<u64>,
     /// Whether any content stands for several records.
     pub(super) has_equal_records: bool,
     /// Whether any attempt may be the retry of one that the cluster has missed.
@@ -154,6 +158,8 @@ impl Records {
         let is_awaited = known.acknowledged_at.is_none() && known.latest.wants_ack;
         let may_be_new = !has_reason || (digest.is_tombstone() && !(is_same_batch && is_awaited));
         known.is_ambiguous |= may_be_new;
+        let is_in_flight = is_awaited && known.latest.origin == send.origin && self.last_failed_write < Some(known.latest.when.fact);
+        known.earlier_in_flight = if may_be_new && is_in_flight { known.earlier_in_flight + 1 } else { 0 };
         known.may_be_retried = has_reason;
         self.has_equal_records |= may_be_new;
         // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order. But a
@@ -179,6 +185,7 @@ impl Records {
             latest: send,
             acknowledged_at: None,
             is_ambiguous: false,
+            earlier_in_flight: 0,
             may_be_retried: false,
             has_changed_producer: false,
             copies,
@@ -197,7 +204,14 @@ impl Records {
     /// Notes the acknowledgement of an external client's record. Returns the time of its first attempt, if that is known.
     pub(super) fn on_acknowledged(&mut self, digest: RecordDigest, at: Micros) -> Option<Micros> {
         let identity = Identity::Content(digest.content);
-        let known = self.records.get_mut(&identity).filter(|_| self.unacknowledged.remove(&identity))?;
+        let known = self.records.get_mut(&identity)?;
+        if known.earlier_in_flight > 0 {
+            known.earlier_in_flight -= 1;
+            return None;
+        }
+        if !self.unacknowledged.remove(&identity) {
+            return None;
+        }
         known.acknowledged_at = Some(at);
         Some(known.first.when.at).filter(|_| !known.is_ambiguous && known.first.origin.may_be(known.latest.origin))
     }

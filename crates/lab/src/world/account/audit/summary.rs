@@ -263,7 +263,7 @@ impl TopicAudit {
                     summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.out_of_order += 1);
                     Finding::OutOfOrder
                 }
-                OrderEvidence::SeenFirst if !self.has_failed_writes && !self.records.may_have_unseen_retries => continue,
+                OrderEvidence::SeenFirst if self.records.last_failed_write.is_none() && !self.records.may_have_unseen_retries => continue,
                 OrderEvidence::SeenFirst | OrderEvidence::ChangedProducer => Finding::UncertainOrder,
                 OrderEvidence::Timestamp => Finding::OlderTimestamp,
             };
@@ -296,7 +296,7 @@ impl TopicAudit {
         let unidentified = fates.values().map(|fates| fates.audit.unidentified.intersection(&fates.stored).len()).sum();
         summary.tallies.findings.add(Finding::UnknownContents, unidentified, None);
         summary.coverage.has_repeated_key |= unidentified > 0 || self.records.has_repeated_key(&counts);
-        if self.has_failed_writes {
+        if self.records.last_failed_write.is_some() {
             summary.tallies.findings.add(Finding::UncertainOrder, unidentified + u64::from(self.records.has_equal_records), None);
         }
         for (attempt, is_stored) in self.records.unacknowledged(&counts) {

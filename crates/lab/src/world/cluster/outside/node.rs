@@ -116,6 +116,8 @@ impl OutsideFailure {
 pub struct OutsideRead {
     /// The next offset that the client will fetch, or `None` before its first fetch.
     pub next: Option<i64>,
+    /// The connection of the latest fetch.
+    connection: Option<u64>,
     /// Why the latest fetch failed, if it did.
     pub failure: Option<OutsideFailure>,
     /// The time at which the latest fetch succeeded. `None` while the fetch is pending, and if it failed.
@@ -194,7 +196,8 @@ impl OutsideNode {
                     if read.next.is_none() || offset > read.furthest || starts_again || was_out_of_range {
                         told.push(Fact::PositionReset { partition: partition.clone(), offset });
                     }
-                    *read = OutsideRead { next: Some(offset), furthest: read.furthest.max(offset), ..OutsideRead::default() };
+                    let furthest = read.furthest.max(offset);
+                    *read = OutsideRead { next: Some(offset), connection: Some(connection), furthest, ..OutsideRead::default() };
                 }
                 return told;
             }
@@ -366,8 +369,20 @@ impl OutsideNode {
         }
     }
 
-    /// Records that a request failed. Returns a `RequestFailed` fact for each batch of a produce request, and for each partition of a fetch
-    /// that a consumer with `assign` has given up.
+    /// Handles a connection that the client has closed. Returns a fact for each partition that a consumer with `assign` has fetched on it.
+    /// Such a consumer leaves no group. If another client has the same id, only its closed connection shows its end.
+    pub(super) fn on_closed(&mut self, connection: u64) -> Vec<Fact> {
+        let fetched =
+            self.reads.iter().filter(|(of, read)| read.connection == Some(connection) && !read.has_left && !self.has_member_for(of));
+        let partitions = Vec::from_iter(fetched.map(|(partition, _)| partition.clone()));
+        // Without a group, a new position would end the wait of unread records.
+        for partition in partitions.iter().filter(|_| self.group.is_some()) {
+            self.reads.get_mut(partition).into_iter().for_each(|read| read.furthest = -1);
+        }
+        partitions.into_iter().map(|partition| Fact::FetchConnectionClosed { partition }).collect()
+    }
+
+    /// Records that a request failed. Returns a `RequestFailed` fact for each batch of a produce request.
     pub(super) fn on_request_failed(&mut self, now: Micros, request: &Request, trouble: OutsideFailure) -> Vec<Fact> {
         self.setup.on_unanswered(now, request);
         match request {
@@ -379,19 +394,9 @@ impl OutsideNode {
                 return batches.iter().map(|(partition, _)| told(partition)).collect();
             }
             Request::Fetch(fetch) => {
-                // A consumer with `assign` leaves no group. If another client has the same id, only its closed connection shows its end.
-                let mut facts = Vec::new();
                 for asked in &fetch.partitions {
-                    let may_have_ended = trouble == OutsideFailure::GivenUp && !self.has_member_for(&asked.partition);
-                    let Some(read) = self.reads.get_mut(&asked.partition) else { continue };
-                    read.failure = Some(trouble);
-                    if may_have_ended && !read.has_left {
-                        // Without a group, a new position would end the wait of unread records.
-                        read.furthest = if self.group.is_some() { -1 } else { read.furthest };
-                        facts.push(Fact::RequestFailed { request: Api::Fetch, partition: Some(asked.partition.clone()), error: None });
-                    }
+                    self.reads.get_mut(&asked.partition).into_iter().for_each(|read| read.failure = Some(trouble));
                 }
-                return facts;
             }
             _ => {}
         }
