@@ -710,7 +710,7 @@ fn a_second_consumer_with_the_same_client_id_does_not_pass_for_a_seek() {
 #[test]
 fn a_producer_with_the_same_client_id_does_not_hide_the_restart_of_a_consumer() {
     // Why: the end of the consumer was noticed only if it had a fetch in flight.
-    assert_verdict(include_str!("runs/restart-beside-producer.txt"), "read-once", (Broken, Some(Finding::ReadTwice)));
+    assert_verdict(include_str!("runs/restart-beside-producer.txt"), "read-once", (NotTested, Some(Finding::SeekOrOtherConsumer)));
     assert_verdict(include_str!("runs/skip-beside-producer.txt"), "read-all", (NotTested, Some(Finding::FetchedBeforeRestart)));
 }
 

@@ -194,6 +194,15 @@ fn a_share_group_is_expected_to_read_a_new_topic_whatever_it_did_before() {
 }
 
 #[test]
+fn a_share_group_need_not_read_a_new_topic_whose_member_has_closed() {
+    // Why: a member for another topic must not make the group count as running on this one.
+    let scenario = "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · topic u replicas=1,2,3 · producer p \
+        · share k topics=u group=g · wait 15s · share c topics=t group=g · wait 15s · produce p t count=2 · wait 5s · close c · wait 15s \
+        · delete t · wait 5s · topic t replicas=1,2,3 · produce p t count=3 · share d topics=t group=g · wait 20s · produce p t · wait 5s";
+    assert_verdict(scenario, "read-all", (Kept, None));
+}
+
+#[test]
 fn a_running_group_that_begins_a_late_topic_at_its_end_gets_no_all_clear() {
     // Why: the group seemed to have had the topic since its subscription.
     for consumer in ["consumer c topics=t,late group=g group.protocol=consumer", "share c topics=t,late group=g"] {
@@ -218,7 +227,11 @@ fn a_group_that_resumes_at_the_offset_of_a_deleted_topic_skips_records() {
     let missed = "kill coordinator:g · delete t · wait 15s · start coordinator:g · wait 10s";
     for consumer in ["topics=t", "assign=t-0"] {
         assert_eq!(assert_verdict(&scenario(consumer, "earliest", missed), "read-all", (Broken, Some(Finding::Skipped))), 3);
-        assert_verdict(&scenario(consumer, "latest", "delete t · wait 5s"), "read-all", (Kept, None));
+        assert_verdict(
+            &scenario(consumer, "latest", "stop 3 · wait 5s · start 3 · wait 20s · delete t · wait 5s"),
+            "read-all",
+            (Kept, None),
+        );
     }
 }
 

@@ -138,7 +138,7 @@ macro_rules! kinds {
 
 kinds! { Fact, FACTS, fact_name:
     RecordSent RecordAcknowledged BatchSent BatchAcknowledged RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset FetchConnectionClosed PartitionsRevoked PartitionsAssigned
-    PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty GroupDeleted OffsetsCommitted RecordsShared Appended DuplicateFound ProduceRefused
+    PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty GroupDeleted OffsetsCommitted OffsetsRemoved RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced InternalRecordsCommitted HighWatermarkLearned BecameLeader BecameFollower LeaderReplicaDeleted RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
     SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
     BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
@@ -159,6 +159,12 @@ const SCENES: &[&str] = &[
      reset g t-0@0
      outside 1 connect admin 1
      outside 1 request 0 DeleteGroups BwoBZw
+     wait 1s",
+    // A deleted topic takes its committed offsets with it.
+    "cluster brokers=1 seed=1
+     topic t
+     reset g t-0@0
+     delete t
      wait 1s",
     // Faults of an application.
     "cluster brokers=1 seed=1

@@ -231,6 +231,11 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             &[Code(group), Text(generation), Text(members)],
         ),
         Fact::GroupDeleted { group } => consumer("deletes group %0 and its offsets", "그룹 %0 및 그 오프셋 삭제", &[Code(group)]),
+        Fact::OffsetsRemoved { group, partitions } => consumer(
+            "removes the committed offsets of group %0 for %1",
+            "그룹 %0의 커밋된 오프셋 삭제: %1",
+            &[Code(group), Code(&format_list(partitions))],
+        ),
         Fact::GroupEmpty { group } => consumer("marks group %0 as empty", "그룹 %0에 멤버 없음", &[Code(group)]),
         Fact::OffsetsCommitted { group, offsets, .. } => {
             let offsets = format_list(offsets.iter().map(|(partition, offset)| format_position(partition, *offset)));

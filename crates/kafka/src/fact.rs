@@ -185,6 +185,8 @@ pub enum Fact {
     GroupEmpty { group: Rc<str> },
     /// Offsets were committed. `producer_id` is set if a transaction of that producer committed them.
     OffsetsCommitted { group: Rc<str>, offsets: Vec<(TopicPartition, i64)>, producer_id: Option<i64> },
+    /// A coordinator removed committed offsets: they had expired, their topic was deleted, or an admin client had asked for it.
+    OffsetsRemoved { group: Rc<str>, partitions: Vec<TopicPartition> },
     // ---- transaction coordinators
     /// Partitions were added to a transaction. `began` is true if this started the transaction.
     TransactionExtended { id: Rc<str>, partitions: Vec<TopicPartition>, began: bool },
@@ -541,6 +543,7 @@ impl Fact {
             | Fact::GroupDeleted { group }
             | Fact::GroupEmpty { group } => (Some(FactSubject::Group(group)), FactKind::Cluster),
             Fact::OffsetsCommitted { group, .. }
+            | Fact::OffsetsRemoved { group, .. }
             | Fact::ReadsForGroup { group, .. }
             | Fact::Subscribed { group, .. }
             | Fact::ResetRequested { group, .. } => (Some(FactSubject::Group(group)), FactKind::Detail),

@@ -124,6 +124,7 @@ impl Fact {
             | Fact::ProtocolChanged { group: _, protocol: _ }
             | Fact::GroupEmpty { group: _ }
             | Fact::GroupDeleted { group: _ }
+            | Fact::OffsetsRemoved { group: _, partitions: _ }
             | Fact::TransactionExtended { id: _, partitions: _, began: _ }
             | Fact::TransactionDecided { id: _, producer_id: _, commit: _, by: _ }
             | Fact::TransactionCompleted { id: _, commit: _ }

@@ -384,6 +384,10 @@ impl GroupCoordinator {
                 for (of, committed) in &offsets {
                     apply_offset(groups, &name, partition, of, committed.clone(), &mut cx);
                 }
+                let removed: Vec<_> = offsets.iter().filter(|(_, committed)| committed.is_none()).map(|(of, _)| of.clone()).collect();
+                if !removed.is_empty() {
+                    cx.emit_fact(Fact::OffsetsRemoved { group: name.clone(), partitions: removed });
+                }
                 let committed: Vec<_> = offsets.iter().filter_map(|(of, c)| Some((of.clone(), c.as_ref()?.offset))).collect();
                 if !committed.is_empty() {
                     cx.emit_fact(Fact::OffsetsCommitted { group: name, offsets: committed, producer_id: None });

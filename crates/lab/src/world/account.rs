@@ -410,8 +410,7 @@ impl ClientAccounting {
             Fact::Subscribed { group, topics } => self.on_subscribed(at, node, group, topics),
             Fact::TopicCreated { topic, partitions, .. } => {
                 self.deleted.iter_mut().filter(|of| of.partition.topic == *topic).for_each(|of| _ = of.replaced_at.get_or_insert(at));
-                self.audit
-                    .on_topic_created(topic, *partitions, !self.faults.is_empty(), &|group| self.subscriptions.is_wanted(group, topic));
+                self.audit.on_topic_created(topic, *partitions, &|group| self.subscriptions.is_wanted(group, topic));
                 self.inherit_readers(at, topic, *partitions);
             }
             Fact::PartitionsAdded { topic, from, to } => self.on_partitions_added(at, topic, *from..*to),

@@ -144,6 +144,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             write!(f, "GroupStable group={group} generation={generation} protocol={protocol} members={members}")
         }
         Fact::GroupDeleted { group } => write!(f, "GroupDeleted group={group}"),
+        Fact::OffsetsRemoved { group, partitions: p } => write!(f, "OffsetsRemoved group={group} partitions={}", partitions(p)),
         Fact::GroupEmpty { group } => write!(f, "GroupEmpty group={group}"),
         Fact::OffsetsCommitted { group, offsets, .. } => {
             let offsets: Vec<String> = offsets.iter().map(|(p, o)| format!("{p}@{o}")).collect();

@@ -251,11 +251,6 @@ impl Audit {
         open.filter(|(of, _)| of == partition).for_each(|(_, offsets)| overwrite.rename_batch(offsets));
     }
 
-    /// Notes that a share group has a member for a partition.
-    pub(super) fn on_share_assigned(&mut self, group: &Rc<str>, partition: &TopicPartition) {
-        self.group(group, partition).is_empty = false;
-    }
-
     /// Makes `node` the owner of a partition in a consumer group. An external client can stand for several consumers in several groups.
     pub(super) fn on_assigned(&mut self, node: NodeId, is_external: bool, group: &Rc<str>, partition: &TopicPartition) {
         let groups = &mut self.partition(partition).groups;

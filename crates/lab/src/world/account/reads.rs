@@ -588,9 +588,7 @@ impl ClientAccounting {
             readers.filter(|reader| reader.owner == Some(node)).for_each(|reader| reader.is_given_up = true);
         }
         for partition in partitions {
-            if is_shared {
-                self.audit.on_share_assigned(group, partition);
-            } else {
+            if !is_shared {
                 self.audit.on_assigned(node, self.outside.contains(&node), group, partition);
             }
             let since = self.subscriptions.since(group, partition).unwrap_or(started_at);

@@ -215,6 +215,15 @@ impl Audit {
                     self.partition(partition).on_committed_read(ranges, from..*end, when);
                 }
             }
+            Fact::OffsetsRemoved { group, partitions } => {
+                for partition in partitions {
+                    let deleted = self.deleted.iter_mut().filter(|(name, ..)| *name == partition.topic).map(|(.., topic)| topic);
+                    let all =
+                        deleted.chain(self.topics.get_mut(&partition.topic)).filter_map(|of| of.partitions.get_mut(&partition.partition));
+                    all.filter_map(|of| of.groups.get_mut(group)).for_each(|progress| progress.stored_commit = None);
+                }
+            }
+            Fact::GroupDeleted { group } => self.partitions_of(group).for_each(|progress| progress.stored_commit = None),
             Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
             // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).
             Fact::PartitionsAdded { topic, from, to } => {
@@ -255,13 +264,7 @@ impl Audit {
 
     /// A consumer that outlives its topic is expected to read a new topic with the same name from its beginning. It keeps its positions
     /// though, and applies them to the new partitions. `is_subscribed` selects the groups that count as running even without a member.
-    pub(in crate::world::account) fn on_topic_created(
-        &mut self,
-        topic: &Topic,
-        count: i32,
-        has_faults: bool,
-        is_subscribed: &impl Fn(&Rc<str>) -> bool,
-    ) {
+    pub(in crate::world::account) fn on_topic_created(&mut self, topic: &Topic, count: i32, is_subscribed: &impl Fn(&Rc<str>) -> bool) {
         // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
         if self.lost_topics.remove(topic) {
             return self.topics.get_mut(topic).into_iter().flat_map(|of| of.partitions.iter_mut()).for_each(|(_, of)| of.removals.clear());
@@ -273,8 +276,8 @@ impl Audit {
             let (mut groups, mut others) = (subscribers.clone(), SortedMap::new());
             if let Some(of) = before.partitions.get(&index) {
                 // A coordinator that misses the deletion keeps the offsets of the old topic.
-                let committed = of.groups.iter().filter(|(group, _)| has_faults && !subscribers.contains_key(*group));
-                groups.extend(committed.filter_map(|(group, of)| Some((group.clone(), of.with_stale_commit()?))));
+                let committed = of.groups.iter().filter(|(group, _)| !subscribers.contains_key(*group));
+                groups.extend(committed.filter_map(|(group, of)| Some((group.clone(), of.with_stored_commit()?))));
                 groups.extend(of.running_groups(is_subscribed).map(|(group, of)| (group.clone(), of.for_new_topic())));
                 let running = of.reads_without_group.keys().filter(|node| !of.departed.contains(node));
                 others.extend(running.map(|node| (*node, UngroupedReads::for_new_topic())));

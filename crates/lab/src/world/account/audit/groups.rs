@@ -146,8 +146,8 @@ pub(super) struct GroupProgress {
     is_owner_gone: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
-    /// The offset that the group had committed for a deleted topic with the same name.
-    stale_commit: Option<i64>,
+    /// The offset that the coordinator has for the partition. It can be that of a deleted topic with the same name.
+    pub(super) stored_commit: Option<i64>,
     /// The end of the records that the group has fetched and then committed. A commit does not confirm records that are fetched
     /// after it. An operator's reset does not change this offset.
     confirmed_to: Option<i64>,
@@ -190,21 +190,17 @@ impl GroupProgress {
 
     /// Whether the group has a consumer for the partition. A coordinator is not told when a consumer with `assign` closes.
     pub(super) fn is_running(&self, departed: &BTreeSet<NodeId>) -> bool {
-        match self.members.last() {
-            Some(owner) if self.is_manual => !departed.contains(owner),
-            owner => !self.is_empty && (owner.is_some() || self.is_share_group),
-        }
+        self.members.last().is_some_and(|owner| if self.is_manual { !departed.contains(owner) } else { !self.is_empty })
     }
 
     /// The progress of the same members in a new topic with the same name.
     pub(super) fn for_new_topic(&self) -> GroupProgress {
-        let GroupProgress { is_manual, is_share_group, .. } = *self;
-        GroupProgress { members: self.members.clone(), is_manual, is_share_group, ..GroupProgress::assigned_at(0) }
+        GroupProgress { members: self.members.clone(), is_manual: self.is_manual, ..GroupProgress::assigned_at(0) }
     }
 
-    /// The progress in a new topic with the same name, if the group is not running. Returns `None` if it has not committed an offset.
-    pub(super) fn with_stale_commit(&self) -> Option<GroupProgress> {
-        Some(GroupProgress { stale_commit: Some(self.committed?.0), ..GroupProgress::default() })
+    /// The progress in a new topic with the same name, if the group is not running. Returns `None` if no committed offset is left.
+    pub(super) fn with_stored_commit(&self) -> Option<GroupProgress> {
+        Some(GroupProgress { stored_commit: Some(self.stored_commit?), ..GroupProgress::default() })
     }
 
     /// Makes a consumer that assigns its partitions itself the owner. `reads` is what it has read before its group was known.
@@ -299,7 +295,7 @@ impl GroupProgress {
         if self.start.is_none() {
             self.started_in = when.fact;
             // A group that resumes at the offset of a deleted topic has not chosen to leave out the earlier records.
-            self.start = (self.stale_commit == Some(offset)).then_some(0);
+            self.start = (self.stored_commit == Some(offset)).then_some(0);
         }
         if self.start.is_some() && offset > self.position {
             self.jumps.push((self.position..offset, when));
@@ -389,7 +385,7 @@ impl GroupProgress {
                     .is_some_and(|previous| Some(previous) != producer_id),
             });
         }
-        self.committed = Some((offset, producer_id));
+        (self.committed, self.stored_commit) = (Some((offset, producer_id)), Some(offset));
         self.uncommitted_reads.drain(..self.uncommitted_reads.partition_point(|(offsets, _)| offsets.end <= offset));
         if let Some((offsets, _)) = self.uncommitted_reads.front_mut() {
             offsets.start = offsets.start.max(offset);

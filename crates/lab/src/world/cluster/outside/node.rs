@@ -375,9 +375,10 @@ impl OutsideNode {
         let fetched =
             self.reads.iter().filter(|(of, read)| read.connection == Some(connection) && !read.has_left && !self.has_member_for(of));
         let partitions = Vec::from_iter(fetched.map(|(partition, _)| partition.clone()));
-        // Without a group, a new position would end the wait of unread records.
+        // Without a group, a new position would end the wait of unread records. A running consumer can close an idle connection.
         for partition in partitions.iter().filter(|_| self.group.is_some()) {
-            self.reads.get_mut(partition).into_iter().for_each(|read| read.furthest = -1);
+            let given_up = self.reads.get_mut(partition).filter(|read| read.failure == Some(OutsideFailure::GivenUp));
+            given_up.into_iter().for_each(|read| read.furthest = -1);
         }
         partitions.into_iter().map(|partition| Fact::FetchConnectionClosed { partition }).collect()
     }
