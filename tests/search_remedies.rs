@@ -57,7 +57,12 @@ fn more_replicas_reach_the_topic_that_is_harmed() {
     // Why: they did not reach a topic that a producer had created, took their number from an idle one, and never came with acks=all.
     let within = Promise::WriteWithin(30 * SECOND);
     for (scenario, promise, kind, setting) in [
-        ("cluster brokers=1\nproducer p\n", Promise::OnlineWithin(30 * SECOND), FaultKind::Stop, "replication.factor=3 brokers=3"),
+        (
+            "cluster brokers=1\nproducer p\n",
+            Promise::OnlineWithin(30 * SECOND),
+            FaultKind::Stop,
+            "replication.factor=3 brokers=3 default.replication.factor=3",
+        ),
         (
             "cluster brokers=4\ntopic t replicas=1,2,3 min.insync.replicas=3\ntopic u replicas=4\nproducer p\n",
             within,

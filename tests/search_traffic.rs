@@ -413,3 +413,14 @@ fn a_partition_whose_consumer_is_past_the_end_gets_traffic() {
         consumer c1 topics=orders group=g\nwait 8s\nseek c1 orders-11 100\n";
     assert_eq!(outcome(scenario, Promise::ReadAll, FaultKind::Kill, "brokers"), SearchOutcome::Broken);
 }
+
+#[test]
+fn the_searchs_own_writes_to_other_leaders_do_not_hide_a_stuck_producer() {
+    // Why: they opened connections to healthy brokers. A producer that has none keeps asking a paused leader for metadata, as in Kafka.
+    let scenario = "cluster brokers=3 seed=7\ntopic t replicas=1,2,3/2,3,1/3,1,2 min.insync.replicas=2\n\
+                    producer p enable.idempotence=false max.in.flight.requests.per.connection=1 metadata.max.age.ms=30000\n\
+                    consumer c topics=t group=g\nrate p t 1/s partition=0 key=a\nwait 8s\n";
+    let (nodes, lasts) = (vec![NodeSelector::Name("1".into())], vec![FaultDuration::For(150 * SECOND)]);
+    let report = search(SearchSpec { promise: Promise::WriteWithin(60 * SECOND), nodes, lasts, ..spec(scenario, &[FaultKind::Pause], 1) });
+    assert!(report.found.is_some());
+}

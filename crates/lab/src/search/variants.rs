@@ -7,10 +7,11 @@ use super::power_loss::PartialLoss;
 use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
-use super::traffic::after;
+use super::traffic::{after, send_of};
 use crate::kafka::clients::producer::ProducerConfig;
+use crate::kafka::record::TopicPartition;
 use crate::kafka::zookeeper::ZOOKEEPER;
-use crate::sim::{MILLISECOND, Micros, SECOND};
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::account::Finding;
 use crate::world::command::{Command, Promise, When};
@@ -35,6 +36,8 @@ pub(super) struct VariantTrials {
     elections: BTreeSet<Vec<String>>,
     /// The hashes of the faults and logs that have been tried with partial losses.
     power_losses: BTreeSet<u64>,
+    /// The hashes of the faults that have been tried with writes to the failed brokers only.
+    narrowed: BTreeSet<u64>,
 }
 
 /// Whether a run that did not break its promise can have [variants](VariantTrials::variants).
@@ -42,7 +45,7 @@ pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) ->
     (verdict.outcome == Outcome::Kept && run.has_election_race())
         || (verdict.longest_wait() > 0 && !run.injections.is_empty())
         || !run.shortened_logs.of_leaders.is_empty()
-        || ack_wait_near_timeout(run, &verdict.promise).is_some()
+        || ack_wait(run, &verdict.promise).is_some_and(|wait| wait >= MIN_CONNECT_TIMEOUT || is_near_timeout(&run.world, wait))
 }
 
 /// By how much the time of a fault can prolong a `wait`. The slowest check runs every half of `replica.lag.time.max.ms`, and no check is
@@ -51,18 +54,18 @@ fn check_period(world: &World, wait: Micros) -> Micros {
     world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max().unwrap_or(0).min(wait)
 }
 
-/// The longest wait for an ack, if at another time it may reach a producer's timeout. The record then fails, or is sent again.
-fn ack_wait_near_timeout(run: &SearchRun, promise: &Promise) -> Option<Micros> {
-    if run.injections.is_empty() || !matches!(promise, Promise::StoredOnce | Promise::KeyOrder | Promise::WriteWithin(_)) {
-        return None;
-    }
-    let wait = run.report().findings.longest(Finding::WriteDelay);
-    let is_near = |timeout: Micros| wait < timeout && timeout <= wait + check_period(&run.world, wait);
+/// The longest wait for an ack in a run with faults, if a longer one could break the promise.
+fn ack_wait(run: &SearchRun, promise: &Promise) -> Option<Micros> {
+    let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder | Promise::WriteWithin(_));
+    (is_about_writes && !run.injections.is_empty()).then(|| run.report().findings.longest(Finding::WriteDelay))
+}
+
+/// Whether at another time this `wait` for an ack may reach a producer's timeout. The record then fails, or is sent again.
+fn is_near_timeout(world: &World, wait: Micros) -> bool {
+    let is_near = |timeout: Micros| wait < timeout && timeout <= wait + check_period(world, wait);
     let retries_safely = |config: &ProducerConfig| config.idempotence && config.retries == i32::MAX;
-    let mut configs = run.world.producers().map(|(_, producer)| producer.client.config());
-    configs
-        .any(|config| is_near(config.delivery_timeout) || (!retries_safely(config) && is_near(config.client.request_timeout)))
-        .then_some(wait)
+    let mut configs = world.producers().map(|(_, producer)| producer.client.config());
+    configs.any(|config| is_near(config.delivery_timeout) || (!retries_safely(config) && is_near(config.client.request_timeout)))
 }
 
 impl VariantTrials {
@@ -75,9 +78,32 @@ impl VariantTrials {
         // At another time, a second outage can follow the first: a rebalance then waits for the ISR of its coordinator's partition.
         // A second attempt to connect takes twice as long as the first.
         let is_near = |limit| 3 * wait + check_period(&run.world, wait) > limit || ends_zookeeper_sessions(scope, schedule);
-        let critical = scope.promise.time_limit().is_some_and(is_near).then_some(wait).max(ack_wait_near_timeout(run, &scope.promise));
+        let ack_wait = ack_wait(run, &scope.promise);
+        let near_timeout = ack_wait.filter(|wait| is_near_timeout(&run.world, *wait));
+        let critical = scope.promise.time_limit().is_some_and(is_near).then_some(wait).max(near_timeout);
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
-        [other_connect_timeouts(schedule, wait), later, self.partial_losses(scope, run, schedule)].concat()
+        let narrowed = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
+        [other_connect_timeouts(schedule, wait), later, narrowed, self.partial_losses(scope, run, schedule)].concat()
+    }
+
+    /// Returns variants of a single fault without the sends to other leaders. Those give the producer a working connection for its
+    /// metadata requests. Without one, it can keep asking the failed broker (`NetworkClient.leastLoadedNode`).
+    fn with_failed_leaders_only(&mut self, scope: &Scope, schedule: &Schedule) -> Vec<Schedule> {
+        let [injection] = &schedule.injections[..] else { return Vec::new() };
+        let goes_to_failed = |command: &Command| {
+            let (_, send) = send_of(command)?;
+            let leader = scope.base.world.leader(&TopicPartition::new(&send.topic, send.partition?))?;
+            Some(injection.fault.nodes.contains(&NodeId(leader)))
+        };
+        let has = |wanted| schedule.meanwhile.iter().any(|command| goes_to_failed(command) == Some(wanted));
+        if !has(true) || !has(false) || !self.narrowed.insert(hash((injection.fault.to_string(), injection.lasts, injection.late_write))) {
+            return Vec::new();
+        }
+        let mut variant = schedule.clone();
+        variant.meanwhile.retain(|command| goes_to_failed(command) != Some(false));
+        let others =
+            Vec::from_iter((0..JITTER_TRIALS).map(|number| reseeded(&variant, 0, self.narrowed.len() as u64 * JITTER_TRIALS + number)));
+        [vec![variant], others].concat()
     }
 
     /// Returns variants in which the power losses keep a part of a log that a leader has lost in `run`.
