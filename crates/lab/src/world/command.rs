@@ -378,7 +378,8 @@ impl Command {
     /// Whether the command injects a fault, now or later.
     pub fn is_fault(&self) -> bool {
         use Command::{Cut, Disk, Expire, Fail, Fault, Freeze, Isolate, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
-        match self.undeferred() {
+        match self {
+            Command::After { command, .. } | Command::On { command, .. } => command.is_fault(),
             Kill { .. } | Stop { .. } | PowerLoss { .. } | LoseDisk { .. } | LoseDir { .. } | Pause { .. } | Freeze { .. } => true,
             Cut { .. } | Isolate { .. } | Slow { .. } | Disk { .. } | Fault { .. } | Fail { .. } | Expire { .. } => true,
             _ => false,
