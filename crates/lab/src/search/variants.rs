@@ -37,7 +37,7 @@ pub(super) struct VariantTrials {
     /// The hashes of the faults and logs that have been tried with partial losses.
     power_losses: BTreeSet<u64>,
     /// The hashes of the faults that have been tried with writes to the failed brokers only.
-    narrowed: BTreeSet<u64>,
+    failed_leaders: BTreeSet<u64>,
 }
 
 /// Whether a run that did not break its promise can have [variants](VariantTrials::variants).
@@ -82,8 +82,8 @@ impl VariantTrials {
         let near_timeout = ack_wait.filter(|wait| is_near_timeout(&run.world, *wait));
         let critical = scope.promise.time_limit().is_some_and(is_near).then_some(wait).max(near_timeout);
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
-        let narrowed = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
-        [other_connect_timeouts(schedule, wait), later, narrowed, self.partial_losses(scope, run, schedule)].concat()
+        let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
+        [other_connect_timeouts(schedule, wait), later, fewer_sends, self.partial_losses(scope, run, schedule)].concat()
     }
 
     /// Returns variants of a single fault without the sends to other leaders. Those give the producer a working connection for its
@@ -96,13 +96,17 @@ impl VariantTrials {
             Some(injection.fault.nodes.contains(&NodeId(leader)))
         };
         let has = |wanted| schedule.meanwhile.iter().any(|command| goes_to_failed(command) == Some(wanted));
-        if !has(true) || !has(false) || !self.narrowed.insert(hash((injection.fault.to_string(), injection.lasts, injection.late_write))) {
+        if !has(true)
+            || !has(false)
+            || !self.failed_leaders.insert(hash((injection.fault.to_string(), injection.lasts, injection.late_write)))
+        {
             return Vec::new();
         }
         let mut variant = schedule.clone();
         variant.meanwhile.retain(|command| goes_to_failed(command) != Some(false));
-        let others =
-            Vec::from_iter((0..JITTER_TRIALS).map(|number| reseeded(&variant, 0, self.narrowed.len() as u64 * JITTER_TRIALS + number)));
+        let others = Vec::from_iter(
+            (0..JITTER_TRIALS).map(|number| reseeded(&variant, 0, self.failed_leaders.len() as u64 * JITTER_TRIALS + number)),
+        );
         [vec![variant], others].concat()
     }
 

@@ -251,8 +251,8 @@ fn record_at(log: &Log, position: OffsetAndEpoch) -> Option<Record> {
 
 fn describe_group(world: &World, group: &Rc<str>) -> Vec<String> {
     // Before 4.0, Kafka describes an unknown group as dead (KIP-1043).
-    let is_old = world.created.as_ref().is_some_and(|cluster| !cluster.profile.has_consumer_protocol());
-    let unknown = || if is_old { vec!["Dead protocol=".into(), "committed".into()] } else { vec!["GROUP_ID_NOT_FOUND".into()] };
+    let is_before_4 = world.created.as_ref().is_some_and(|cluster| !cluster.profile.has_consumer_protocol());
+    let unknown = || if is_before_4 { vec!["Dead protocol=".into(), "committed".into()] } else { vec!["GROUP_ID_NOT_FOUND".into()] };
     if !world.metadata().is_some_and(|image| image.topics.contains_key(OFFSETS_TOPIC)) {
         return unknown(); // No group can exist before the offsets topic does.
     }

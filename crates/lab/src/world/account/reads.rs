@@ -450,7 +450,7 @@ impl ClientAccounting {
                     fact,
                 };
                 if is_seek {
-                    // Two consumers can share a client id. A consumer that seeks keeps its connection.
+                    // Two consumers can share a client id, so only a read on the same connection is certainly a seek.
                     let case = WorstCase::of_record(partition, lowest.offset, Some(FactAt { at, fact }), at);
                     self.tallies.findings.add(Finding::SeekOrOtherConsumer, u64::from(is_other_connection), Some(case));
                 } else if let Some(group) = of.presumed.get(&node).filter(|_| !is_member) {
