@@ -8,6 +8,9 @@ use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
 use kafka_playground::world::command::{Command, Promise};
 
+/// The search adds no stream if a slow consumer has one already, and no write just before a timeout if a producer is transactional.
+const FEWER_LATE_WRITES: &str = "consumer c topics=t group=g process=600ms\nproducer x transactional.id=x";
+
 #[test]
 fn a_new_producer_without_idempotence_can_reorder() {
     // Why: it put all its records into one batch while it connected, so the best-known risk to the order got an all-clear.
@@ -30,8 +33,7 @@ fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
         search(SearchSpec { promise: Promise::KeyOrder, lasts, meanwhile, ..spec(&scenario, &[FaultKind::CutOneWay], 1) }).outcome()
     };
     assert_eq!(outcome("enable.idempotence=false"), SearchOutcome::Broken);
-    // The search adds no stream if a slow consumer has one already.
-    let unordered = outcome("enable.idempotence=false\nconsumer c topics=t group=g process=600ms\nproducer q\nrate q t 1/h");
+    let unordered = outcome(&format!("enable.idempotence=false\nproducer q\nrate q t 1/h\n{FEWER_LATE_WRITES}"));
     assert!(matches!(unordered, SearchOutcome::NotTested(NotTestedReason::UnorderedRetry { .. })), "{unordered:?}");
     assert_eq!(outcome("enable.idempotence=false max.in.flight.requests.per.connection=1"), SearchOutcome::Kept);
 }
@@ -76,7 +78,7 @@ fn a_gap_is_found_whatever_the_timeouts() {
     let scenario = "cluster brokers=2 profile=3.9-zk\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p delivery.timeout.ms=40000\n";
     let outcome = |scenario: &str| search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Stop], 1) }).outcome();
     assert_eq!(outcome(scenario), SearchOutcome::Broken);
-    let missed = outcome(&format!("{scenario}consumer c topics=t group=g process=600ms\nrate p t 1/h\n"));
+    let missed = outcome(&format!("{scenario}rate p t 1/h\n{FEWER_LATE_WRITES}"));
     assert!(matches!(missed, SearchOutcome::NotTested(NotTestedReason::FailedRecord { .. })), "{missed:?}");
 }
 

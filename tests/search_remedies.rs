@@ -301,7 +301,7 @@ fn a_remedy_does_not_stop_the_consumers() {
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g fetch.max.wait.ms=15000\nwait 8s\n";
     let (promise, lasts) = (Promise::WriteWithin(20 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
     let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut], 1) }));
-    remedy(&all, "request.timeout.ms=10000 fetch.max.wait.ms=500");
+    remedy(&all, "request.timeout.ms=5000 fetch.max.wait.ms=500");
 }
 
 #[test]
@@ -322,7 +322,7 @@ fn a_remedy_for_a_time_is_searched_with_other_seeds() {
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 3s\n";
     let (promise, lasts) = (Promise::WriteWithin(25 * SECOND), vec![FaultDuration::For(32 * SECOND)]);
     let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut, FaultKind::Isolate], 1) }));
-    assert!(remedy(&all, "replica.lag.time.max.ms=12500 request.timeout.ms=12500").breaking_seed.is_some());
+    assert!(remedy(&all, "replica.lag.time.max.ms=12500 request.timeout.ms=6250").breaking_seed.is_some());
 }
 
 #[test]

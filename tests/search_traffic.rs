@@ -424,3 +424,13 @@ fn the_searchs_own_writes_to_other_leaders_do_not_hide_a_stuck_producer() {
     let report = search(SearchSpec { promise: Promise::WriteWithin(60 * SECOND), nodes, lasts, ..spec(scenario, &[FaultKind::Pause], 1) });
     assert!(report.found.is_some());
 }
+
+#[test]
+fn a_write_just_before_a_request_timeout_doubles_the_wait() {
+    // Why: the producer notices a timeout only when it wakes up, and a new batch puts it to sleep anew. Kafka 4.4.0 took 50 s for a
+    // write at 20 s, where `write-within 35s` was said to be kept.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nproduce p t\nwait 1s\n";
+    for (limit, expected) in [(58, SearchOutcome::Broken), (62, SearchOutcome::Kept)] {
+        assert_eq!(outcome(scenario, Promise::WriteWithin(limit * SECOND), FaultKind::Pause, "1"), expected, "{limit} s");
+    }
+}

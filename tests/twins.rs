@@ -423,7 +423,7 @@ fn a_promise_that_only_one_run_breaks_is_a_difference() {
     // Why: the waits differed by less than a factor of two, so the runs counted as the same.
     let lab = run_scenario(
         "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 10s\nrate p t 2/s key=a\nwait 2s\npower-loss 1\n\
-         wait 60s\npromise write-within 32s\n",
+         wait 60s\npromise write-within 34s\n",
     );
     let [a, b] = twin(&lab, "request.timeout.ms=33000").compare(&lab).metrics;
     assert_eq!([a.broken_promises, b.broken_promises], [0, 1]);

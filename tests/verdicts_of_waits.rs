@@ -317,3 +317,24 @@ fn output_that_is_about_to_be_lost_leaves_its_effect_open() {
     assert_verdict(scenario, "effect-once", (NotTested, Some(Finding::Unreplicated)));
     assert_verdict(&format!("{scenario} · wait 30s"), "effect-once", (Broken, Some(Finding::LostOutput)));
 }
+
+#[test]
+fn a_producer_waits_as_long_for_a_paused_leader_as_kafkas_does() {
+    // Why: both waits were said to take 30 s. On Kafka 4.4.0 they take 50.2 s and 35.1 s, because each new batch puts off the timeout.
+    for (settings, sends, seconds) in
+        [("", "wait 20s · produce p t", 50), ("max.in.flight.requests.per.connection=1", "wait 5s · send p t · wait 15s · produce p t", 35)]
+    {
+        let scenario =
+            format!("cluster brokers=3 · topic t replicas=1,2,3 · producer p {settings} · produce p t · pause 1 · send p t · {sends}");
+        assert_verdict(&scenario, &format!("write-within {}s", seconds + 1), (Kept, None));
+        assert_verdict(&scenario, &format!("write-within {seconds}s"), (Broken, Some(Finding::WriteDelay)));
+    }
+}
+
+#[test]
+fn a_producer_that_wakes_up_sends_nothing_on_a_connection_that_has_timed_out() {
+    // Why: a sixth batch reached the leader, which then no longer knew the first for a duplicate, and refused its retries for two minutes.
+    let scenario = "cluster brokers=3 replica.lag.time.max.ms=12500 · topic t replicas=1,2,3 · producer p request.timeout.ms=6250 \
+        · produce p t · @6.303998 cut 1 3 · rate p t 1/s · wait 32s · heal · wait 10s";
+    assert_verdict(scenario, "write-within 25s", (Kept, None));
+}

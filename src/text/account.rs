@@ -156,8 +156,8 @@ pub fn wait_explanations(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
     if report.has_silent_failure && longest > Some(20 * SECOND) {
         why.push(say(
             lang,
-            "A host that loses power or network can't close its connections, so requests to it wait until `request.timeout.ms` expires.",
-            "전원이나 네트워크가 끊긴 호스트는 연결을 닫지 못합니다. 그래서 이미 보낸 요청은 `request.timeout.ms`가 지날 때까지 기다립니다.",
+            "A host that is paused, or loses power or network, does not close its connections, so requests to it wait until `request.timeout.ms` expires. A Java producer can take as long again to notice that.",
+            "일시 정지되거나 전원·네트워크가 끊긴 호스트는 연결을 닫지 않습니다. 그래서 이미 보낸 요청은 `request.timeout.ms`가 지날 때까지 기다립니다. Java 프로듀서는 타임아웃을 알아차리기까지 그만큼 더 걸릴 수 있습니다.",
             &[],
         ));
     }

@@ -75,6 +75,8 @@ pub enum Effect {
     EndWithoutResponse { ticket: Ticket, close: bool },
     /// Give up the connection to a peer if it is not established yet; its calls fail as never sent.
     CancelConnect { to: NodeId, channel: Channel },
+    /// Time out this node's overdue calls, and time out no others before `until` or its next `Sleep`.
+    Sleep { until: Micros },
     /// Set a timer on this node.
     SetTimer { at: Micros, timer: Timer },
     /// Report a fact to the observers.
@@ -128,6 +130,15 @@ impl<'a> Effects<'a> {
 
     pub(crate) fn cancel_connect(&mut self, to: NodeId, channel: Channel) {
         self.list.push(Effect::CancelConnect { to, channel });
+    }
+
+    /// Whether the handler has sent a request so far.
+    pub(crate) fn has_call(&self) -> bool {
+        self.list.iter().any(|effect| matches!(effect, Effect::Call { .. } | Effect::SendOneWay { .. }))
+    }
+
+    pub(crate) fn sleep(&mut self, until: Micros) {
+        self.list.push(Effect::Sleep { until });
     }
 
     /// Sets a timer that fires at time `at`.

@@ -5,8 +5,8 @@ use kafka_lab::lab::runner;
 use kafka_lab::sim::rng::Rng;
 use std::path::PathBuf;
 
-/// The maximum number of seeds tried to reproduce all outcomes of one race.
-const MAX_RUNS: u64 = 200;
+/// The maximum number of seeds tried to reproduce all outcomes of one race. One outcome of `race-2` occurs with fewer than 1 in 100.
+const MAX_RUNS: u64 = 1000;
 /// The possible pauses between commands, in milliseconds. On a real cluster, running a command takes time.
 const PAUSES_MS: &[u64] = &[2, 5, 10, 20, 40, 80, 150];
 

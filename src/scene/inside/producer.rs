@@ -230,7 +230,8 @@ fn batch_lifecycle(world: &World, node: NodeId, report: &BatchReport, room: usiz
     let end = if report.state == BatchState::Acknowledged { BatchEvent::Acknowledged } else { BatchEvent::Failed };
     steps.insert((until, if is_open { BatchEvent::Now } else { end }));
     let mut timers = Vec::new();
-    if let Some(config) = world.producer(node).map(|producer| producer.client.config()) {
+    if let Some(client) = world.producer(node).map(|producer| &producer.client) {
+        let config = client.config();
         let runs_until = |at: Micros| Some(at).filter(|at| is_open && *at > now);
         let sent_at = report.attempts.first().map(|first| first.sent_at);
         let linger_ends = report.created_at + config.linger;
@@ -242,7 +243,7 @@ fn batch_lifecycle(world: &World, node: NodeId, report: &BatchReport, room: usiz
             ends_at: runs_until(linger_ends).filter(|_| is_filling),
         });
         let in_flight = shown.last().filter(|last| last.failed.is_none() && report.state == BatchState::InFlight);
-        let times_out_at = in_flight.and_then(|last| runs_until(last.sent_at + config.client.request_timeout));
+        let times_out_at = in_flight.and_then(|last| runs_until(client.request_times_out_at(last.sent_at)));
         steps.extend(times_out_at.map(|at| (at, BatchEvent::WillTimeOut)));
         timers.push(BatchTimer {
             name: "request.timeout.ms",

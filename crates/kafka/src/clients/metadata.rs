@@ -191,6 +191,11 @@ impl ClientMetadata {
         self.nodes.get(&node).is_some_and(|state| state.connected)
     }
 
+    /// Whether a metadata request is waiting for its connection to open.
+    pub(crate) fn awaits_connection(&self) -> bool {
+        self.in_flight.is_some_and(|(_, node)| !self.is_connected(node))
+    }
+
     /// The number of in-flight requests to this node.
     pub fn in_flight_count(&self, node: NodeId) -> usize {
         self.nodes.get(&node).map_or(0, |state| state.in_flight)

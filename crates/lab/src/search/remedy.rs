@@ -209,6 +209,9 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
             let waits_longer = world.brokers.values().any(|broker| broker.settings.replica_fetch_wait_max > target / 2);
             settings.push(format!("replica.lag.time.max.ms={ms}{}", if waits_longer { " replica.fetch.wait.max.ms=500" } else { "" }));
         }
+        // A producer can take twice as long as the timeout to notice it.
+        let target = if promise.needs_readers() { target } else { (target / 2).max(MIN_TIMEOUT) };
+        let ms = target / MILLISECOND;
         let consumers = world.consumers().filter(|_| promise.needs_readers()).map(|(_, of)| of.client.config().client.request_timeout);
         if world.producers().map(|(_, of)| of.client.config().client.request_timeout).chain(consumers).any(|timeout| timeout > target) {
             // A fetch that waits for records must not time out.

@@ -4,10 +4,10 @@
 use super::fault::{FaultDuration, FaultKind};
 use super::hash::hash;
 use super::power_loss::PartialLoss;
-use super::run::SearchRun;
+use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::scope::Scope;
-use super::traffic::{after, send_of};
+use super::traffic::{LateWrite, after, send_of, transactional_producers};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -24,6 +24,8 @@ const TIMES_PER_PERIOD: Micros = 30;
 const MIN_CONNECT_TIMEOUT: Micros = 8 * SECOND;
 /// How often a run in which a client may have met that timeout is repeated. Neighbouring cases add their own repetitions.
 const JITTER_TRIALS: u64 = 2;
+/// How much of a request's timeout has passed at the last write before it. The rest allows for a request that was sent before the fault.
+const LAST_MOMENT_PERCENT: Micros = 99;
 /// Controllers with empty disks win about one election in twenty against the one that still has the metadata.
 const ELECTION_TRIALS: usize = 200;
 const ELECTION_TRIAL_INTERVAL: Micros = 10 * MILLISECOND;
@@ -38,6 +40,8 @@ pub(super) struct VariantTrials {
     power_losses: BTreeSet<u64>,
     /// The hashes of the faults that have been tried with writes to the failed brokers only.
     failed_leaders: BTreeSet<u64>,
+    /// The hashes of the faults that have been tried with a write just before a request's timeout.
+    last_moment_writes: BTreeSet<u64>,
 }
 
 /// Whether a run that did not break its promise can have [variants](VariantTrials::variants).
@@ -45,7 +49,9 @@ pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) ->
     (verdict.outcome == Outcome::Kept && run.has_election_race())
         || (verdict.longest_wait() > 0 && !run.injections.is_empty())
         || !run.shortened_logs.of_leaders.is_empty()
-        || ack_wait(run, &verdict.promise).is_some_and(|wait| wait >= MIN_CONNECT_TIMEOUT || is_near_timeout(&run.world, wait))
+        || ack_wait(run, &verdict.promise).is_some_and(|wait| {
+            wait >= MIN_CONNECT_TIMEOUT || is_near_timeout(&run.world, wait) || !expired_request_timeouts(&run.world, wait).is_empty()
+        })
 }
 
 /// By how much the time of a fault can prolong a `wait`. The slowest check runs every half of `replica.lag.time.max.ms`, and no check is
@@ -68,6 +74,11 @@ fn is_near_timeout(world: &World, wait: Micros) -> bool {
     configs.any(|config| is_near(config.delivery_timeout) || (!retries_safely(config) && is_near(config.client.request_timeout)))
 }
 
+/// The producers' values of `request.timeout.ms` that a `wait` for an ack has reached.
+fn expired_request_timeouts(world: &World, wait: Micros) -> BTreeSet<Micros> {
+    world.producers().map(|(_, producer)| producer.client.config().client.request_timeout).filter(|timeout| *timeout <= wait).collect()
+}
+
 impl VariantTrials {
     /// Returns the variants of a run that are worth trying although it did not break its promise. `schedule` is that of the run.
     pub(super) fn variants(&mut self, scope: &Scope, run: &SearchRun, verdict: &PromiseVerdict, schedule: &Schedule) -> Vec<Schedule> {
@@ -83,7 +94,27 @@ impl VariantTrials {
         let critical = scope.promise.time_limit().is_some_and(is_near).then_some(wait).max(near_timeout);
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
         let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
-        [other_connect_timeouts(schedule, wait), later, fewer_sends, self.partial_losses(scope, run, schedule)].concat()
+        let more_sends = ack_wait.map(|wait| self.with_write_before_timeout(scope, run, schedule, wait)).unwrap_or_default();
+        [other_connect_timeouts(schedule, wait), later, fewer_sends, more_sends, self.partial_losses(scope, run, schedule)].concat()
+    }
+
+    /// Returns variants of a single fault in which the traffic comes again just before a request times out. The new batch wakes the
+    /// producer, which then sleeps for another `request.timeout.ms` before it notices the timeout.
+    fn with_write_before_timeout(&mut self, scope: &Scope, run: &SearchRun, schedule: &Schedule, wait: Micros) -> Vec<Schedule> {
+        let [injection] = &schedule.injections[..] else { return Vec::new() };
+        // A producer that waits for its commit sends nothing.
+        let has_transactions = !transactional_producers(&run.world).is_empty();
+        if has_transactions || injection.late_write.is_some() || scope.late_writes_after(&injection.fault).is_empty() {
+            return Vec::new();
+        }
+        let timeouts = expired_request_timeouts(&run.world, wait).into_iter();
+        let untried =
+            timeouts.filter(|timeout| self.last_moment_writes.insert(hash((injection.fault.to_string(), injection.lasts, timeout))));
+        let variant = |timeout: Micros| {
+            let late_write = Some(LateWrite::After(timeout / MILLISECOND * LAST_MOMENT_PERCENT / 100 * MILLISECOND));
+            Schedule { injections: vec![Injection { late_write, ..injection.clone() }], ..schedule.clone() }
+        };
+        untried.map(variant).collect()
     }
 
     /// Returns variants of a single fault without the sends to other leaders. Those give the producer a working connection for its

@@ -498,7 +498,7 @@ impl ClientAccounting {
             Fact::ProcessKilled => _ = self.killed.remove(&node),
             Fact::ConfigNotSimulated { name, .. } => _ = self.unsimulated.insert(name.clone()),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
-            Fact::PowerLost | Fact::LinkCut { .. } => self.has_silent_failure = true,
+            Fact::PowerLost | Fact::Paused | Fact::LinkCut { .. } => self.has_silent_failure = true,
             Fact::RecordsRemoved { partition, from, to, .. } => self.on_records_removed(at, partition, *from..*to),
             Fact::TopicDeleted { topic } => {
                 self.note_unstarted_readers(at, topic);

@@ -183,7 +183,7 @@ impl Accumulator {
             && !self.fits_open_batch(partition, size_bytes)
     }
 
-    fn fits_open_batch(&self, partition: &TopicPartition, size_bytes: i32) -> bool {
+    pub(super) fn fits_open_batch(&self, partition: &TopicPartition, size_bytes: i32) -> bool {
         let last = self.queues.get(partition).and_then(|queue| queue.back());
         last.and_then(|id| self.batches.get(id))
             .is_some_and(|batch| !batch.closed && batch.size_bytes + size_bytes <= self.batch_size_bytes)

@@ -33,7 +33,7 @@ impl Producer {
     /// Starts a transactional API call and returns its id for `take_call_result`. Returns `None` if the producer has no `transactional.id`.
     pub fn start_transaction_call(&mut self, now: Micros, call: TransactionCall, out: &mut Effects) -> Option<u64> {
         let number = self.transactions.as_mut()?.enqueue_call(call);
-        self.poll(now, out);
+        self.wake(now, out);
         Some(number)
     }
 

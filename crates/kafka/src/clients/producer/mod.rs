@@ -71,6 +71,8 @@ pub struct Producer {
     next_number: u32,
     /// Tracks the timers that are already scheduled.
     alarm: Alarm,
+    /// The time until which Kafka's sender thread sleeps, unless a response or a new batch wakes it.
+    sender_wakes_at: Micros,
     closing: bool,
     /// The deadline for aborting an open transaction while closing.
     close_deadline: Micros,
@@ -107,6 +109,7 @@ impl Producer {
             first_number,
             next_number: first_number,
             alarm: Alarm::default(),
+            sender_wakes_at: 0,
             closing: false,
             close_deadline: 0,
             closed: false,
@@ -137,6 +140,11 @@ impl Producer {
     /// The send time of the oldest record that is still blocked on metadata or buffer memory.
     pub fn blocked_since(&self) -> Option<Micros> {
         self.waiting.front().map(|first| first.sent_at)
+    }
+
+    /// The time at which the producer notices that a request sent at `sent_at` has timed out, unless something wakes it before.
+    pub fn request_times_out_at(&self, sent_at: Micros) -> Micros {
+        (sent_at + self.config.client.request_timeout).max(self.sender_wakes_at)
     }
 
     /// Whether this producer instance sent the record, as opposed to an earlier producer with the same name.
@@ -188,13 +196,13 @@ impl Producer {
         } else if self.metadata.on_reply(now, &reply, out) == MetadataEvent::Updated {
             self.cancel_connects_to_old_leaders(out);
         }
-        self.poll(now, out);
+        self.wake(now, out);
     }
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
     pub fn on_connection_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         self.metadata.on_connection_lost(now, peer, why);
-        self.poll(now, out);
+        self.wake(now, out);
     }
 
     pub fn on_timer(&mut self, now: Micros, timer: ProducerTimer, out: &mut Effects) {
@@ -207,10 +215,15 @@ impl Producer {
     pub fn close(&mut self, now: Micros, out: &mut Effects) {
         self.closing = true;
         self.close_deadline = now + self.config.delivery_timeout;
-        self.poll(now, out);
+        self.wake(now, out);
     }
 
     // ---- the sender's loop
+
+    fn wake(&mut self, now: Micros, out: &mut Effects) {
+        self.sender_wakes_at = now;
+        self.poll(now, out);
+    }
 
     fn poll(&mut self, now: Micros, out: &mut Effects) {
         if self.closed {
@@ -220,7 +233,8 @@ impl Producer {
         self.begin_calls(out);
         let expires_at = self.expire_batches(now, out);
         let identity_at = self.poll_producer_id(now, out);
-        let sendable_at = match self.poll_coordinators(now, out) {
+        let coordinators = self.poll_coordinators(now, out);
+        let sendable_at = match coordinators {
             CoordinatorWait::Idle => self.send_ready(now, out),
             CoordinatorWait::Busy(until) => until,
         };
@@ -240,8 +254,16 @@ impl Producer {
             return;
         }
         let closing_at = (self.closing && self.transactions.is_some()).then_some(self.close_deadline);
-        let next = [blocked_until, expires_at, identity_at, sendable_at, metadata_at, closing_at].into_iter().flatten().min();
-        if let Some(at) = next.map(|at| at.max(now + 1))
+        let sender_at = [expires_at, identity_at, sendable_at, metadata_at, closing_at].into_iter().flatten().min();
+        if self.sender_wakes_at <= now || out.has_call() {
+            // While it waits for one of these, the sender polls every `retry.backoff.ms` or `reconnect.backoff.ms` (`Sender.runOnce`).
+            let is_polling =
+                matches!(coordinators, CoordinatorWait::Busy(_)) || self.identity.request.is_some() || self.metadata.awaits_connection();
+            let longest = if is_polling { now } else { now + self.config.client.request_timeout };
+            self.sender_wakes_at = sender_at.map_or(longest, |at| at.min(longest));
+            out.sleep(self.sender_wakes_at);
+        }
+        if let Some(at) = blocked_until.into_iter().chain(sender_at).min().map(|at| at.max(now + 1))
             && self.alarm.set(at)
         {
             out.set_timer(at, Timer::Producer(ProducerTimer::Poll));
@@ -323,6 +345,10 @@ impl Producer {
         }
         if self.accumulator.lacks_memory(&partition, record.size_bytes()) {
             return AppendResult::NeedsMemory;
+        }
+        // A record that joins a batch does not wake the sender (`KafkaProducer.doSend`).
+        if !self.accumulator.fits_open_batch(&partition, record.size_bytes()) {
+            self.sender_wakes_at = now;
         }
         let appended = BatchedRecord { id: waiting.id, record, sent_at: waiting.sent_at };
         let appended_bytes = self.accumulator.append(now, &partition, appended);

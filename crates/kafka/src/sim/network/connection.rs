@@ -98,6 +98,10 @@ impl<Q> Connection<Q> {
         (self.client, self.server, self.number)
     }
 
+    pub(super) fn has_overdue_call(&self, now: Micros) -> bool {
+        self.in_flight.iter().any(|call| call.deadline <= now)
+    }
+
     /// The earliest arrival time of the next message that `from` sends.
     pub(super) fn earliest_arrival_mut(&mut self, from: NodeId) -> &mut Micros {
         if from == self.client { &mut self.earliest_arrival.0 } else { &mut self.earliest_arrival.1 }

@@ -131,7 +131,7 @@ pub struct Network<Q, A> {
     connections: SortedMap<u64, Connection<Q>>,
     by_peer: SortedMap<ConnectionKey, u64>,
     failures: SortedMap<ConnectionKey, (u32, Micros)>,
-    /// The clients that check for request timeouts only when they wake up. Each value is the time at which the client last went to sleep.
+    /// The clients that check for request timeouts only when they wake up. Each value is the latest time at which the client does so.
     sleepers: SortedMap<NodeId, Micros>,
     /// Pending deliveries to nodes, each with its origin. The caller must drain this queue.
     pub deliveries: VecDeque<(Origin, NetworkDelivery<Q, A>)>,
@@ -189,7 +189,8 @@ impl<Q, A> Network<Q, A> {
     /// times out.
     pub fn unresponsive_server(&self, client: NodeId) -> Option<(NodeId, Micros)> {
         let stale = self.connections.values().filter(|c| c.client == client && c.client_open && c.stale);
-        let waiting = stale.filter_map(|c| Some((c.server, c.in_flight.front()?.deadline)));
+        let wakes_at = self.sleepers.get(&client).copied().unwrap_or(0);
+        let waiting = stale.filter_map(|c| Some((c.server, c.in_flight.front()?.deadline.max(wakes_at))));
         waiting.filter(|(_, deadline)| *deadline < NO_TIMEOUT).min_by_key(|(_, deadline)| *deadline)
     }
 
@@ -473,7 +474,9 @@ impl<Q, A> Network<Q, A> {
             origin: self.wire.origin,
         };
         let Some(c) = self.connections.get_mut(&id) else { return };
-        if c.state == ConnectionPhase::Open {
+        // A client that wakes up handles timeouts before it sends (`Sender.runOnce`), so this call will fail as never sent.
+        let is_about_to_close = self.sleepers.contains_key(&from) && c.has_overdue_call(now);
+        if c.state == ConnectionPhase::Open && !is_about_to_close {
             self.wire.transmit(now, rng, c, entry, &mut self.deliveries);
         } else {
             c.queued.push_back(entry);
@@ -573,18 +576,11 @@ impl<Q, A> Network<Q, A> {
 
     // ---- time
 
-    /// Makes a client check for request timeouts only when it wakes up. A client wakes up on its next event, and sleeps no longer than the
-    /// request timeout.
-    pub fn check_timeouts_on_wake(&mut self, now: Micros, client: NodeId) {
-        self.sleepers.insert(client, now);
-    }
-
-    /// Times out the overdue calls of a client that has woken up (`NetworkClient.poll`).
-    pub fn on_client_wake(&mut self, now: Micros, rng: &mut Rng, client: NodeId) {
-        let Some(asleep) = self.sleepers.get_mut(&client) else { return };
-        *asleep = now + rng.skewed_up_to(self.wire.max_processing_delay);
-        let is_overdue = |c: &Connection<Q>| c.client == client && c.in_flight.iter().any(|call| call.deadline < now);
-        let overdue: Vec<u64> = self.connections.iter().filter(|(_, c)| is_overdue(c)).map(|(id, _)| *id).collect();
+    /// Times out the overdue calls of a client that is awake, and lets it sleep `until` a time at the latest. A client notices no timeout
+    /// while it sleeps (`NetworkClient.poll`).
+    pub fn sleep(&mut self, now: Micros, rng: &mut Rng, client: NodeId, until: Micros) {
+        self.sleepers.insert(client, until + rng.skewed_up_to(self.wire.max_processing_delay));
+        let overdue = Vec::from_iter(self.connections.values().filter(|c| c.client == client && c.has_overdue_call(now)).map(|c| c.id));
         overdue.into_iter().for_each(|id| self.time_out(now, rng, id));
     }
 
@@ -619,8 +615,8 @@ impl<Q, A> Network<Q, A> {
                     return;
                 }
                 // Any request can time out, not only the oldest (`InFlightRequests.hasExpiredRequest`).
-                let Some(first) = c.in_flight.iter().min_by_key(|call| call.deadline) else { return };
-                let due = self.sleepers.get(&c.client).map_or(first.deadline, |asleep| first.deadline.max(asleep + first.timeout));
+                let Some(deadline) = c.in_flight.iter().map(|call| call.deadline).min() else { return };
+                let due = self.sleepers.get(&c.client).map_or(deadline, |until| deadline.max(*until));
                 if due > now {
                     c.deadline_check_at = Some(due);
                     self.wire.schedule.push((due, NetworkEvent::Deadline(id)));

@@ -554,9 +554,6 @@ impl Cluster {
         let rate_number = self.producer(node).map_or(0, |closed| closed.rate_number);
         let producer = ProducerNode { name: name.clone(), configs: configs.clone(), client, rate: None, rate_number, rate_count: 0 };
         self.open(node, ClientNode::Producer(producer));
-        if self.is_uneven() {
-            self.network.check_timeouts_on_wake(self.now, node);
-        }
         if configs.iter().any(|(name, _)| &**name == "transactional.id") { self.transact(name, TransactionCall::Init) } else { Ok(None) }
     }
 

@@ -205,7 +205,6 @@ impl Cluster {
         }
         self.apply_effects(node, process, effects);
         self.watch_metadata(node);
-        self.network.on_client_wake(self.now, &mut self.network_rng, node);
         result
     }
 
@@ -232,6 +231,7 @@ impl Cluster {
             Effect::Respond { ticket, response } => self.network.respond(now, rng, ticket, response),
             Effect::EndWithoutResponse { ticket, close } => self.network.end_without_response(now, rng, ticket, close),
             Effect::CancelConnect { to, channel } => self.network.cancel_connect(now, rng, node, to, channel_number(channel)),
+            Effect::Sleep { until } => self.network.sleep(now, rng, node, until),
             Effect::SetTimer { at, timer } => self.queue.push(at.max(now), Event::Timer { node, process, timer, origin }),
             Effect::Fact(fact @ Fact::ControllerActivated { epoch }) => {
                 self.add_fact(node, fact);
