@@ -8,9 +8,6 @@ use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
 use kafka_playground::world::command::{Command, Promise};
 
-/// The search adds no stream if a slow consumer has one already, and no write just before a timeout if a producer is transactional.
-const FEWER_LATE_WRITES: &str = "consumer c topics=t group=g process=600ms\nproducer x transactional.id=x";
-
 #[test]
 fn a_new_producer_without_idempotence_can_reorder() {
     // Why: it put all its records into one batch while it connected, so the best-known risk to the order got an all-clear.
@@ -21,7 +18,7 @@ fn a_new_producer_without_idempotence_can_reorder() {
 #[test]
 fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
     // Why: the few records of the search stayed in order, but a steady stream is reordered by one of the same faults.
-    let outcome = |settings: &str| {
+    let outcome = |settings: &str, more: Option<&str>| {
         let scenario = format!(
             "cluster brokers=3 replica.lag.time.max.ms=10000\ntopic t replicas=1,3 min.insync.replicas=2\nproducer p {settings}\n\
              wait 12s\nproduce p t value=first\nwait 6s\n"
@@ -29,13 +26,14 @@ fn a_retry_without_idempotence_is_no_all_clear_for_the_order() {
         let lasts = vec![FaultDuration::For(50 * SECOND)];
         // With a key, a late duplicate of the first record would break the order already.
         let lines = ["send p t partition=0 value=a", "after 10ms send p t partition=0 value=b"];
-        let meanwhile = lines.map(|line| Command::parse(line).expect("a command")).into();
+        let meanwhile = lines.into_iter().chain(more).map(|line| Command::parse(line).expect("a command")).collect();
         search(SearchSpec { promise: Promise::KeyOrder, lasts, meanwhile, ..spec(&scenario, &[FaultKind::CutOneWay], 1) }).outcome()
     };
-    assert_eq!(outcome("enable.idempotence=false"), SearchOutcome::Broken);
-    let unordered = outcome(&format!("enable.idempotence=false\nproducer q\nrate q t 1/h\n{FEWER_LATE_WRITES}"));
+    assert_eq!(outcome("enable.idempotence=false", None), SearchOutcome::Broken);
+    // The search adds no writes to traffic that has a stream.
+    let unordered = outcome("enable.idempotence=false\nproducer q", Some("rate q t 1/h"));
     assert!(matches!(unordered, SearchOutcome::NotTested(NotTestedReason::UnorderedRetry { .. })), "{unordered:?}");
-    assert_eq!(outcome("enable.idempotence=false max.in.flight.requests.per.connection=1"), SearchOutcome::Kept);
+    assert_eq!(outcome("enable.idempotence=false max.in.flight.requests.per.connection=1", None), SearchOutcome::Kept);
 }
 
 #[test]
@@ -76,9 +74,13 @@ fn a_gap_in_the_order_is_found() {
 fn a_gap_is_found_whatever_the_timeouts() {
     // Why: with these, no duration ended between the expiry of one record and that of the next.
     let scenario = "cluster brokers=2 profile=3.9-zk\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p delivery.timeout.ms=40000\n";
-    let outcome = |scenario: &str| search(SearchSpec { promise: Promise::KeyOrder, ..spec(scenario, &[FaultKind::Stop], 1) }).outcome();
-    assert_eq!(outcome(scenario), SearchOutcome::Broken);
-    let missed = outcome(&format!("{scenario}rate p t 1/h\n{FEWER_LATE_WRITES}"));
+    let outcome = |traffic: &[&str]| {
+        let meanwhile = traffic.iter().map(|line| Command::parse(line).expect("a command")).collect();
+        search(SearchSpec { promise: Promise::KeyOrder, meanwhile, ..spec(scenario, &[FaultKind::Stop], 1) }).outcome()
+    };
+    assert_eq!(outcome(&[]), SearchOutcome::Broken);
+    // The search adds no writes to traffic that has a stream.
+    let missed = outcome(&["rate p t 1/h key=a", "send p t key=a", "send p t key=a"]);
     assert!(matches!(missed, SearchOutcome::NotTested(NotTestedReason::FailedRecord { .. })), "{missed:?}");
 }
 

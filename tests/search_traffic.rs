@@ -430,7 +430,13 @@ fn a_write_just_before_a_request_timeout_doubles_the_wait() {
     // Why: the producer notices a timeout only when it wakes up, and a new batch puts it to sleep anew. Kafka 4.4.0 took 50 s for a
     // write at 20 s, where `write-within 35s` was said to be kept.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nproduce p t\nwait 1s\n";
-    for (limit, expected) in [(58, SearchOutcome::Broken), (62, SearchOutcome::Kept)] {
-        assert_eq!(outcome(scenario, Promise::WriteWithin(limit * SECOND), FaultKind::Pause, "1"), expected, "{limit} s");
+    for (other, limit, expected) in
+        [("", 58, SearchOutcome::Broken), ("", 62, SearchOutcome::Kept), ("producer x transactional.id=x\n", 58, SearchOutcome::Broken)]
+    {
+        assert_eq!(
+            outcome(&format!("{scenario}{other}"), Promise::WriteWithin(limit * SECOND), FaultKind::Pause, "1"),
+            expected,
+            "{other}{limit} s"
+        );
     }
 }

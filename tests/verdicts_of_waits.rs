@@ -319,15 +319,33 @@ fn output_that_is_about_to_be_lost_leaves_its_effect_open() {
 }
 
 #[test]
-fn a_producer_waits_as_long_for_a_paused_leader_as_kafkas_does() {
-    // Why: both waits were said to take 30 s. On Kafka 4.4.0 they take 50.2 s and 35.1 s, because each new batch puts off the timeout.
-    for (settings, sends, seconds) in
-        [("", "wait 20s · produce p t", 50), ("max.in.flight.requests.per.connection=1", "wait 5s · send p t · wait 15s · produce p t", 35)]
-    {
-        let scenario =
-            format!("cluster brokers=3 · topic t replicas=1,2,3 · producer p {settings} · produce p t · pause 1 · send p t · {sends}");
-        assert_verdict(&scenario, &format!("write-within {}s", seconds + 1), (Kept, None));
-        assert_verdict(&scenario, &format!("write-within {seconds}s"), (Broken, Some(Finding::WriteDelay)));
+fn a_producer_notices_a_timeout_as_late_as_kafkas_does() {
+    // Why: it noticed each at once, so a promise was kept that Kafka breaks. The waits were measured on 4.4.0.
+    let start =
+        |settings| format!("cluster brokers=3 seed=2 · topic t replicas=1,2,3/2,3,1 · producer p {settings} · produce p t partition=1");
+    let paused = |settings| format!("{} · produce p t partition=0 · pause 1", start(settings));
+    let (send, single) = ("send p t partition=0", "max.in.flight.requests.per.connection=1");
+    let large = |bytes| format!("{send} value={}", "x".repeat(bytes));
+    let unconnected = start("enable.idempotence=false");
+    let moved = format!("{} · produce p t partition=0 · reassign t-0 2,3,1 · wait 1s · elect preferred t-0 · wait 1s", start(""));
+    for (why, scenario, seconds) in [
+        ("a new batch wakes it", format!("{} · {send} · wait 20s · {send}", paused("")), 50..51),
+        ("a record that joins one does not", format!("{} · {send} · wait 5s · {send} · wait 15s · {send}", paused(single)), 35..36),
+        ("unless a batch is full", format!("{}{}", paused(""), format!(" · {} · wait 1s", large(800)).repeat(32)), 30..32),
+        ("a batch stays open until it is connected", format!("{unconnected} · pause 1 · {send} · wait 20s · {send}"), 30..31),
+        (
+            "it does not sleep while a retry is held back",
+            format!(
+                "{moved} · cut p 2 · pause 1 · {send} · wait 200ms · {send} · wait 200ms · resume 1 · wait 2s · stop 2 · wait 15s · {send}"
+            ),
+            30..32,
+        ),
+        ("it also gives up connecting late", format!("{unconnected} · cut p 1 · stop 1 · {send} · wait 7s · send p t partition=1"), 15..20),
+    ] {
+        println!("{why}");
+        let scenario = format!("{scenario} · await p");
+        assert_verdict(&scenario, &format!("write-within {}s", seconds.start), (Broken, Some(Finding::WriteDelay)));
+        assert_verdict(&scenario, &format!("write-within {}s", seconds.end), (Kept, None));
     }
 }
 

@@ -4,10 +4,10 @@
 use super::fault::{FaultDuration, FaultKind};
 use super::hash::hash;
 use super::power_loss::PartialLoss;
-use super::run::{Injection, SearchRun};
+use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
-use super::traffic::{LateWrite, after, send_of, transactional_producers};
+use super::traffic::{after, is_repeatable, repeated, send_of, transactional_producers};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -24,7 +24,7 @@ const TIMES_PER_PERIOD: Micros = 30;
 const MIN_CONNECT_TIMEOUT: Micros = 8 * SECOND;
 /// How often a run in which a client may have met that timeout is repeated. Neighbouring cases add their own repetitions.
 const JITTER_TRIALS: u64 = 2;
-/// How much of a request's timeout has passed at the last write before it. The rest allows for a request that was sent before the fault.
+/// How much of a request's timeout has passed at the last write before it.
 const LAST_MOMENT_PERCENT: Micros = 99;
 /// Controllers with empty disks win about one election in twenty against the one that still has the metadata.
 const ELECTION_TRIALS: usize = 200;
@@ -102,17 +102,21 @@ impl VariantTrials {
     /// producer, which then sleeps for another `request.timeout.ms` before it notices the timeout.
     fn with_write_before_timeout(&mut self, scope: &Scope, run: &SearchRun, schedule: &Schedule, wait: Micros) -> Vec<Schedule> {
         let [injection] = &schedule.injections[..] else { return Vec::new() };
-        // A producer that waits for its commit sends nothing.
-        let has_transactions = !transactional_producers(&run.world).is_empty();
-        if has_transactions || injection.late_write.is_some() || scope.late_writes_after(&injection.fault).is_empty() {
+        // A transactional producer sends nothing while it waits for its commit.
+        let transactional = transactional_producers(&run.world);
+        let is_plain = |command: &&Command| is_repeatable(command) && send_of(command).is_some_and(|(of, _)| !transactional.contains(of));
+        let sends = Vec::from_iter(schedule.meanwhile.iter().filter(is_plain));
+        if sends.is_empty() || injection.late_write.is_some() || scope.late_writes_after(&injection.fault).is_empty() {
             return Vec::new();
         }
         let timeouts = expired_request_timeouts(&run.world, wait).into_iter();
         let untried =
             timeouts.filter(|timeout| self.last_moment_writes.insert(hash((injection.fault.to_string(), injection.lasts, timeout))));
         let variant = |timeout: Micros| {
-            let late_write = Some(LateWrite::After(timeout / MILLISECOND * LAST_MOMENT_PERCENT / 100 * MILLISECOND));
-            Schedule { injections: vec![Injection { late_write, ..injection.clone() }], ..schedule.clone() }
+            let delay = timeout / MILLISECOND * LAST_MOMENT_PERCENT / 100 * MILLISECOND;
+            let mut variant = schedule.clone();
+            variant.meanwhile.extend(sends.iter().map(|send| repeated(send, delay, "again")));
+            variant
         };
         untried.map(variant).collect()
     }

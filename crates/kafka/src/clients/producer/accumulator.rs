@@ -189,6 +189,17 @@ impl Accumulator {
             .is_some_and(|batch| !batch.closed && batch.size_bytes + size_bytes <= self.batch_size_bytes)
     }
 
+    /// Whether a partition has several queued batches, or one that has reached `batch.size`.
+    pub(super) fn has_full_batch(&self, partition: &TopicPartition) -> bool {
+        let is_full = |id| self.batches.get(id).is_some_and(|batch| batch.size_bytes >= self.batch_size_bytes);
+        self.queues.get(partition).is_some_and(|queue| queue.len() > 1 || queue.iter().any(is_full))
+    }
+
+    /// The partitions that have, or had, queued batches.
+    pub(super) fn partitions(&self) -> impl Iterator<Item = &TopicPartition> {
+        self.queues.keys()
+    }
+
     // ---- appending
 
     /// Appends a record to the partition's open batch, or to a new one. Returns by how many bytes the batches grew.

@@ -8,6 +8,7 @@ mod partition;
 pub mod partitioner;
 mod report;
 mod sender;
+mod sleep;
 mod transaction;
 
 use super::metadata::{ClientConfig, ClientMetadata, MetadataEvent};
@@ -71,7 +72,7 @@ pub struct Producer {
     next_number: u32,
     /// Tracks the timers that are already scheduled.
     alarm: Alarm,
-    /// The time until which Kafka's sender thread sleeps, unless a response or a new batch wakes it.
+    /// The time until which Kafka's sender thread sleeps, unless something wakes it.
     sender_wakes_at: Micros,
     closing: bool,
     /// The deadline for aborting an open transaction while closing.
@@ -140,11 +141,6 @@ impl Producer {
     /// The send time of the oldest record that is still blocked on metadata or buffer memory.
     pub fn blocked_since(&self) -> Option<Micros> {
         self.waiting.front().map(|first| first.sent_at)
-    }
-
-    /// The time at which the producer notices that a request sent at `sent_at` has timed out, unless something wakes it before.
-    pub fn request_times_out_at(&self, sent_at: Micros) -> Micros {
-        (sent_at + self.config.client.request_timeout).max(self.sender_wakes_at)
     }
 
     /// Whether this producer instance sent the record, as opposed to an earlier producer with the same name.
@@ -220,11 +216,6 @@ impl Producer {
 
     // ---- the sender's loop
 
-    fn wake(&mut self, now: Micros, out: &mut Effects) {
-        self.sender_wakes_at = now;
-        self.poll(now, out);
-    }
-
     fn poll(&mut self, now: Micros, out: &mut Effects) {
         if self.closed {
             return;
@@ -255,14 +246,7 @@ impl Producer {
         }
         let closing_at = (self.closing && self.transactions.is_some()).then_some(self.close_deadline);
         let sender_at = [expires_at, identity_at, sendable_at, metadata_at, closing_at].into_iter().flatten().min();
-        if self.sender_wakes_at <= now || out.has_call() {
-            // While it waits for one of these, the sender polls every `retry.backoff.ms` or `reconnect.backoff.ms` (`Sender.runOnce`).
-            let is_polling =
-                matches!(coordinators, CoordinatorWait::Busy(_)) || self.identity.request.is_some() || self.metadata.awaits_connection();
-            let longest = if is_polling { now } else { now + self.config.client.request_timeout };
-            self.sender_wakes_at = sender_at.map_or(longest, |at| at.min(longest));
-            out.sleep(self.sender_wakes_at);
-        }
+        self.sleep(now, sender_at, &coordinators, out);
         if let Some(at) = blocked_until.into_iter().chain(sender_at).min().map(|at| at.max(now + 1))
             && self.alarm.set(at)
         {
@@ -346,12 +330,12 @@ impl Producer {
         if self.accumulator.lacks_memory(&partition, record.size_bytes()) {
             return AppendResult::NeedsMemory;
         }
-        // A record that joins a batch does not wake the sender (`KafkaProducer.doSend`).
-        if !self.accumulator.fits_open_batch(&partition, record.size_bytes()) {
-            self.sender_wakes_at = now;
-        }
+        let is_new_batch = !self.accumulator.fits_open_batch(&partition, record.size_bytes());
         let appended = BatchedRecord { id: waiting.id, record, sent_at: waiting.sent_at };
         let appended_bytes = self.accumulator.append(now, &partition, appended);
+        if self.append_wakes_sender(&partition, is_new_batch) {
+            self.sender_wakes_at = now;
+        }
         self.update_partitioner(&partition, choice, appended_bytes, out);
         out.fact(Fact::RecordSent {
             record: waiting.id,

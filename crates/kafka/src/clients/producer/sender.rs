@@ -1,6 +1,6 @@
 //! Sends batches and handles the responses (`Sender`).
 
-use super::accumulator::{Accumulator, BatchId};
+use super::accumulator::{Accumulator, BatchId, ProducerBatch};
 use super::transaction::TransactionManager;
 use super::{InFlightProduce, Producer};
 use crate::effect::{Channel, Effects, Reply};
@@ -93,7 +93,7 @@ impl Producer {
         self.update_load();
         for node in sendable.leaders {
             let partitions = self.accumulator.partitions_led_by(node, &self.metadata);
-            let free = self.metadata.is_connected(node) && self.metadata.in_flight_count(node) < self.config.max_in_flight;
+            let free = self.can_send_to(node);
             self.partitioners.update_latency_stats(now, node, free);
             loop {
                 let in_flight = self.metadata.in_flight_count(node);
@@ -114,6 +114,17 @@ impl Producer {
         next
     }
 
+    /// Whether the connection to `node` is open and has room for another request.
+    pub(super) fn can_send_to(&self, node: NodeId) -> bool {
+        self.metadata.is_connected(node) && self.metadata.in_flight_count(node) < self.config.max_in_flight
+    }
+
+    /// Whether a batch must wait for earlier ones, or for its transaction (`RecordAccumulator.shouldStopDrainBatchesForPartition`).
+    pub(super) fn is_held_back(&self, batch: &ProducerBatch) -> bool {
+        (self.config.idempotence && self.identity.must_wait(&batch.partition, batch.base_sequence))
+            || self.transactions.as_ref().is_some_and(|transactions| !transactions.may_send_to(&batch.partition))
+    }
+
     /// Sends one Produce request with at most one batch per partition. Returns false if there was nothing to send.
     fn send_one(&mut self, now: Micros, node: NodeId, partitions: &[TopicPartition], out: &mut Effects) -> bool {
         let mut size_bytes = 0;
@@ -124,10 +135,7 @@ impl Producer {
             if size_bytes > 0 && size_bytes + batch.size_bytes > self.config.max_request_size {
                 break;
             }
-            if self.config.idempotence && self.identity.must_wait(partition, batch.base_sequence) {
-                continue;
-            }
-            if self.transactions.as_ref().is_some_and(|transactions| !transactions.may_send_to(partition)) {
+            if self.is_held_back(batch) {
                 continue;
             }
             size_bytes += batch.size_bytes;

@@ -59,6 +59,8 @@ pub(super) struct Connection<Q> {
     pub(super) in_flight: VecDeque<OutboundCall<Q>>,
     /// When the next `NetworkEvent::Deadline` for this connection is due. Events for other times have been superseded.
     pub(super) deadline_check_at: Option<Micros>,
+    /// When the attempt to connect began, and after how long the client gives it up.
+    pub(super) setup: (Micros, Micros),
     pub(super) inbox: VecDeque<ReceivedRequest<Q>>,
     pub(super) serving: Option<ReceivedRequest<Q>>,
     /// Faults to apply to future responses, as (call id, delay). A delay of `None` breaks the connection instead.
@@ -86,6 +88,7 @@ impl<Q> Connection<Q> {
             queued: VecDeque::new(),
             in_flight: VecDeque::new(),
             deadline_check_at: None,
+            setup: (0, 0),
             inbox: VecDeque::new(),
             serving: None,
             response_faults: Vec::new(),
@@ -96,6 +99,11 @@ impl<Q> Connection<Q> {
 
     pub(super) fn key(&self) -> ConnectionKey {
         (self.client, self.server, self.number)
+    }
+
+    pub(super) fn is_setup_overdue(&self, now: Micros) -> bool {
+        let (began_at, timeout) = self.setup;
+        self.state == ConnectionPhase::Opening && self.client_open && began_at + timeout <= now
     }
 
     pub(super) fn has_overdue_call(&self, now: Micros) -> bool {

@@ -13,6 +13,7 @@ use crate::sim::SortedMap;
 use connection::{Connection, ConnectionKey, ConnectionPhase, OutboundCall, ReceivedRequest};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
 use std::rc::Rc;
 use wire::{ConnectionEnd, MAX_RETRANSMIT_TIMEOUT, RETRANSMIT_TIMEOUT, SYN_RETRANSMIT_TIMEOUT, Wire};
 pub use wire::{NO_TIMEOUT, NetworkLink};
@@ -131,8 +132,8 @@ pub struct Network<Q, A> {
     connections: SortedMap<u64, Connection<Q>>,
     by_peer: SortedMap<ConnectionKey, u64>,
     failures: SortedMap<ConnectionKey, (u32, Micros)>,
-    /// The clients that check for request timeouts only when they wake up. Each value is the latest time at which the client does so.
-    sleepers: SortedMap<NodeId, Micros>,
+    /// The clients that check for timeouts only when they wake up, each with the time of its current sleep.
+    sleepers: SortedMap<NodeId, Range<Micros>>,
     /// Pending deliveries to nodes, each with its origin. The caller must drain this queue.
     pub deliveries: VecDeque<(Origin, NetworkDelivery<Q, A>)>,
 }
@@ -189,7 +190,7 @@ impl<Q, A> Network<Q, A> {
     /// times out.
     pub fn unresponsive_server(&self, client: NodeId) -> Option<(NodeId, Micros)> {
         let stale = self.connections.values().filter(|c| c.client == client && c.client_open && c.stale);
-        let wakes_at = self.sleepers.get(&client).copied().unwrap_or(0);
+        let wakes_at = self.sleepers.get(&client).map_or(0, |sleep| sleep.end);
         let waiting = stale.filter_map(|c| Some((c.server, c.in_flight.front()?.deadline.max(wakes_at))));
         waiting.filter(|(_, deadline)| *deadline < NO_TIMEOUT).min_by_key(|(_, deadline)| *deadline)
     }
@@ -525,6 +526,7 @@ impl<Q, A> Network<Q, A> {
         // The jitter of ±20 % decides whether a client gives up before a broker is fenced (`ClusterConnectionStates`). It is drawn from a
         // copy, so that it does not shift the latencies of all later messages.
         let set_up = rng.clone().backoff(SETUP_TIMEOUT, MAX_SETUP_TIMEOUT, failures);
+        c.setup = (now, set_up);
         self.wire.schedule.push((now + set_up, NetworkEvent::SetupTimeout(id)));
         self.wire.send(now, rng, c, ConnectionEnd::Client, FlightBody::Open);
     }
@@ -576,12 +578,14 @@ impl<Q, A> Network<Q, A> {
 
     // ---- time
 
-    /// Times out the overdue calls of a client that is awake, and lets it sleep `until` a time at the latest. A client notices no timeout
+    /// Times out the overdue calls and connection attempts of a client that is awake, and lets it sleep `until` a time at the latest. A client notices no timeout
     /// while it sleeps (`NetworkClient.poll`).
     pub fn sleep(&mut self, now: Micros, rng: &mut Rng, client: NodeId, until: Micros) {
-        self.sleepers.insert(client, until + rng.skewed_up_to(self.wire.max_processing_delay));
-        let overdue = Vec::from_iter(self.connections.values().filter(|c| c.client == client && c.has_overdue_call(now)).map(|c| c.id));
-        overdue.into_iter().for_each(|id| self.time_out(now, rng, id));
+        self.sleepers.insert(client, now..until + rng.skewed_up_to(self.wire.max_processing_delay));
+        let is_overdue = |c: &&Connection<Q>| c.client == client && (c.has_overdue_call(now) || c.is_setup_overdue(now));
+        for (id, state) in Vec::from_iter(self.connections.values().filter(is_overdue).map(|c| (c.id, c.state))) {
+            if state == ConnectionPhase::Opening { self.time_out_setup(now, id) } else { self.time_out(now, rng, id) }
+        }
     }
 
     pub fn on_event(&mut self, now: Micros, rng: &mut Rng, event: NetworkEvent) {
@@ -603,9 +607,11 @@ impl<Q, A> Network<Q, A> {
             }
             NetworkEvent::Serve(id) => self.deliveries.extend(self.connections.get(&id).and_then(Connection::request)),
             NetworkEvent::SetupTimeout(id) => {
-                if self.connections.get(&id).is_some_and(|c| c.state == ConnectionPhase::Opening && c.client_open) {
-                    self.use_origin_of_oldest_call(id);
-                    self.connection_failed(now, id);
+                let Some(c) = self.connections.get(&id).filter(|c| c.is_setup_overdue(now)) else { return };
+                // A client that is connecting sleeps for the whole of this timeout (`ClusterConnectionStates.connectionDelay`).
+                match self.sleepers.get(&c.client).map(|sleep| sleep.end.min(sleep.start + c.setup.1)) {
+                    Some(due) if due > now => self.wire.schedule.push((due, NetworkEvent::SetupTimeout(id))),
+                    _ => self.time_out_setup(now, id),
                 }
             }
             NetworkEvent::Deadline(id) => {
@@ -616,7 +622,7 @@ impl<Q, A> Network<Q, A> {
                 }
                 // Any request can time out, not only the oldest (`InFlightRequests.hasExpiredRequest`).
                 let Some(deadline) = c.in_flight.iter().map(|call| call.deadline).min() else { return };
-                let due = self.sleepers.get(&c.client).map_or(deadline, |until| deadline.max(*until));
+                let due = self.sleepers.get(&c.client).map_or(deadline, |sleep| deadline.max(sleep.end));
                 if due > now {
                     c.deadline_check_at = Some(due);
                     self.wire.schedule.push((due, NetworkEvent::Deadline(id)));
@@ -625,6 +631,11 @@ impl<Q, A> Network<Q, A> {
                 }
             }
         }
+    }
+
+    fn time_out_setup(&mut self, now: Micros, id: u64) {
+        self.use_origin_of_oldest_call(id);
+        self.connection_failed(now, id);
     }
 
     /// The oldest call on a connection has timed out, so the client closes it.
