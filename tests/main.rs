@@ -21,6 +21,7 @@ mod search;
 mod search_blind_spots;
 mod search_classes;
 mod search_coverage;
+mod search_odds;
 mod search_order;
 mod search_power_loss;
 mod search_readers;

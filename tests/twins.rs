@@ -68,7 +68,7 @@ fn twins_without_a_change_never_differ() {
         while twin.catch_up(&lab, 100) {}
         assert!(lab.all_facts().iter().eq(twin.lab.all_facts()), "seed {seed}: every fact is the same, with its time");
         let compared = twin.compare(&lab);
-        assert_eq!((&compared.differences[..], compared.metrics[0]), (&[][..], compared.metrics[1]), "seed {seed}");
+        assert_eq!((&compared.differences[..], &compared.metrics[0]), (&[][..], &compared.metrics[1]), "seed {seed}");
     }
 }
 
@@ -426,7 +426,7 @@ fn a_promise_that_only_one_run_breaks_is_a_difference() {
          wait 60s\npromise write-within 34s\n",
     );
     let [a, b] = twin(&lab, "request.timeout.ms=33000").compare(&lab).metrics;
-    assert_eq!([a.broken_promises, b.broken_promises], [0, 1]);
+    assert_eq!([a.broken_promises.len(), b.broken_promises.len()], [0, 1]);
     assert!(!a.is_similar_to(&b));
 }
 

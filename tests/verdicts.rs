@@ -113,7 +113,7 @@ fn a_group_that_skips_records_breaks_a_promise() {
     let lab = run(&gone);
     let cure = Change::parse("auto.offset.reset=earliest", lab.commands()).expect("a change");
     let comparison = Twin::simulate_to_playhead(&lab, cure).expect("a twin").compare(&lab);
-    assert_eq!(comparison.metrics.map(|metrics| metrics.skipped), [3, 1]);
+    assert_eq!(comparison.metrics.each_ref().map(|metrics| metrics.skipped), [3, 1]);
     assert!(twin::summarize_comparison(Lang::En, &comparison).contains("skipped by a reader 1"));
 
     let sought = format!("{GROUP} · poll c1 off · produce p1 orders value=a count=3 · seek c1 orders-0 2 · poll c1 on · wait 2s");

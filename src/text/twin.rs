@@ -48,8 +48,10 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
     let stats = [
         Some(count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged)),
         Some(ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) }),
-        if_any("promises broken", "위반한 조건", |of| of.broken_promises),
-        if_any("promises not tested", "확인하지 못한 조건", |of| of.untested_promises),
+        if_any("promises broken", "위반한 조건", |of| of.broken_promises.len() as u64)
+            .map(|stat| ComparedStat { differs: a.broken_promises != b.broken_promises, ..stat }),
+        if_any("promises not tested", "확인하지 못한 조건", |of| of.untested_promises.len() as u64)
+            .map(|stat| ComparedStat { differs: a.untested_promises != b.untested_promises, ..stat }),
         if_any("may still be lost", "아직 유실될 수 있음", |of| of.maybe_lost),
         if_any("lost with acks=0", "acks=0 유실", |of| of.missing_without_ack),
         if_any("failed writes", "실패한 쓰기", |of| of.failed),

@@ -109,7 +109,7 @@ fn print_harm_in_scenario<'a>(
         Some("\nBut if the change is written into the scenario, where each command waits for the previous one, the outcome is worse:");
     for (change, Comparison { metrics: [original, twin], .. }) in compared {
         let changed = change.apply_to_scenario(scenario).and_then(|changed| Player::open(&changed).ok());
-        let Some(metrics) = changed.map(|player| *RunDigest::from_run(&player.lab).metrics()) else { continue };
+        let Some(metrics) = changed.map(|player| RunDigest::from_run(&player.lab).metrics().clone()) else { continue };
         // A run in which the writes fail does not confirm that the change helps.
         if metrics.has_harm_beyond(twin) || (original.has_harm_beyond(twin) && metrics.acknowledged < twin.acknowledged) {
             heading.take().map_or(Ok(()), |heading| writeln!(out, "{heading}"))?;

@@ -94,3 +94,13 @@ fn compare_drops_no_command_in_silence() {
     let twin = Twin::simulate_to_playhead(&lab, Change::parse("stop 1 instead of kill 1", lab.commands()).unwrap()).unwrap();
     assert_eq!(twin.compare(&lab).metrics.map(|of| of.lost), [0, 0]);
 }
+
+#[test]
+fn compare_warns_of_a_newly_broken_promise_although_another_one_is_broken_anyway() {
+    // Why: all broken promises counted as one kind of harm, so acks=all looked like a plain improvement.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\ncut 1 2\ncut 1 3\nproduce p t value=a\nkill 1\nwait 15s\n\
+                    heal\nstart 1\nwait 15s\npromise write-within 20s\npromise online-within 5s\n";
+    let (_, said) = run("compare", scenario);
+    let (_, warnings) = said.split_once("the outcome is worse:").unwrap();
+    assert!(warnings.contains("acks=all: acknowledged 1, lost after ack 0, promises broken 2"), "{said}");
+}

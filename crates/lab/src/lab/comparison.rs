@@ -37,13 +37,13 @@ impl Side {
 }
 
 /// The summary metrics by which two runs are compared.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunMetrics {
-    /// How many of the promises that the run declares are broken. The other metrics show what breaks a default promise.
-    pub broken_promises: u64,
-    /// How many declared promises are not tested. If the run declares none, this counts the default promises with a doubt that suggests
+    /// The promises that the run declares and breaks. The other metrics show what breaks a default promise.
+    pub broken_promises: Vec<Promise>,
+    /// The declared promises that are not tested. If the run declares none, these are the default promises with a doubt that suggests
     /// harm, except the doubts that `maybe_lost` counts.
-    pub untested_promises: u64,
+    pub untested_promises: Vec<Promise>,
     pub acknowledged: u64,
     pub read: u64,
     /// Acknowledged records that were lost.
@@ -80,14 +80,14 @@ pub struct RunMetrics {
 
 impl RunMetrics {
     fn new(report: &ClientImpactReport, world: &World, promises: &[Promise]) -> RunMetrics {
-        let count = |outcome| promises.iter().filter(|promise| promise.evaluate(report, world).outcome == outcome).count() as u64;
+        let with_outcome = |outcome| promises.iter().filter(move |promise| promise.evaluate(report, world).outcome == outcome).cloned();
         let is_in_doubt = |promise: &&Promise| {
             promises.is_empty() && promise.doubts(report).any(|doubt| doubt.suggests_harm() && !Finding::LOSS_DOUBTS.contains(&doubt))
         };
         let coordinator_losses = |note: &Note| if let Note::CoordinatorStateLost(partitions) = note { partitions.len() as u64 } else { 0 };
         RunMetrics {
-            broken_promises: count(Outcome::Broken),
-            untested_promises: count(Outcome::NotTested) + Promise::DEFAULTS.iter().filter(is_in_doubt).count() as u64,
+            broken_promises: with_outcome(Outcome::Broken).collect(),
+            untested_promises: with_outcome(Outcome::NotTested).chain(Promise::DEFAULTS.iter().filter(is_in_doubt).cloned()).collect(),
             failed: report.findings.count(Finding::WriteFailed) + report.findings.count(Finding::TransactionFailed),
             coordinator_losses: report.notes.iter().map(coordinator_losses).sum(),
             unapplied: world.unapplied_commands().count() as u64,
@@ -112,26 +112,21 @@ impl RunMetrics {
         }
     }
 
-    /// Whether this run has a kind of harm that the other one lacks.
+    /// Whether this run has a kind of harm that the other one lacks. Each promise is a kind of its own.
     pub fn has_harm_beyond(&self, other: &RunMetrics) -> bool {
         let harms = |of: &RunMetrics| {
-            let losses = [
-                of.lost,
-                of.lost + of.maybe_lost,
-                of.missing_without_ack,
-                of.skipped,
-                of.coordinator_losses,
-                of.broken_promises,
-                of.broken_promises + of.untested_promises,
-            ];
+            let losses = [of.lost, of.lost + of.maybe_lost, of.missing_without_ack, of.skipped, of.coordinator_losses];
             losses.into_iter().chain([of.stored_twice, of.out_of_order, of.read_twice, of.aborted_reads, of.wrong_effects])
         };
+        let is_not_broken = |promise: &&Promise| !other.broken_promises.contains(promise);
         harms(self).zip(harms(other)).any(|(own, others)| own > 0 && others == 0)
+            || self.broken_promises.iter().any(|promise| is_not_broken(&promise))
+            || self.untested_promises.iter().filter(is_not_broken).any(|promise| !other.untested_promises.contains(promise))
     }
 
     /// Whether the two sets of metrics have equal record counts, and none of their durations differ significantly.
     pub fn is_similar_to(&self, other: &RunMetrics) -> bool {
-        let counts = |of: &RunMetrics| RunMetrics { leaderless: 0, slowest_ack: 0, slowest_read: 0, ..*of };
+        let counts = |of: &RunMetrics| RunMetrics { leaderless: 0, slowest_ack: 0, slowest_read: 0, ..of.clone() };
         counts(self) == counts(other)
             && !durations_differ_significantly(self.leaderless, other.leaderless)
             && !durations_differ_significantly(self.slowest_ack, other.slowest_ack)
@@ -227,7 +222,7 @@ impl Comparison {
         Comparison {
             unsimulated: (!unsimulated.is_empty()).then(|| Note::NotSimulated(unsimulated.into_iter().collect())),
             is_change_recent: is_recent(0) || is_recent(1),
-            metrics: runs.map(|run| run.metrics),
+            metrics: runs.map(|run| run.metrics.clone()),
             differences: differences(runs, changed),
         }
     }

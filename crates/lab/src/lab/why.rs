@@ -233,12 +233,12 @@ fn changes_record(fact: &Fact, of: &TopicPartition, offset: i64) -> bool {
 
 /// The `acks` setting that a producer had at the simulation step `step`. Its current setting may be different.
 fn acks(lab: &Lab, name: &str, step: u64) -> Rc<str> {
-    let configs = lab.commands().iter().rev().skip_while(|recorded| recorded.step > step).find_map(|recorded| match &*recorded.command {
+    let earlier = || lab.commands().iter().rev().skip_while(|recorded| recorded.step > step).map(|recorded| &*recorded.command);
+    let configs = earlier().chain(earlier().map(Command::undeferred)).find_map(|command| match command {
         Command::Producer { producer, configs } if **producer == *name => Some(configs),
         _ => None,
     });
-    let acks = configs.into_iter().flatten().find(|(config, _)| **config == *"acks").map(|(_, value)| value.clone());
-    acks.filter(|acks| **acks != *"-1").unwrap_or_else(|| "all".into())
+    configs.into_iter().flatten().find(|(key, value)| **key == *"acks" && **value != *"-1").map_or("all".into(), |of| of.1.clone())
 }
 
 /// The name of the external client that opened the connection of `input`.

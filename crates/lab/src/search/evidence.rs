@@ -4,6 +4,7 @@ use super::fault::FaultKind;
 use super::run::{Injection, SearchRun};
 use super::traffic::{LateWrite, user_topics};
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
+use crate::kafka::errors::ErrorCode;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::runner::ScenarioResult;
 use crate::sim::{Micros, NodeId};
@@ -416,9 +417,14 @@ pub(super) fn risky_writes(world: &World, acks: i16) -> impl Iterator<Item = (No
 
 /// A command that should have changed the cluster, also with `after` or `on`, and that Kafka has refused.
 pub(super) fn refused_line(world: &World) -> Option<RefusedLine> {
-    world.unapplied_commands().filter(|of| changes_cluster(&of.line, world)).find_map(|of| match &of.refusal {
-        Some(Refusal::Answered(error)) => Some(RefusedLine { command: of.line.to_string(), error: error.clone() }),
-        _ => None,
+    world.unapplied_commands().filter(|of| changes_cluster(&of.line, world)).find_map(|of| {
+        let error = match of.refusal.as_ref()? {
+            Refusal::Answered(error) => error.clone(),
+            Refusal::Config(_) => ErrorCode::InvalidConfig.to_string(),
+            // These lines are among the `idle_lines`.
+            _ => return None,
+        };
+        Some(RefusedLine { command: of.line.to_string(), error })
     })
 }
 

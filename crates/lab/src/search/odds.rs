@@ -21,6 +21,8 @@ use std::rc::Rc;
 
 /// The maximum random delay before the operator issues the next command.
 const MAX_OPERATOR_DELAY: Micros = SECOND;
+/// The maximum random delay before the first command, which otherwise spans one [`stream_period`].
+const MAX_FIRST_DELAY: Micros = 10 * 60 * SECOND;
 /// How long a run continues after its last command, so that leaders can move and the last broker can catch up.
 const SETTLE_DURATION: Micros = 10 * SECOND;
 /// How long a cluster may take to become healthy enough for a rolling restart.
@@ -51,11 +53,15 @@ impl OddsPlan {
     /// The producers that send at the plan's `rate`, each with its topic. A disruption keeps all disks, so it can lose a record only by
     /// changing the leader of a partition.
     pub fn streams(&self, world: &World) -> Vec<(Rc<str>, Rc<str>)> {
-        let fails = |id: &i32| match &self.event {
+        streaming_producers(world, |replicas| replicas.len() > 1 && replicas.iter().any(|id| self.fails(world.rack_of(NodeId(*id)))))
+    }
+
+    /// Whether the disruption is meant for a broker in this rack.
+    fn fails(&self, rack: Option<Rc<str>>) -> bool {
+        match &self.event {
             Disruption::RollingRestart => true,
-            Disruption::RackOutage(rack) => world.rack_of(NodeId(*id)).as_deref() == Some(rack),
-        };
-        streaming_producers(world, |replicas| replicas.len() > 1 && replicas.iter().any(fails))
+            Disruption::RackOutage(failing) => rack.as_deref() == Some(failing),
+        }
     }
 
     /// Why the runs of this plan would not test the cluster of a scenario, if that is so.
@@ -63,6 +69,12 @@ impl OddsPlan {
         let result = runner::run(scenario);
         let refused = Evidence::of_scenario(&result).refused;
         let mut world = result.into_world().ok()?;
+        // The plan is made for the brokers that are running now.
+        let running = Vec::from_iter(world.brokers.keys().copied().filter(|id| world.is_up(NodeId(*id))));
+        let added = world.deferred_lines().find_map(|line| match line.undeferred() {
+            Command::Broker { broker, rack } if self.fails(rack.clone()) => Some(*broker),
+            _ => None,
+        });
         let deadline = world.now + HEALING_DURATION;
         // Kafka answers a delayed command a moment after it is due, and a cut or slow link shrinks an ISR only later.
         let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
@@ -71,7 +83,10 @@ impl OddsPlan {
             world.facts.clear();
         }
         let refused = refused.or_else(|| refused_line(&world)).map(NotTestedReason::Refused);
-        refused.or((self.event == Disruption::RollingRestart && !world.has_healed(0)).then_some(NotTestedReason::Unhealthy))
+        let has_started = |id: &i32| !running.contains(id) && world.is_up(NodeId(*id)) && self.fails(world.rack_of(NodeId(*id)));
+        let late = added.or_else(|| world.brokers.keys().copied().find(has_started));
+        let late = late.map(|id| NotTestedReason::LateNode(format!("broker-{id}")));
+        refused.or(late).or((self.event == Disruption::RollingRestart && !world.has_healed(0)).then_some(NotTestedReason::Unhealthy))
     }
 
     fn routine(&self, world: &World) -> Routine {
@@ -247,6 +262,21 @@ impl OddsSampler {
     }
 }
 
+/// The longest time after which a stream, also one of a waiting line, has written each of its keys and sent a batch. A disruption that
+/// always began early in that period would always meet the same writes, or none.
+fn stream_period(world: &World) -> Micros {
+    let running = world.producers().filter_map(|(_, producer)| producer.rate.as_ref()).map(|stream| (&stream.rate, &stream.send));
+    let waiting = world.deferred_lines().filter_map(|line| match line.undeferred() {
+        Command::Rate { rate, send, .. } => Some((rate, send)),
+        _ => None,
+    });
+    let cycles = running.chain(waiting).map(|(rate, send)| {
+        let keys = send.key.as_ref().map_or(1, |keys| keys.split(',').count());
+        rate.per.saturating_mul(keys as Micros) / Micros::from(rate.count.max(1))
+    });
+    cycles.chain(world.producers().map(|(_, producer)| producer.client.config().linger)).max().unwrap_or_default()
+}
+
 fn acknowledged_count(world: &World) -> u64 {
     user_topics(world).flat_map(|topic| world.partitions(topic)).map(|partition| world.ledger.acknowledged_count(&partition)).sum()
 }
@@ -267,7 +297,7 @@ pub(super) struct PointOfNoReturn {
 impl Trial {
     fn new(base: &World, plan: &Routine, number: u64) -> Trial {
         let mut rng = Rng::stream(number, "odds");
-        let next_at = base.now + rng.up_to(MAX_OPERATOR_DELAY);
+        let next_at = base.now + rng.up_to(stream_period(base).clamp(MAX_OPERATOR_DELAY, MAX_FIRST_DELAY));
         let (world, plan) = (base.clone(), plan.clone());
         Trial {
             world,

@@ -54,7 +54,7 @@ impl AlternativesState {
         let Some(all) = &self.all else { return };
         let view = AlternativesView {
             at: format_run_time(all.run().now()).into(),
-            outcome: *all.metrics(),
+            outcome: all.metrics().clone(),
             rows: group_alternatives(screen.ui.lang, &all.rows),
             is_stale: all.run().now() != screen.run.session.borrow().player.lab.now(),
             is_in_past: screen.run.session.borrow().player.lab.is_in_past(),

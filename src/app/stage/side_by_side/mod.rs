@@ -261,7 +261,7 @@ impl SideBySideState {
         let comparison = ComparisonView {
             change: pair.twin.change.to_string(),
             stop_reason: pair.twin.stopped.as_ref().map(|stopped| twin::explain_twin_stop(lang, stopped)),
-            outcomes: pair.comparison.as_ref().map(|comparison| comparison.metrics),
+            outcomes: pair.comparison.as_ref().map(|comparison| comparison.metrics.clone()),
             unsimulated: pair.comparison.as_ref().and_then(|comparison| Some(describe_note(lang, comparison.unsimulated.as_ref()?))),
             first: tell(0),
             loss_cause: led_to.and_then(&mut tell),

@@ -1,0 +1,44 @@
+//! Tests that `search odds` does not count runs that could not have shown a loss.
+
+use crate::search_verdicts::{search, spec};
+use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
+use kafka_playground::search::fault::FaultKind;
+use kafka_playground::search::odds::{OddsPlan, OddsSampler};
+use kafka_playground::search::report::Shard;
+
+const STREAM: &str = "cluster brokers=2\ntopic t replicas=1,2\nproducer p acks=1\nrate p t 5/s\nwait 2s\n";
+
+#[test]
+fn a_broker_that_starts_after_the_scenario_leaves_the_odds_untested() {
+    // Why: it was never restarted, and none of 1,000 runs lost a record where a fifth should have.
+    let late = Some(NotTestedReason::LateNode("broker-3".into()));
+    for lines in ["after 1s broker 3", "on Stopped broker 3", "broker 3\nstop 3\nafter 1s start 3"] {
+        assert_eq!(OddsPlan::RESTART.obstacle(&format!("{STREAM}{lines}\n")), late, "{lines}");
+    }
+    assert_eq!(OddsPlan::RESTART.obstacle(&format!("{STREAM}after 1s broker 3\nwait 5s\n")), None);
+}
+
+#[test]
+fn the_odds_do_not_depend_on_when_a_slow_stream_last_wrote() {
+    // Why: every restart began within a second of the scenario's end. That gave 0 % after `wait 2s`, and 20 % after `wait 9500ms`.
+    // Restarts at uniformly random times lose a record in about 5 % of the runs.
+    for wait in ["2s", "9500ms"] {
+        let scenario =
+            format!("cluster brokers=2\ntopic t replicas=1,2\nslow 1 2 latency=200ms\nproducer p acks=1\nrate p t 6/m\nwait {wait}\n");
+        let mut odds = OddsSampler::new(&scenario, &OddsPlan::RESTART, Shard::ALL).expect("a scenario");
+        while odds.outcomes().len() < 200 {
+            odds.advance(usize::MAX);
+        }
+        let lost = odds.outcomes().iter().filter(|run| run.lost_at.is_some()).count();
+        assert!((3..=20).contains(&lost), "wait {wait}: {lost} of 200");
+    }
+}
+
+#[test]
+fn a_refused_config_counts_also_if_it_was_deferred() {
+    // Why: the typo left the topic safe, and the search said "No loss found" without a word about the refusal.
+    let scenario = "cluster brokers=1\ntopic t replicas=1 flush.messages=1\nproducer p\nwait 2s\nafter 1s config t flush.messages=1k\n";
+    assert!(matches!(OddsPlan::RESTART.obstacle(scenario), Some(NotTestedReason::Refused(_))));
+    let outcome = search(spec(scenario, &[FaultKind::PowerLoss], 1)).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::Refused(_))), "{outcome:?}");
+}
