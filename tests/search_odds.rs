@@ -8,6 +8,14 @@ use kafka_playground::search::report::Shard;
 
 const STREAM: &str = "cluster brokers=2\ntopic t replicas=1,2\nproducer p acks=1\nrate p t 5/s\nwait 2s\n";
 
+fn restarts(scenario: &str, runs: usize) -> OddsSampler {
+    let mut odds = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL).expect("a scenario");
+    while odds.outcomes().len() < runs {
+        odds.advance(usize::MAX);
+    }
+    odds
+}
+
 #[test]
 fn a_broker_that_starts_after_the_scenario_leaves_the_odds_untested() {
     // Why: it was never restarted, and none of 1,000 runs lost a record where a fifth should have.
@@ -25,11 +33,7 @@ fn the_odds_do_not_depend_on_when_a_slow_stream_last_wrote() {
     for wait in ["2s", "9500ms"] {
         let scenario =
             format!("cluster brokers=2\ntopic t replicas=1,2\nslow 1 2 latency=200ms\nproducer p acks=1\nrate p t 6/m\nwait {wait}\n");
-        let mut odds = OddsSampler::new(&scenario, &OddsPlan::RESTART, Shard::ALL).expect("a scenario");
-        while odds.outcomes().len() < 200 {
-            odds.advance(usize::MAX);
-        }
-        let lost = odds.outcomes().iter().filter(|run| run.lost_at.is_some()).count();
+        let lost = restarts(&scenario, 200).outcomes().iter().filter(|run| run.lost_at.is_some()).count();
         assert!((3..=20).contains(&lost), "wait {wait}: {lost} of 200");
     }
 }
@@ -41,4 +45,33 @@ fn a_refused_config_counts_also_if_it_was_deferred() {
     assert!(matches!(OddsPlan::RESTART.obstacle(scenario), Some(NotTestedReason::Refused(_))));
     let outcome = search(spec(scenario, &[FaultKind::PowerLoss], 1)).outcome();
     assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::Refused(_))), "{outcome:?}");
+}
+
+#[test]
+fn a_line_that_is_refused_whenever_its_trigger_fires_has_had_no_effect() {
+    // Why: once its trigger had fired, it counted as applied.
+    for command in ["config t flush.messages=1k", "reassign t-0 1,9"] {
+        let scenario = format!("{}on LeaderElected t-0 {command}\n", STREAM.replace("acks=1", "acks=all"));
+        assert_eq!(restarts(&scenario, 1).outcomes()[0].idle_lines, [command]);
+        let outcome = search(spec(&scenario, &[FaultKind::Stop], 1)).outcome();
+        assert!(matches!(outcome, SearchOutcome::NotTested(_)), "{command}: {outcome:?}");
+    }
+}
+
+#[test]
+fn a_run_with_a_slow_stream_lasts_until_its_next_write() {
+    // Why: a run that ended before it counted as stalled, and only the runs with a loss were left.
+    let odds = restarts(&STREAM.replace("5/s", "1/m"), 20);
+    assert!(odds.outcomes().iter().all(|run| !run.is_stalled && run.acknowledged > 0));
+}
+
+#[test]
+fn a_loss_is_not_unavoidable_while_the_restart_may_still_begin_later() {
+    // Why: every fork began its restart within a second, so all of them met the same write.
+    let odds = restarts("cluster brokers=2\ntopic t replicas=1,2\nslow 1 2 latency=2s\nproducer p acks=1\nrate p t 3/m\nwait 39s\n", 40);
+    let first = odds.outcomes().iter().filter(|run| run.lost_at.is_some()).min_by_key(|run| run.lost_at).expect("a loss");
+    let stop = first.scenario.lines().find_map(|line| line.strip_prefix('@')?.strip_suffix(" stop 1")).expect("a stop");
+    let stopped_at = stop.split('+').next().and_then(|at| at.parse::<f64>().ok()).expect("a time");
+    let unavoidable_at = odds.point_of_no_return(first).expect("a point of no return") as f64 / 1e6;
+    assert!(unavoidable_at > stopped_at - 0.001, "{unavoidable_at} is before {stopped_at}");
 }

@@ -329,6 +329,12 @@ fn a_producer_notices_a_timeout_as_late_as_kafkas_does() {
     let unconnected = start("enable.idempotence=false");
     let moved = format!("{} · produce p t partition=0 · reassign t-0 2,3,1 · wait 1s · elect preferred t-0 · wait 1s", start(""));
     for (why, scenario, seconds) in [
+        (
+            "a send that waits for metadata wakes it",
+            "cluster brokers=2 seed=3 · topic t replicas=2 · pause 1 · wait 12s · producer p acks=1 request.timeout.ms=5000 · wait 3s · send p t"
+                .to_owned(),
+            5..6,
+        ),
         ("a new batch wakes it", format!("{} · {send} · wait 20s · {send}", paused("")), 50..51),
         ("a record that joins one does not", format!("{} · {send} · wait 5s · {send} · wait 15s · {send}", paused(single)), 35..36),
         ("unless a batch is full", format!("{}{}", paused(""), format!(" · {} · wait 1s", large(800)).repeat(32)), 30..32),

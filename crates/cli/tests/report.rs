@@ -16,7 +16,7 @@ fn run(subcommand: &str, scenario: &str) -> (Option<i32>, String) {
     let file = tempfile::NamedTempFile::new_in(folder).unwrap();
     fs::write(&file, scenario).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_kafka-playground"));
-    let output = command.arg(subcommand).arg(file.path()).env("TMPDIR", folder).output().unwrap();
+    let output = command.args(subcommand.split(' ')).arg(file.path()).env("TMPDIR", folder).output().unwrap();
     (output.status.code(), String::from_utf8(output.stdout).unwrap())
 }
 
@@ -103,4 +103,22 @@ fn compare_warns_of_a_newly_broken_promise_although_another_one_is_broken_anyway
     let (_, said) = run("compare", scenario);
     let (_, warnings) = said.split_once("the outcome is worse:").unwrap();
     assert!(warnings.contains("acks=all: acknowledged 1, lost after ack 0, promises broken 2"), "{said}");
+}
+
+#[test]
+fn compare_warns_of_a_write_that_fails_only_if_it_is_awaited() {
+    // Why: the twin's brokers came back in time, so acks=all seemed to cost nothing.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p acks=1\nstop 2\nstop 3\nproduce p t\n\
+                    start 2\nstart 3\nwait 15s\n";
+    let (_, said) = run("compare", scenario);
+    let (_, warnings) = said.split_once("the outcome is worse:").unwrap();
+    assert!(warnings.contains("acks=all: acknowledged 0"), "{said}");
+}
+
+#[test]
+fn the_odds_name_a_partition_that_a_stream_without_keys_leaves_out() {
+    // Why: the stream stuck to the healthy partition, and no run lost a record where all would have with the other one.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2/3,2\nproducer p\nrate p t 1/s\nwait 2s\n";
+    let (_, said) = run("search odds --runs 1", scenario);
+    assert!(said.contains("Not tried: writes to t-"), "{said}");
 }

@@ -75,8 +75,9 @@ pub enum Effect {
     EndWithoutResponse { ticket: Ticket, close: bool },
     /// Give up the connection to a peer if it is not established yet; its calls fail as never sent.
     CancelConnect { to: NodeId, channel: Channel },
-    /// Time out this node's overdue calls, and time out no others before `until` or its next `Sleep`.
-    Sleep { until: Micros },
+    /// Time out this node's overdue calls, and time out no others before `until` or its next `Sleep`. With `unless_connecting`, the node
+    /// stays awake if one of its TCP connections is not established yet.
+    Sleep { until: Micros, unless_connecting: bool },
     /// Set a timer on this node.
     SetTimer { at: Micros, timer: Timer },
     /// Report a fact to the observers.
@@ -137,8 +138,8 @@ impl<'a> Effects<'a> {
         self.list.iter().any(|effect| matches!(effect, Effect::Call { .. } | Effect::SendOneWay { .. }))
     }
 
-    pub(crate) fn sleep(&mut self, until: Micros) {
-        self.list.push(Effect::Sleep { until });
+    pub(crate) fn sleep(&mut self, until: Micros, unless_connecting: bool) {
+        self.list.push(Effect::Sleep { until, unless_connecting });
     }
 
     /// Sets a timer that fires at time `at`.

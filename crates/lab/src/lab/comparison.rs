@@ -115,7 +115,7 @@ impl RunMetrics {
     /// Whether this run has a kind of harm that the other one lacks. Each promise is a kind of its own.
     pub fn has_harm_beyond(&self, other: &RunMetrics) -> bool {
         let harms = |of: &RunMetrics| {
-            let losses = [of.lost, of.lost + of.maybe_lost, of.missing_without_ack, of.skipped, of.coordinator_losses];
+            let losses = [of.lost, of.lost + of.maybe_lost, of.missing_without_ack, of.failed, of.skipped, of.coordinator_losses];
             losses.into_iter().chain([of.stored_twice, of.out_of_order, of.read_twice, of.aborted_reads, of.wrong_effects])
         };
         let is_not_broken = |promise: &&Promise| !other.broken_promises.contains(promise);

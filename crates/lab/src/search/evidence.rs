@@ -8,6 +8,7 @@ use crate::kafka::errors::ErrorCode;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::runner::ScenarioResult;
 use crate::sim::{Micros, NodeId};
+use crate::world::UnappliedCommand;
 use crate::world::World;
 use crate::world::account::{ClientStats, Finding};
 use crate::world::apply::Refusal;
@@ -286,7 +287,8 @@ impl Evidence {
             self.near_miss = self.near_miss.take().or_else(|| overrun_in(run, &verdict.promise));
             return;
         }
-        self.idle_lines.retain(|line| idle_lines(&run.world).contains(line));
+        // Of a line whose trigger has fired and whose command Kafka has refused, the run knows only that command.
+        self.idle_lines.retain(|line| idle_lines(&run.world).iter().any(|idle| line.ends_with(idle)));
         self.has_election_race |= run.has_election_race();
         self.near_miss = self.near_miss.take().or_else(|| self.near_miss_in(run, &verdict.promise));
         match SearchOutcome::of(verdict) {
@@ -465,8 +467,9 @@ fn count_lost_after_read(run: &SearchRun) -> usize {
     run.world.lost_records().iter().filter(|(partition, position)| run.world.fate(partition, *position).read).count()
 }
 
-/// The `on` and `after` lines that have had no effect.
+/// The `on` and `after` lines that have had no effect, and the changes of the cluster that Kafka has refused.
 pub(super) fn idle_lines(world: &World) -> Vec<String> {
-    let lines = world.unapplied_commands().map(|of| &*of.line);
-    lines.filter(|line| matches!(line, Command::On { .. } | Command::After { .. })).map(ToString::to_string).collect()
+    let is_idle =
+        |of: &&UnappliedCommand| matches!(*of.line, Command::On { .. } | Command::After { .. }) || changes_cluster(&of.line, world);
+    world.unapplied_commands().filter(is_idle).map(|of| of.line.to_string()).collect()
 }

@@ -17,12 +17,13 @@ use crate::world::fate::OffsetAndEpoch;
 use crate::world::{World, script};
 use serde::{Deserialize, Serialize};
 use std::fmt::Write;
+use std::ops::Range;
 use std::rc::Rc;
 
 /// The maximum random delay before the operator issues the next command.
 const MAX_OPERATOR_DELAY: Micros = SECOND;
-/// The maximum random delay before the first command, which otherwise spans one [`stream_period`].
-const MAX_FIRST_DELAY: Micros = 10 * 60 * SECOND;
+/// A longer [`stream_period`] would make the runs too slow.
+const MAX_STREAM_PERIOD: Micros = 10 * 60 * SECOND;
 /// How long a run continues after its last command, so that leaders can move and the last broker can catch up.
 const SETTLE_DURATION: Micros = 10 * SECOND;
 /// How long a cluster may take to become healthy enough for a rolling restart.
@@ -134,6 +135,8 @@ struct Trial {
     waits_for: Option<CommandId>,
     /// The time at which the next command is applied. If no command is left, the run ends at this time.
     next_at: Micros,
+    /// The [`stream_period`] within which the first command is applied.
+    first_period: Range<Micros>,
     /// Whether all commands have been applied.
     is_done: bool,
     /// The number of acknowledged records at the time of the latest `stop` or `kill`.
@@ -154,6 +157,8 @@ pub struct OddsSampler {
     lost: LostRecords,
     history: Option<EarlierRun>,
     plan: Routine,
+    /// The [`stream_period`] of `base`.
+    period: Micros,
     shard: Shard,
     trial: Option<Trial>,
     outcomes: Vec<TrialOutcome>,
@@ -168,8 +173,18 @@ impl OddsSampler {
         let result = runner::run(scenario);
         let history = result.world.may_compact().then(|| EarlierRun::new(&result.world, result.account()));
         let base = result.into_world()?;
-        let (lost, plan) = (base.lost_records(), plan.routine(&base));
-        Ok(OddsSampler { scenario: scenario.to_owned(), lost, history, base, plan, shard: share, trial: None, outcomes: Vec::new() })
+        let (lost, plan, period) = (base.lost_records(), plan.routine(&base), stream_period(&base));
+        Ok(OddsSampler {
+            scenario: scenario.to_owned(),
+            lost,
+            history,
+            base,
+            plan,
+            period,
+            shard: share,
+            trial: None,
+            outcomes: Vec::new(),
+        })
     }
 
     /// The world in which all runs begin.
@@ -185,8 +200,8 @@ impl OddsSampler {
     /// Runs at most `steps` steps of the current run, starting a new run if necessary.
     pub fn advance(&mut self, steps: usize) {
         let number = self.shard.index + self.outcomes.len() as u64 * self.shard.of;
-        let attempt =
-            self.trial.get_or_insert_with(|| Trial { history: self.history.clone(), ..Trial::new(&self.base, &self.plan, number) });
+        let attempt = self.trial.take().unwrap_or_else(|| Trial { history: self.history.clone(), ..Trial::new(self, number) });
+        let attempt = self.trial.insert(attempt);
         for _ in 0..steps {
             if attempt.step(&self.lost) {
                 continue;
@@ -221,7 +236,7 @@ impl OddsSampler {
     /// Starts an incremental bisection for the point of no return. Continue it with `narrow`.
     pub(super) fn start_bisection(&self, outcome: &TrialOutcome) -> Option<PointOfNoReturn> {
         let lost_at = outcome.lost_at.filter(|_| !outcome.is_lost_in_compaction)? + EPOCH;
-        let mut run = Trial::new(&self.base, &self.plan, outcome.number);
+        let mut run = Trial::new(self, outcome.number);
         let mut steps = 0;
         while run.world.now < lost_at || run.lost_at.is_none() {
             run.step(&self.lost).then(|| steps += 1)?;
@@ -249,7 +264,7 @@ impl OddsSampler {
     /// Replays the run for `after` steps, and forks it there. Returns the time of that point if every fork loses the record, or `None`
     /// otherwise.
     fn time_if_inevitable(&self, turn: &PointOfNoReturn, after: usize) -> Option<Micros> {
-        let mut run = Trial::new(&self.base, &self.plan, turn.number);
+        let mut run = Trial::new(self, turn.number);
         (0..after).for_each(|_| _ = run.step(&self.lost));
         let loses = |number| {
             let mut fork = run.fork(number);
@@ -262,19 +277,21 @@ impl OddsSampler {
     }
 }
 
-/// The longest time after which a stream, also one of a waiting line, has written each of its keys and sent a batch. A disruption that
-/// always began early in that period would always meet the same writes, or none.
-fn stream_period(world: &World) -> Micros {
-    let running = world.producers().filter_map(|(_, producer)| producer.rate.as_ref()).map(|stream| (&stream.rate, &stream.send));
-    let waiting = world.deferred_lines().filter_map(|line| match line.undeferred() {
-        Command::Rate { rate, send, .. } => Some((rate, send)),
-        _ => None,
+/// The longest time after which a stream has written each of its keys and sent a batch, now or after the waiting lines. A disruption
+/// that always began early in that period would always meet the same writes, or none.
+fn stream_period(base: &World) -> Micros {
+    let mut later = base.clone();
+    let due_at = base.deferred_times().filter(|at| *at <= base.now + HEALING_DURATION).max();
+    while due_at.is_some_and(|at| later.step_until(at)) {
+        later.facts.clear();
+    }
+    let periods = base.producers().chain(later.producers()).filter_map(|(_, producer)| {
+        let stream = producer.rate.as_ref()?;
+        let keys = stream.send.key.as_ref().map_or(1, |keys| keys.split(',').count());
+        let cycle = stream.rate.per.saturating_mul(keys as Micros) / Micros::from(stream.rate.count.max(1));
+        Some(cycle.max(producer.client.config().linger))
     });
-    let cycles = running.chain(waiting).map(|(rate, send)| {
-        let keys = send.key.as_ref().map_or(1, |keys| keys.split(',').count());
-        rate.per.saturating_mul(keys as Micros) / Micros::from(rate.count.max(1))
-    });
-    cycles.chain(world.producers().map(|(_, producer)| producer.client.config().linger)).max().unwrap_or_default()
+    periods.max().unwrap_or_default().clamp(MAX_OPERATOR_DELAY, MAX_STREAM_PERIOD)
 }
 
 fn acknowledged_count(world: &World) -> u64 {
@@ -295,9 +312,9 @@ pub(super) struct PointOfNoReturn {
 }
 
 impl Trial {
-    fn new(base: &World, plan: &Routine, number: u64) -> Trial {
+    fn new(OddsSampler { base, plan, period, .. }: &OddsSampler, number: u64) -> Trial {
         let mut rng = Rng::stream(number, "odds");
-        let next_at = base.now + rng.up_to(stream_period(base).clamp(MAX_OPERATOR_DELAY, MAX_FIRST_DELAY));
+        let next_at = base.now + rng.up_to(*period);
         let (world, plan) = (base.clone(), plan.clone());
         Trial {
             world,
@@ -306,6 +323,7 @@ impl Trial {
             applied: Vec::new(),
             waits_for: None,
             next_at,
+            first_period: base.now..base.now + period,
             is_done: false,
             acknowledged_before_failure: 0,
             lost: Vec::new(),
@@ -329,7 +347,8 @@ impl Trial {
     /// Chooses when the operator acts next. The nodes of a rack fail in the same instant.
     fn schedule_next_command(&mut self) {
         let is_rack_failing = matches!(self.applied.last(), Some((_, Command::Kill { .. })));
-        self.next_at = self.world.now + if is_rack_failing { 0 } else { self.rng.up_to(MAX_OPERATOR_DELAY) };
+        let left = if self.applied.is_empty() { self.first_period.end - self.world.now } else { 0 };
+        self.next_at = self.world.now + if is_rack_failing { 0 } else { self.rng.up_to(left.max(MAX_OPERATOR_DELAY)) };
     }
 
     /// Runs one simulation step or applies the next command. Returns `false` once the run is over.
@@ -362,7 +381,9 @@ impl Trial {
             }
             None if self.is_done => false,
             None => {
-                (self.is_done, self.next_at) = (true, self.next_at + SETTLE_DURATION);
+                // A slow stream must write once more.
+                let period = self.first_period.end - self.first_period.start;
+                (self.is_done, self.next_at) = (true, self.next_at + SETTLE_DURATION.max(2 * period));
                 true
             }
         }

@@ -281,6 +281,8 @@ impl Producer {
                 AppendResult::NeedsMetadata => {
                     self.metadata.track_topic(&waiting.topic);
                     self.metadata.request_update();
+                    // `KafkaProducer.waitOnMetadata`.
+                    self.sender_wakes_at = now;
                     at += 1;
                     continue;
                 }

@@ -32,13 +32,11 @@ impl Producer {
             return;
         }
         // While it waits for one of these, the sender polls at least every `retry.backoff.ms` (`Sender.runOnce`).
-        let is_polling = matches!(coordinators, CoordinatorWait::Busy(_))
-            || self.identity.request.is_some()
-            || self.metadata.awaits_connection()
-            || self.has_held_batch(now);
+        let is_polling = matches!(coordinators, CoordinatorWait::Busy(_)) || self.identity.request.is_some() || self.has_held_batch(now);
         let longest = if is_polling { now } else { now + self.config.client.request_timeout };
         self.sender_wakes_at = next.map_or(longest, |at| at.min(longest));
-        out.sleep(self.sender_wakes_at);
+        // It also polls while it needs metadata and is connecting (`DefaultMetadataUpdater.maybeUpdate`).
+        out.sleep(self.sender_wakes_at, self.metadata.awaits_connection());
     }
 
     /// Whether a leader could take a batch that is held back. The sender then does not sleep at all (`Sender.sendProducerData`).

@@ -186,6 +186,11 @@ impl<Q, A> Network<Q, A> {
         self.connections.get(&flight.connection).is_some_and(|c| if flight.to == c.server { c.server_open } else { c.client_open })
     }
 
+    /// Whether `client` has a TCP connection that is not established yet. The kernel of a paused server does establish one.
+    pub fn is_connecting(&self, client: NodeId) -> bool {
+        self.connections.values().any(|c| c.client == client && c.client_open && c.state != ConnectionPhase::Open)
+    }
+
     /// Finds a server that lost power while `client` had a request in flight to it. Returns the server and the time at which that request
     /// times out.
     pub fn unresponsive_server(&self, client: NodeId) -> Option<(NodeId, Micros)> {

@@ -231,7 +231,10 @@ impl Cluster {
             Effect::Respond { ticket, response } => self.network.respond(now, rng, ticket, response),
             Effect::EndWithoutResponse { ticket, close } => self.network.end_without_response(now, rng, ticket, close),
             Effect::CancelConnect { to, channel } => self.network.cancel_connect(now, rng, node, to, channel_number(channel)),
-            Effect::Sleep { until } => self.network.sleep(now, rng, node, until),
+            Effect::Sleep { until, unless_connecting } => {
+                let stays_awake = unless_connecting && self.network.is_connecting(node);
+                self.network.sleep(now, rng, node, if stays_awake { now } else { until });
+            }
             Effect::SetTimer { at, timer } => self.queue.push(at.max(now), Event::Timer { node, process, timer, origin }),
             Effect::Fact(fact @ Fact::ControllerActivated { epoch }) => {
                 self.add_fact(node, fact);
