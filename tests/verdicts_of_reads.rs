@@ -487,3 +487,11 @@ fn a_share_group_that_a_fault_makes_start_late_gets_no_all_clear() {
         · produce p t count=3 · wait 20s · heal s · wait 15s · produce p t · wait 5s";
     assert_verdict(scenario, "read-all", (NotTested, Some(Finding::LateStart)));
 }
+
+#[test]
+fn an_offset_reset_is_no_seek_although_a_commit_arrives_after_it() {
+    // Why: the second read was then below the committed offset, and passed for a deliberate one.
+    let scenario = "cluster brokers=3 · producer p · consumer c topics=o group=g process=200ms auto.offset.reset=earliest · wait 8s \
+        · send p o value=v1 · on Fetch o error OFFSET_OUT_OF_RANGE · wait 11s";
+    assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice)));
+}

@@ -362,3 +362,16 @@ fn a_producer_that_wakes_up_sends_nothing_on_a_connection_that_has_timed_out() {
         · produce p t · @6.303998 cut 1 3 · rate p t 1/s · wait 32s · heal · wait 10s";
     assert_verdict(scenario, "write-within 25s", (Kept, None));
 }
+
+#[test]
+fn a_deposed_leader_does_not_stand_in_for_a_successor_that_never_takes_office() {
+    // Why: the partition "always had a leader" while it refused every write for ten minutes, as it does on Kafka 3.9.1.
+    for (cluster, faults) in
+        [("brokers=4 profile=3.9-zk", "cut 2 4 · cut 1 zk"), ("brokers=4", "slow 2 3001 latency=1500ms · wait 12s · cut 1 3001")]
+    {
+        let scenario = format!("cluster {cluster} · topic t replicas=1,2,3 · producer p · rate p t 1/s · {faults} · wait 2m");
+        assert_verdict(&scenario, "online-within 25s", (NotTested, Some(Finding::PartlyOffline)));
+    }
+    let handover = "cluster brokers=3 · topic t replicas=1,2,3 · cut 1 3001 · wait 1m";
+    assert_verdict(handover, "online-within 1s", (Kept, None));
+}

@@ -377,8 +377,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%3의 쓰기나 커밋이 %2 걸렸을 수 있습니다. 클라이언트 안에서 기다린 시간은 클러스터가 볼 수 없습니다.",
         ),
         Finding::PartlyOffline => (
-            "For %2, the metadata named no leader of %1. Only clients that still knew the previous leader were served.",
-            "%2 동안 메타데이터에 %1의 리더가 없었습니다. 이전 리더를 알고 있던 클라이언트만 응답을 받았습니다.",
+            "For %2, the metadata named no leader of %1 that had taken office. Only clients that still knew the previous leader could be served.",
+            "%2 동안 메타데이터에 %1의 리더가 없거나, 선출된 리더가 역할을 시작하지 않았습니다. 이전 리더를 알고 있던 클라이언트만 응답을 받을 수 있었습니다.",
         ),
         Finding::HiddenWait => (
             "%1 had no leader for %2. The cluster can't see records that waited inside an external client meanwhile.",

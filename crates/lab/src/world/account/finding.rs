@@ -165,7 +165,7 @@ pub enum Finding {
     DelayedStart,
     /// The longest time for which a consumer could not begin to read: an external one after a fault, or a simulated one that then gave up.
     DelayedJoin,
-    /// The longest time in which the metadata named no leader of a partition, while the previous one still acknowledged records.
+    /// The longest time in which only a deposed leader served a partition: the metadata named none, or one that had not taken office.
     PartlyOffline,
     /// Partitions have no leader at the end.
     StillOffline,

@@ -23,8 +23,11 @@ struct PartitionLeader {
     broker: Option<NodeId>,
     /// Whether the controller has decided that there is no leader. The leader goes on until a broker learns of that.
     is_revoked: bool,
+    /// The epoch for which the controller has elected another broker, until a leader takes office in it or in a later one.
+    successor_epoch: Option<i32>,
     offline_since: Option<FactAt>,
-    /// When the outage began, if a deposed leader has acknowledged a record during it. `offline_since` then counts from that ack.
+    /// Since when only a deposed leader serves clients: it has acknowledged a record during an outage, and `offline_since` then counts from
+    /// that ack, or its successor has not taken office.
     partly_offline_since: Option<FactAt>,
     /// The duration of the longest outage that has ended.
     longest_outage: Micros,
@@ -96,7 +99,9 @@ impl PartitionLeader {
             self.add_outage(partition, now.at, longest);
             self.longest_outage = self.outage(partition, now.at).map_or(0, |outage| outage.duration()).max(self.longest_outage);
             self.recovered_at = self.offline_since.map(|_| now.at).or(self.recovered_at);
-            (self.offline_since, self.partly_offline_since) = (None, None);
+            self.offline_since = None;
+            let deposed_since = || self.partly_offline_since.or_else(|| reachability.is_controller_reachable().then_some(now));
+            self.partly_offline_since = self.successor_epoch.and_then(|_| deposed_since());
         } else {
             self.offline_since.get_or_insert(now);
         }
@@ -122,6 +127,7 @@ impl Leaders {
                     epoch: registration.leader_epoch,
                     broker,
                     is_revoked: false,
+                    successor_epoch: None,
                     longest_outage: 0,
                     recovered_at: None,
                     offline_since: None,
@@ -155,6 +161,13 @@ impl Leaders {
                 leader.epoch = *leader_epoch;
                 return;
             }
+            Fact::LeaderElected { partition, to, leader_epoch, .. } => {
+                *controller = Some(*node);
+                let is_replaced = |leader: &&mut PartitionLeader| leader.epoch < *leader_epoch && leader.broker != Some(NodeId(*to));
+                let Some(leader) = self.partitions.get_mut(partition).filter(is_replaced) else { return };
+                leader.successor_epoch = Some(*leader_epoch);
+                return leader.update(partition, now, &self.reachability, &mut self.longest);
+            }
             // A leader that has not learned of its removal still serves the clients that know it.
             Fact::RecordAcknowledged { partition, offset: Some(_), .. } | Fact::BatchAcknowledged { partition, .. } => {
                 if let Some(leader) = self.partitions.get_mut(partition).filter(|of| of.is_revoked && of.offline_since.is_some()) {
@@ -181,7 +194,7 @@ impl Leaders {
             // Clients cannot find the leaders of these topics any more. A new topic with the same name starts at epoch 0.
             Fact::MetadataLost { topics } => {
                 for (_, leader) in self.partitions.iter_mut().filter(|(partition, _)| topics.contains(&partition.topic)) {
-                    (leader.epoch, leader.broker) = (0, None);
+                    (leader.epoch, leader.broker, leader.successor_epoch) = (0, None, None);
                 }
             }
             Fact::Started => _ = running.insert(*node),
@@ -224,6 +237,7 @@ impl Leaders {
                 epoch: -1,
                 broker: None,
                 is_revoked: false,
+                successor_epoch: None,
                 offline_since: Some(now),
                 partly_offline_since: None,
                 longest_outage: 0,
@@ -237,6 +251,7 @@ impl Leaders {
         // A broker that was paused or cut off can learn of its election after it was deposed.
         let Some(leader) = self.partitions.get_mut(partition).filter(|leader| leader.epoch <= epoch) else { return };
         (leader.broker, leader.is_revoked) = (broker, false);
+        leader.successor_epoch.take_if(|awaited| broker.is_some() && *awaited <= epoch);
         leader.update(partition, now, &self.reachability, &mut self.longest);
         leader.epoch = epoch;
     }
