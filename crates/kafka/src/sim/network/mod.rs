@@ -583,8 +583,8 @@ impl<Q, A> Network<Q, A> {
 
     // ---- time
 
-    /// Times out the overdue calls and connection attempts of a client that is awake, and lets it sleep `until` a time at the latest. A client notices no timeout
-    /// while it sleeps (`NetworkClient.poll`).
+    /// Times out the overdue calls and connection attempts of a client that is awake, and lets it sleep `until` a time at the latest.
+    /// A client notices no timeout while it sleeps (`NetworkClient.poll`).
     pub fn sleep(&mut self, now: Micros, rng: &mut Rng, client: NodeId, until: Micros) {
         self.sleepers.insert(client, now..until + rng.skewed_up_to(self.wire.max_processing_delay));
         let is_overdue = |c: &&Connection<Q>| c.client == client && (c.has_overdue_call(now) || c.is_setup_overdue(now));
