@@ -372,6 +372,6 @@ fn a_deposed_leader_does_not_stand_in_for_a_successor_that_never_takes_office() 
         let scenario = format!("cluster {cluster} · topic t replicas=1,2,3 · producer p · rate p t 1/s · {faults} · wait 2m");
         assert_verdict(&scenario, "online-within 25s", (NotTested, Some(Finding::PartlyOffline)));
     }
-    let handover = "cluster brokers=3 · topic t replicas=1,2,3 · cut 1 3001 · wait 1m";
-    assert_verdict(handover, "online-within 1s", (Kept, None));
+    let prompt_failover = "cluster brokers=3 · topic t replicas=1,2,3 · cut 1 3001 · wait 1m";
+    assert_verdict(prompt_failover, "online-within 1s", (Kept, None));
 }

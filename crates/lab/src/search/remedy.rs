@@ -209,7 +209,7 @@ fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
             let waits_longer = world.brokers.values().any(|broker| broker.settings.replica_fetch_wait_max > target / 2);
             settings.push(format!("replica.lag.time.max.ms={ms}{}", if waits_longer { " replica.fetch.wait.max.ms=500" } else { "" }));
         }
-        // A producer can take twice as long as the timeout to notice it.
+        // A producer can notice a request's timeout up to `request.timeout.ms` late.
         let target = if promise.needs_readers() { target } else { (target / 2).max(MIN_TIMEOUT) };
         let ms = target / MILLISECOND;
         let consumers = world.consumers().filter(|_| promise.needs_readers()).map(|(_, of)| of.client.config().client.request_timeout);

@@ -281,7 +281,7 @@ impl Producer {
                 AppendResult::NeedsMetadata => {
                     self.metadata.track_topic(&waiting.topic);
                     self.metadata.request_update();
-                    // `KafkaProducer.waitOnMetadata`.
+                    // A send that waits for metadata wakes the sender (`KafkaProducer.waitOnMetadata`).
                     self.sender_wakes_at = now;
                     at += 1;
                     continue;

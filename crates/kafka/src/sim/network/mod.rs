@@ -132,7 +132,7 @@ pub struct Network<Q, A> {
     connections: SortedMap<u64, Connection<Q>>,
     by_peer: SortedMap<ConnectionKey, u64>,
     failures: SortedMap<ConnectionKey, (u32, Micros)>,
-    /// The clients that check for timeouts only when they wake up, each with the time of its current sleep.
+    /// The clients that check for timeouts only when they wake up, each with the start and the latest end of its current sleep.
     sleepers: SortedMap<NodeId, Range<Micros>>,
     /// Pending deliveries to nodes, each with its origin. The caller must drain this queue.
     pub deliveries: VecDeque<(Origin, NetworkDelivery<Q, A>)>,

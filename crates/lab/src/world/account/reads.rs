@@ -526,7 +526,7 @@ impl ClientAccounting {
             if let Some(from) = reader.next.map(|next| next.max(reader.read_to)).filter(|from| reset && !starts_anew && *from < to) {
                 reader.passed.add(OffsetRange { epoch: 0, from, to });
             }
-            // A commit of what it had read can still be on its way.
+            // The commit of the records below `read_to` can arrive after the reset.
             reader.is_resuming = if reset { to < reader.committed.max(reader.read_to) } else { reader.is_resuming };
             if starts_anew && reader.was_caught_up {
                 (reader.since, reader.waits_since) = (at, None);
