@@ -146,7 +146,7 @@ public class Client {
     }
 
     static Object admin(Admin a, JsonNode c) throws Exception {
-        String topic = c.path("topic").asText();
+        String topic = c.path("topic").asText("");
         switch (c.get("do").asText()) {
             case "create" -> {
                 NewTopic t;
@@ -166,7 +166,7 @@ public class Client {
             case "config" -> {
                 List<AlterConfigOp> ops = new ArrayList<>();
                 c.get("configs").fields().forEachRemaining(e -> ops.add(new AlterConfigOp(new ConfigEntry(e.getKey(), e.getValue().asText()), AlterConfigOp.OpType.SET)));
-                ConfigResource r = topic.isEmpty() ? new ConfigResource(ConfigResource.Type.BROKER, "") : new ConfigResource(ConfigResource.Type.TOPIC, topic);
+                ConfigResource r = topic.isEmpty() ? new ConfigResource(ConfigResource.Type.BROKER, c.path("broker").asText("")) : new ConfigResource(ConfigResource.Type.TOPIC, topic);
                 a.incrementalAlterConfigs(Map.of(r, ops)).all().get();
                 return "ok";
             }

@@ -102,9 +102,10 @@ impl<'a> RealClusterRunner<'a> {
             Command::Topic { topic, placement, configs } => return create_topic(cluster, topic, placement, configs),
             Command::Partitions { topic, count } => return admin(cluster, json!({"do": "partitions", "topic": **topic, "count": count})),
             Command::Delete { topic } => return admin(cluster, json!({"do": "delete", "topic": **topic})),
-            Command::Config { resource: resource @ (ConfigResource::Topic(_) | ConfigResource::Broker(None)), configs } => {
+            Command::Config { resource: resource @ (ConfigResource::Topic(_) | ConfigResource::Broker(_)), configs } => {
                 let topic = if let ConfigResource::Topic(topic) = resource { Some(&**topic) } else { None };
-                return admin(cluster, json!({"do": "config", "topic": topic, "configs": configs_to_json(configs)}));
+                let broker = if let ConfigResource::Broker(broker) = resource { *broker } else { None };
+                return admin(cluster, json!({"do": "config", "topic": topic, "broker": broker, "configs": configs_to_json(configs)}));
             }
             Command::Elect { election, partition } => {
                 let election = if *election == ElectionType::Unclean { "unclean" } else { "preferred" };

@@ -2,6 +2,7 @@
 
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
+use crate::metadata::ConfigResource;
 use crate::protocol::group::{GroupRequest, GroupResponse, OffsetAndMetadata};
 use crate::protocol::share::ShareRequest;
 use crate::protocol::{AdminRequest, Request, Response};
@@ -104,9 +105,16 @@ impl AdminClient {
             AdminRequest::AlterConsumerGroupOffsets { group, .. } | AdminRequest::AlterShareGroupOffsets { group, .. } => {
                 return self.call_any(id, Request::Group(GroupRequest::FindCoordinator { group: group.clone() }), out);
             }
+            // Only that broker can validate its own configuration (`KafkaAdminClient.nodeFor`). The call for an unknown one times out.
+            AdminRequest::AlterConfigs { resource: ConfigResource::Broker(Some(broker)), .. } => {
+                if self.brokers.contains(&NodeId(*broker)) {
+                    self.call(id, NodeId(*broker), Request::Admin((*request).clone()), out);
+                }
+                return;
+            }
             _ => {}
         }
-        // Any broker can change configurations.
+        // Any broker can change the other configurations.
         let asks_controller = self.sends_to_controller && !matches!(*request, AdminRequest::AlterConfigs { .. });
         if asks_controller && self.controller.is_none() {
             self.request_metadata(id, Vec::new(), out);
