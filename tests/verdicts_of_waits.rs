@@ -5,7 +5,8 @@ use crate::verdicts::{assert_says, assert_verdict, run};
 use kafka_playground::kafka::protocol::Request;
 use kafka_playground::kafka::protocol::group::GroupRequest;
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::account::Finding;
+use kafka_playground::text::{Lang, wait_explanations};
+use kafka_playground::world::account::{ClientAccounting, Finding};
 use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
 #[test]
@@ -374,4 +375,28 @@ fn a_deposed_leader_does_not_stand_in_for_a_successor_that_never_takes_office() 
     }
     let prompt_failover = "cluster brokers=3 · topic t replicas=1,2,3 · cut 1 3001 · wait 1m";
     assert_verdict(prompt_failover, "online-within 1s", (Kept, None));
+}
+
+#[test]
+fn an_outage_counts_also_if_it_began_before_the_accounting() {
+    // Why: "What if" and the page's summary begin in the middle of a run, and took the elected broker for the leader.
+    let elected = "cluster brokers=4 profile=3.9-zk · topic t replicas=1,2,3 · producer p · wait 1s · cut 2 4";
+    for (fault, finding) in [("cut 1 zk", Finding::PartlyOffline), ("kill 1", Finding::Offline)] {
+        let mut world = run(&format!("{elected} · {fault} · wait 30s")).world().clone();
+        let mut account = ClientAccounting::begin(&world);
+        world.advance_to(world.now + 20 * SECOND);
+        let facts = world.drain_facts();
+        account.on_facts(&world, &facts);
+        assert_eq!(account.report(&world).findings.longest(finding), 20 * SECOND, "{fault}");
+    }
+}
+
+#[test]
+fn a_wait_is_blamed_on_open_connections_only_if_a_broker_stops_answering_clients() {
+    // Why: the page gave that explanation after any pause or cut, also of a controller, to which no producer connects.
+    for (fault, is_blamed) in [("pause 1", true), ("isolate 1", true), ("pause 3001 · kill 1", false), ("cut 1 2", false)] {
+        let lab = run(&format!("cluster brokers=2 · topic t replicas=1,2 · producer p · rate p t 1/s · wait 2s · {fault} · wait 70s"));
+        let explanations = wait_explanations(Lang::En, &lab.review().report);
+        assert_eq!(explanations.iter().any(|why| why.text().contains("does not close its connections")), is_blamed, "{fault}");
+    }
 }

@@ -29,7 +29,7 @@ use super::fate::{Losses, OffsetAndEpoch};
 use super::overwrite::Overwrite;
 use super::topic_ids::TopicIds;
 use super::trace::TraceEntry;
-use super::{FIRST_CLIENT, World};
+use super::{FIRST_CLIENT, FIRST_CONTROLLER, World};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
 use crate::kafka::fault::{CallPart, RequestFault};
@@ -498,7 +498,11 @@ impl ClientAccounting {
             Fact::ProcessKilled => _ = self.killed.remove(&node),
             Fact::ConfigNotSimulated { name, .. } => _ = self.unsimulated.insert(name.clone()),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
-            Fact::PowerLost | Fact::Paused | Fact::LinkCut { .. } => self.has_silent_failure = true,
+            Fact::PowerLost | Fact::Paused => self.has_silent_failure |= (0..FIRST_CONTROLLER).contains(&node.0),
+            Fact::LinkCut { from, to, .. } => {
+                let (server, peer) = (from.0.min(to.0), from.0.max(to.0));
+                self.has_silent_failure |= (0..FIRST_CONTROLLER).contains(&server) && peer >= FIRST_CLIENT;
+            }
             Fact::RecordsRemoved { partition, from, to, .. } => self.on_records_removed(at, partition, *from..*to),
             Fact::TopicDeleted { topic } => {
                 self.note_unstarted_readers(at, topic);

@@ -4,9 +4,10 @@
 use super::finding::{Finding, Findings, WorstCase};
 use super::history::FactAt;
 use crate::kafka::fact::Fact;
-use crate::kafka::metadata::registration::NO_LEADER;
+use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::record::{Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::world::command::{NodeName, Role};
 use crate::world::trace::TraceEntry;
 use crate::world::{FIRST_CLIENT, FIRST_CONTROLLER, World};
 use std::collections::BTreeSet;
@@ -15,7 +16,7 @@ use std::ops::Range;
 /// A new partition needs a moment to get its first leader. A shorter wait than this is not an outage.
 const FIRST_LEADER_DELAY: Micros = SECOND;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct PartitionLeader {
     /// The latest leader epoch, or -1 until the partition has had a leader.
     epoch: i32,
@@ -53,7 +54,7 @@ struct Reachability {
     cuts: BTreeSet<(NodeId, NodeId)>,
     /// The nodes that `isolate` has cut off.
     isolated: BTreeSet<NodeId>,
-    /// The active controller, once it has made a decision.
+    /// The controller that was last known to be active.
     controller: Option<NodeId>,
 }
 
@@ -79,6 +80,25 @@ impl Reachability {
 }
 
 impl PartitionLeader {
+    /// The present state of a partition. Until the elected broker takes office, a previous leader may still act.
+    fn of(world: &World, partition: &TopicPartition, registration: &PartitionRegistration) -> PartitionLeader {
+        let epoch_led_by = |id: i32| {
+            let replica = world.brokers.get(&id).filter(|_| world.is_up(NodeId(id)))?.replicas.get(partition)?;
+            replica.leader_state().map(|_| replica.leader_epoch)
+        };
+        let without_leader = PartitionLeader { epoch: registration.leader_epoch, ..PartitionLeader::default() };
+        if epoch_led_by(registration.leader).is_some() {
+            return PartitionLeader { broker: Some(NodeId(registration.leader)), ..without_leader };
+        }
+        let previous = world.brokers.keys().filter_map(|id| Some((epoch_led_by(*id)?, NodeId(*id)))).max();
+        match previous.filter(|(epoch, _)| registration.leader != NO_LEADER && *epoch < registration.leader_epoch) {
+            Some((epoch, broker)) => {
+                PartitionLeader { epoch, broker: Some(broker), successor_epoch: Some(registration.leader_epoch), ..without_leader }
+            }
+            None => without_leader,
+        }
+    }
+
     /// The ongoing outage, measured until `now`.
     fn outage(&self, partition: &TopicPartition, now: Micros) -> Option<WorstCase> {
         let since = self.offline_since.filter(|since| self.epoch >= 0 || now - since.at >= FIRST_LEADER_DELAY)?;
@@ -115,24 +135,13 @@ impl Leaders {
         let paused = running.iter().copied().filter(|node| world.is_paused(*node)).collect();
         let cuts = world.network.changed_links().filter(|(_, link)| link.cut).map(|(ends, _)| *ends).collect();
         let isolated = world.brokers.keys().map(|id| NodeId(*id)).filter(|node| world.is_isolated(*node)).collect();
-        let mut leaders =
-            Leaders { reachability: Reachability { running, paused, cuts, isolated, controller: None }, ..Leaders::default() };
+        let controller = world.nodes(&NodeName::Role(Role::ActiveController)).first().copied();
+        let mut leaders = Leaders { reachability: Reachability { running, paused, cuts, isolated, controller }, ..Leaders::default() };
         leaders.known_clients.extend(world.clients.keys());
         for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name)) {
             for (index, registration) in (0..).zip(&topic.partitions) {
                 let partition = TopicPartition::new(name, index);
-                let has_replica = world.brokers.get(&registration.leader).is_some_and(|broker| broker.replicas.contains_key(&partition));
-                let broker = Some(NodeId(registration.leader)).filter(|broker| has_replica && world.is_up(*broker));
-                let leader = PartitionLeader {
-                    epoch: registration.leader_epoch,
-                    broker,
-                    is_revoked: false,
-                    successor_epoch: None,
-                    longest_outage: 0,
-                    recovered_at: None,
-                    offline_since: None,
-                    partly_offline_since: None,
-                };
+                let leader = PartitionLeader::of(world, &partition, registration);
                 leaders.partitions.insert(partition, leader);
             }
         }
@@ -233,16 +242,7 @@ impl Leaders {
 
     fn add_partitions(&mut self, now: FactAt, topic: &Topic, indexes: Range<i32>) {
         for index in indexes.filter(|_| !is_internal(topic)) {
-            let new = PartitionLeader {
-                epoch: -1,
-                broker: None,
-                is_revoked: false,
-                successor_epoch: None,
-                offline_since: Some(now),
-                partly_offline_since: None,
-                longest_outage: 0,
-                recovered_at: None,
-            };
+            let new = PartitionLeader { epoch: -1, offline_since: Some(now), ..PartitionLeader::default() };
             self.partitions.entry(TopicPartition::new(topic, index)).or_insert(new);
         }
     }

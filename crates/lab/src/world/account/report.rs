@@ -132,7 +132,7 @@ pub struct ClientImpactReport {
     pub offline: Vec<TopicPartition>,
     /// The brokers whose session timed out.
     pub expired: Vec<i32>,
-    /// Whether a host lost power, a process was paused, or a link was cut. Peers are not notified of such a failure.
+    /// Whether a broker lost power, was paused, or was cut off from a client. Clients are not notified of such a failure.
     pub has_silent_failure: bool,
     pub findings: Findings,
     pub coverage: Coverage,
