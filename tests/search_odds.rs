@@ -75,3 +75,20 @@ fn a_loss_is_not_unavoidable_while_the_restart_may_still_begin_later() {
     let unavoidable_at = odds.point_of_no_return(first).expect("a point of no return") as f64 / 1e6;
     assert!(unavoidable_at > stopped_at - 0.001, "{unavoidable_at} is before {stopped_at}");
 }
+
+#[test]
+fn a_stream_that_begins_during_the_restarts_leaves_the_odds_untested() {
+    // Why: its leader had been restarted by then, and 0 of 20 runs lost a record where all should have.
+    let scenario = format!("{}producer fast acks=1\nafter 20s rate fast t 5/s\n", STREAM.replace("acks=1", "acks=all"));
+    assert_eq!(OddsPlan::RESTART.obstacle(&scenario), Some(NotTestedReason::LateStream("t".into())));
+    assert_eq!(OddsPlan::RESTART.obstacle(&format!("{scenario}wait 21s\n")), None);
+}
+
+#[test]
+fn a_deferred_config_for_an_unknown_broker_is_awaited_until_it_times_out() {
+    // Why: a mistyped broker id left the cluster as it was, and the search said "No loss found" about that cluster.
+    let scenario = "cluster brokers=1\ntopic t replicas=1\nproducer p\nwait 2s\nafter 1s config broker=9 log.flush.interval.messages=5\n";
+    assert!(matches!(OddsPlan::RESTART.obstacle(scenario), Some(NotTestedReason::Refused(_))));
+    let outcome = search(spec(scenario, &[FaultKind::Kill], 1)).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::Refused(_))), "{outcome:?}");
+}

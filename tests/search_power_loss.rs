@@ -1,5 +1,6 @@
 //! Tests the search with power losses that destroy only a part of what was not flushed. Real Kafka 4.4.0 does the same harm.
 
+use crate::search_scope::of_node;
 use crate::search_verdicts::{remedies, remedy, search, spec};
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind};
@@ -46,4 +47,23 @@ fn records_that_were_flushed_by_chance_are_no_all_clear() {
     let outcome = |count| search(SearchSpec { lasts: lasts(), ..spec(&scenario(count), &[FaultKind::PowerLoss], 1) }).outcome();
     assert_ne!(outcome(2), SearchOutcome::Kept);
     assert_eq!(outcome(1), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_transaction_that_was_flushed_by_chance_is_no_all_clear_for_readers() {
+    // Why: the search's transaction had exactly `flush.messages` records. One with a single record is read and then lost.
+    for replicas in ["1", "1,2"] {
+        for promise in [Promise::NothingReadLost, Promise::ReadAll, Promise::ReadOnce] {
+            let outcome = |count| {
+                let scenario = format!(
+                    "cluster brokers=4\ntopic t replicas={replicas} flush.messages={count}\nproducer p transactional.id=x\n\
+                    consumer c topics=t group=g auto.offset.reset=earliest isolation.level=read_committed\nwait 12s\nstop 2\nwait 5s\n"
+                );
+                let of_leader = of_node(&scenario, promise.clone(), FaultKind::PowerLoss, "1", 15);
+                search(SearchSpec { spared: vec!["start 2".into()], ..of_leader }).outcome()
+            };
+            assert_ne!(outcome(3), SearchOutcome::Kept, "replicas={replicas} {promise}");
+            assert_eq!(outcome(1), SearchOutcome::Kept, "replicas={replicas} {promise}");
+        }
+    }
 }

@@ -349,8 +349,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::Undecided { faults } => say(
             lang,
-            "long after “%0”, the promise remained in doubt, for example because a record was unread or a transaction marker was missing",
-            "‘%0’ 뒤로 한참이 지나도 읽지 않은 레코드나 빠진 트랜잭션 마커 등이 있어 조건을 판정할 수 없음",
+            "long after “%0”, the promise remained in doubt, for example because a record was unread, a transaction marker was missing, or an elected leader had not taken office",
+            "‘%0’ 뒤로 한참이 지나도 읽지 않은 레코드, 빠진 트랜잭션 마커, 역할을 시작하지 않은 리더 등이 있어 조건을 판정할 수 없음",
             &[Arg::Text(&format_list(faults))],
         ),
         NotTestedReason::ElectionRace => plain(
@@ -377,8 +377,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::FlushedByChance { fault, partition } => say(
             lang,
-            "with “%0”, all replicas of %1 had lost power, and its records happened to be flushed. With flush.messages above 1, other traffic can lose one",
-            "‘%0’ 때 %1의 복제본이 모두 꺼졌지만 레코드가 우연히 플러시되어 있었음. flush.messages가 1보다 크면 다른 트래픽에서는 유실될 수 있음",
+            "with “%0”, all in-sync replicas of %1 had lost power, which happened to do no harm. With flush.messages above 1, other traffic can lose a record",
+            "‘%0’ 때 %1의 ISR 복제본이 모두 꺼졌지만 우연히 피해가 없었음. flush.messages가 1보다 크면 다른 트래픽에서는 레코드가 유실될 수 있음",
             &[Arg::Text(fault), Arg::Text(partition)],
         ),
         NotTestedReason::RetentionExceeded { faults, setting } => say(
@@ -459,6 +459,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0|은 탐색이 시작된 뒤에야 시작하므로 아무것도 쓰지 않음. 시나리오가 끝나기 전에 시작해야 함",
             &[Arg::Text(producer)],
         ),
+        NotTestedReason::LateStream(topic) => say(
+            lang,
+            "a stream to %0 starts only after the search has begun, and so can miss the faults; start it before the scenario ends",
+            "%0에 대한 연속 전송이 탐색이 시작된 뒤에야 시작하므로 장애를 겪지 않을 수 있음. 시나리오가 끝나기 전에 시작해야 함",
+            &[Arg::Text(topic)],
+        ),
         NotTestedReason::LatePartition(partition) => say(
             lang,
             "%0 is added after the search has begun, and got no record; add it before the scenario ends",
@@ -531,6 +537,13 @@ pub fn untried_case_labels(lang: Lang, report: &SearchReport) -> Vec<String> {
         "전원이 꺼질 때 플러시되지 않은 레코드의 다른 일부가 남는 경우",
     );
     labels.extend(report.tried_kinds().contains(&FaultKind::PowerLoss).then(|| partial_losses.to_owned()));
+    if let Promise::WriteWithin(_) = report.question.promise {
+        let longer_waits = lang.pick(
+            "a fault during the periodic metadata refresh, or in a transaction that stays open for more writes, where the wait can be much longer",
+            "주기적인 메타데이터 갱신 중이나, 추가 쓰기를 위해 열어 둔 트랜잭션 중의 장애(대기 시간이 훨씬 길어질 수 있음)",
+        );
+        labels.push(longer_waits.to_owned());
+    }
     labels
 }
 

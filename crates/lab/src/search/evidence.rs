@@ -1,8 +1,7 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
-use super::fault::FaultKind;
 use super::run::{Injection, SearchRun};
-use super::traffic::{LateWrite, user_topics};
+use super::traffic::LateWrite;
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::record::{TopicPartition, is_internal};
@@ -82,7 +81,7 @@ pub enum NotTestedReason {
     LostAfterRead {
         faults: Vec<String>,
     },
-    /// With this fault, all replicas of a partition that does not flush every record have lost power. Its records were flushed by chance.
+    /// With this fault, all in-sync replicas of a partition that does not flush every record have lost power. That did no harm by chance.
     FlushedByChance {
         fault: String,
         partition: String,
@@ -141,6 +140,8 @@ pub enum NotTestedReason {
     LateNode(String),
     /// This producer runs only after the search has begun, so the default traffic leaves it out, and it has written nothing.
     LateProducer(String),
+    /// A waiting line starts a stream to this topic, which would miss the restarts before it.
+    LateStream(String),
     /// This partition is added after the search has begun, and the default traffic does not write to it.
     LatePartition(String),
     /// The scenario has broken the promise before the search began, and the search found no further harm.
@@ -303,7 +304,6 @@ impl Evidence {
     fn near_miss_in(&self, run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
         let (faults, has_reset) = (fault_names(run), run.risky_resets > self.initial_resets);
         match promise {
-            Promise::NothingLost => flushed_by_chance(run).or_else(|| overrun_in(run, promise)),
             Promise::ReadOnce if has_reset => Some(NotTestedReason::ResetToEarliest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if has_reset => Some(NotTestedReason::ResetToLatest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
@@ -315,7 +315,12 @@ impl Evidence {
             Promise::KeyOrder if run.retries.has_failure && (run.active.is_empty() || run.retries.has_ack_after_failure) => {
                 Some(NotTestedReason::FailedRecord { faults })
             }
-            _ => overrun_in(run, promise),
+            _ => match &run.shortened_logs.at_risk {
+                Some((fault, partition)) => {
+                    Some(NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: partition.to_string() })
+                }
+                None => overrun_in(run, promise),
+            },
         }
     }
 
@@ -391,21 +396,6 @@ fn are_doubts_inherent(run: &SearchRun, promise: &Promise) -> bool {
         _ => run.active_faults().any(hits_client),
     };
     !run.active.is_empty() && promise.doubts(&run.report()).all(is_inherent)
-}
-
-/// Finds a written partition whose replicas have all lost power, together or one after the other, and acknowledge records before they flush
-/// them.
-fn flushed_by_chance(run: &SearchRun) -> Option<NotTestedReason> {
-    let faults = || run.injections.iter().map(|of| &of.fault).filter(|fault| fault.kind == FaultKind::PowerLoss);
-    let (world, fault) = (&run.world, faults().next_back()?);
-    let is_at_risk = |partition: &TopicPartition| {
-        let has_lost_power = |id: &i32| faults().any(|fault| fault.nodes.contains(&NodeId(*id)));
-        let is_exposed = |id: &i32| has_lost_power(id) && world.brokers.get(id).is_some_and(|of| world.flushes_late(of, &partition.topic));
-        let state = world.metadata().and_then(|image| image.partition(partition));
-        state.is_some_and(|state| state.replicas.iter().all(is_exposed)) && world.ledger.acknowledged_count(partition) > 0
-    };
-    let partition = user_topics(world).flat_map(|topic| world.partitions(topic)).find(is_at_risk)?;
-    Some(NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: partition.to_string() })
 }
 
 /// The partitions that a producer with these `acks` has written to lately, each with that producer. They can repeat. With acks=1, only a

@@ -79,14 +79,18 @@ impl OddsPlan {
         let deadline = world.now + HEALING_DURATION;
         // Kafka answers a delayed command a moment after it is due, and a cut or slow link shrinks an ISR only later.
         let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
-        let may_change = |world: &World| world.now < answered_at || world.network.changed_links().next().is_some();
+        let may_change =
+            |world: &World| world.now < answered_at || world.has_admin_calls() || world.network.changed_links().next().is_some();
+        let (before, mut late_stream) = (world.clone(), None);
         while (!world.has_healed(0) || may_change(&world)) && world.step_until(deadline) {
             world.facts.clear();
+            late_stream =
+                late_stream.or_else(|| stream_only_in(&world, &before).map(|topic| NotTestedReason::LateStream(topic.to_string())));
         }
         let refused = refused.or_else(|| refused_line(&world)).map(NotTestedReason::Refused);
         let has_started = |id: &i32| !running.contains(id) && world.is_up(NodeId(*id)) && self.fails(world.rack_of(NodeId(*id)));
         let late = added.or_else(|| world.brokers.keys().copied().find(has_started));
-        let late = late.map(|id| NotTestedReason::LateNode(format!("broker-{id}")));
+        let late = late.map(|id| NotTestedReason::LateNode(format!("broker-{id}"))).or(late_stream);
         refused.or(late).or((self.event == Disruption::RollingRestart && !world.has_healed(0)).then_some(NotTestedReason::Unhealthy))
     }
 
@@ -217,7 +221,7 @@ impl OddsSampler {
                 attempt.lost_at.is_none() && attempt.history.as_ref().is_some_and(|history| history.has_new_loss(&attempt.world));
             let lost_at = attempt.lost_at.or(is_lost_in_compaction.then_some(attempt.world.now)).map(|at| at - EPOCH);
             let has_stopped_writing = acknowledged > 0 && at_end == attempt.acknowledged_before_failure;
-            let has_ended_stream = streams(&self.base).any(|stream| streams(&attempt.world).all(|other| other != stream));
+            let has_ended_stream = stream_only_in(&self.base, &attempt.world).is_some();
             let (is_stalled, idle_lines) = (!attempt.is_done || has_stopped_writing || has_ended_stream, idle_lines(&attempt.world));
             self.outcomes.push(TrialOutcome { number, lost_at, is_lost_in_compaction, acknowledged, is_stalled, idle_lines, scenario });
             self.trial = None;
@@ -277,6 +281,11 @@ impl OddsSampler {
     }
 }
 
+/// The topic of a stream in `world`, if no stream in `other` has that topic and the same `acks`.
+fn stream_only_in<'a>(world: &'a World, other: &World) -> Option<&'a Rc<str>> {
+    streams(world).find(|stream| streams(other).all(|known| known != *stream)).map(|(topic, _)| topic)
+}
+
 /// The longest time after which a stream has written each of its keys and sent a batch, now or after the waiting lines. A disruption
 /// that always began early in that period would always meet the same writes, or none.
 fn stream_period(base: &World) -> Micros {
@@ -287,7 +296,7 @@ fn stream_period(base: &World) -> Micros {
     }
     let periods = base.producers().chain(later.producers()).filter_map(|(_, producer)| {
         let stream = producer.rate.as_ref()?;
-        let keys = stream.send.key.as_ref().map_or(1, |keys| keys.split(',').count());
+        let keys = stream.keys.len().max(1);
         let cycle = stream.rate.per.saturating_mul(keys as Micros) / Micros::from(stream.rate.count.max(1));
         Some(cycle.max(producer.client.config().linger))
     });

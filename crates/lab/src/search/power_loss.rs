@@ -4,12 +4,13 @@
 use super::fault::CandidateFault;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
-use crate::kafka::record::TopicPartition;
+use crate::kafka::record::{TRANSACTION_TOPIC, TopicPartition, is_internal};
 use crate::sim::{NodeId, SortedMap};
 use crate::world::World;
-use crate::world::command::Command;
+use crate::world::command::{Command, Promise};
 use crate::world::trace::TraceEntry;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::iter::successors;
 use std::rc::Rc;
 
@@ -62,17 +63,45 @@ pub(super) struct ShortenedLogs {
     /// The partitions whose leader has had such a log, each with that number of batches. What a follower has lost makes no difference,
     /// because it fetches that again.
     pub(super) of_leaders: SortedMap<TopicPartition, usize>,
+    /// The nodes that have lost power so far.
+    nodes: BTreeSet<NodeId>,
+    /// The first power loss whose harm depended on when a partition was last flushed, and that partition.
+    pub(super) at_risk: Option<(Rc<CandidateFault>, TopicPartition)>,
 }
 
 impl ShortenedLogs {
-    /// Notes the logs of `nodes`, which are about to lose power.
-    pub(super) fn before_power_loss(&mut self, world: &World, nodes: &[NodeId]) {
-        for (node, broker) in nodes.iter().filter_map(|node| Some((*node, world.brokers.get(&node.0)?))) {
+    /// Notes the logs of the nodes that are about to lose power.
+    pub(super) fn before_power_loss(&mut self, world: &World, fault: &Rc<CandidateFault>, promise: &Promise) {
+        self.nodes.extend(&fault.nodes);
+        for (node, broker) in fault.nodes.iter().filter_map(|node| Some((*node, world.brokers.get(&node.0)?))) {
             let logs = broker.replicas.iter().map(|(partition, of)| (partition, &of.log));
+            if self.at_risk.is_none() {
+                let at_risk = broker.replicas.iter().find(|(partition, of)| self.is_at_risk(world, partition, &of.log, promise));
+                self.at_risk = at_risk.map(|(partition, _)| (fault.clone(), partition.clone()));
+            }
             for (partition, log) in logs.filter(|(_, log)| log.flushed_to < log.end_offset()) {
                 Rc::make_mut(&mut self.before).insert((node, partition.clone()), (log.end_offset(), unflushed_batches(log).len()));
             }
         }
+    }
+
+    /// Whether all replicas that are sure to have a partition's records have lost power, together or one after the other, and other traffic
+    /// would have left other records unflushed.
+    fn is_at_risk(&self, world: &World, partition: &TopicPartition, log: &Log, promise: &Promise) -> bool {
+        let Some(state) = world.metadata().and_then(|image| image.partition(partition)) else { return false };
+        let (is_about_acks, is_internal) = (*promise == Promise::NothingLost, is_internal(&partition.topic));
+        let matters = match is_internal {
+            true => log.end_offset() > 0 && (promise.needs_readers() || (is_about_acks && *partition.topic == *TRANSACTION_TOPIC)),
+            false => world.ledger.acknowledged_count(partition) > 0 && (is_about_acks || promise.needs_readers()),
+        };
+        let is_exposed = |id: &i32| {
+            let Some(broker) = world.brokers.get(id).filter(|_| self.nodes.contains(&NodeId(*id))) else { return false };
+            // Without `flush.messages`, the run itself shows what the loss of the latest records does to readers and coordinators.
+            let is_limited = world.log_config(broker, &partition.topic).flush.messages < i64::MAX;
+            world.flushes_late(broker, &partition.topic) && (is_limited || (is_about_acks && !is_internal))
+        };
+        let mut complete = state.isr.iter().chain(&state.elr).peekable();
+        matters && complete.peek().is_some() && complete.all(is_exposed)
     }
 
     pub(super) fn on_fact(&mut self, TraceEntry { node, fact, .. }: &TraceEntry) {

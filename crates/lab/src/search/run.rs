@@ -281,7 +281,7 @@ impl SearchRun {
             self.lose_unsent_share_acks(&fault.nodes);
         }
         if fault.kind == FaultKind::PowerLoss {
-            self.shortened_logs.before_power_loss(&self.world, &fault.nodes);
+            self.shortened_logs.before_power_loss(&self.world, fault, &self.promise);
         }
         // A rack also fails if some of its nodes are down already.
         if fault.begin.iter().filter(|one| self.apply(one).is_ok()).count() == 0 {
@@ -468,6 +468,10 @@ impl SearchRun {
     /// Whether the run can end, because the cluster has recovered or the recovery timeout has passed. A recovered cluster has been as
     /// healthy as before the first fault for a second, and the records that were under way by then have an outcome.
     fn has_recovered(&mut self) -> bool {
+        // The run without faults has to show whether Kafka accepts the scenario's waiting lines.
+        if self.injections.is_empty() && self.world.has_admin_calls() && self.world.now - self.calm_at <= self.recovery_timeout {
+            return false;
+        }
         let since_calm = self.world.now - self.calm_at;
         if since_calm < self.min_duration || !self.active.is_empty() {
             self.awaits_members |= since_calm >= self.recovery_timeout && self.has_removed_members();

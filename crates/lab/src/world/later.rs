@@ -197,6 +197,10 @@ impl DeferredCommands {
         self.unapplied.values().filter(|of| of.refusal.is_some() || of.line.is_fault() || matches!(*of.line, Command::On { .. }))
     }
 
+    pub(super) fn has_admin_calls(&self) -> bool {
+        !self.admin_calls.is_empty()
+    }
+
     /// The `after` and `on` lines that are still waiting.
     pub(super) fn waiting_lines(&self) -> impl Iterator<Item = &Command> {
         self.waiting.iter().map(|waiting| &*waiting.line)

@@ -176,6 +176,11 @@ impl World {
         self.later.unapplied()
     }
 
+    /// Whether a command is still waiting for Kafka to accept or refuse its admin request.
+    pub(crate) fn has_admin_calls(&self) -> bool {
+        self.later.has_admin_calls()
+    }
+
     /// The acknowledged records that are lost. A record is lost if the leader lacks it, or if there is no leader and no replica has it.
     pub fn lost_records(&self) -> Vec<(TopicPartition, OffsetAndEpoch)> {
         let mut lost = Vec::new();

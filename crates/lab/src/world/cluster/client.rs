@@ -37,7 +37,7 @@ pub struct RateStream {
     pub rate: Rate,
     pub send: SendSpec,
     /// The record keys that the stream cycles through.
-    pub(super) keys: Rc<[Rc<str>]>,
+    pub(crate) keys: Rc<[Rc<str>]>,
 }
 
 /// A consumer and the settings that it was opened with.
