@@ -400,3 +400,18 @@ fn a_wait_is_blamed_on_open_connections_only_if_a_broker_stops_answering_clients
         assert_eq!(explanations.iter().any(|why| why.text().contains("does not close its connections")), is_blamed, "{fault}");
     }
 }
+
+#[test]
+fn a_commit_that_has_failed_is_not_waiting() {
+    // Why: the report said that the producer had waited for its commit until the end of the run.
+    let scenario = "cluster brokers=1 · topic t replicas=1 · producer p transactional.id=x · on EndTxn error INVALID_TXN_STATE \
+        · begin p · produce p t · commit p · wait 30s";
+    assert_verdict(scenario, "write-within 15s", (Broken, Some(Finding::TransactionFailed)));
+}
+
+#[test]
+fn a_write_that_dies_with_its_producer_after_a_second_is_not_tested() {
+    // Why: after exactly one second, it counted as too recent to be late.
+    let scenario = "cluster brokers=1 · topic t replicas=1 · producer p · produce p t · isolate p · send p t · wait 1s · kill p · wait 30s";
+    assert_verdict(scenario, "write-within 10s", (NotTested, Some(Finding::PendingWrites)));
+}

@@ -189,6 +189,8 @@ impl ClientAccounting {
                     self.tallies.add_producer_wait(Finding::HeldBack, node, from..at, Some(when.fact));
                 }
             }
+            // The call throws, so the application is not waiting any more.
+            Fact::TransactionFailed { .. } => _ = self.end_commits(when, |producer, _| producer == node),
             // A loaded decision may concern the previous transaction, so it must not end the wait for the current commit.
             Fact::TransactionDecided { by: TransactionEndReason::Loaded, .. } => {}
             Fact::TransactionBegun { id } | Fact::TransactionDecided { id, commit: false, .. } => {
@@ -306,7 +308,7 @@ impl Tallies {
     fn add_pending(&mut self, node: NodeId, wait: &ClientWait) {
         let (partition, client) = (wait.partition.clone().unwrap_or_else(no_partition), Some(ReportedClient::Producer(node)));
         let case = WorstCase { partition, offset: -1, client, from: wait.from, to: wait.to, fact: None };
-        self.findings.add(Finding::PendingWrites, u64::from(wait.duration() > SECOND), Some(case));
+        self.findings.add(Finding::PendingWrites, u64::from(wait.duration() >= SECOND), Some(case));
     }
 
     fn add_producer_wait(&mut self, finding: Finding, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {
