@@ -28,6 +28,7 @@ mod search_readers;
 mod search_remedies;
 mod search_scope;
 mod search_traffic;
+mod search_transactions;
 mod search_trials;
 mod search_verdicts;
 mod space_time;

@@ -259,3 +259,11 @@ fn a_transaction_that_is_left_open_holds_back_that_of_another_producer() {
         assert_eq!(search(scope).outcome(), Broken, "{before}");
     }
 }
+
+#[test]
+fn a_producer_that_only_a_fault_starts_is_not_tested() {
+    // Why: it got no records, and the search said "No loss found" without naming it.
+    let scenario = format!("{CLUSTER}producer p\non LeaderElected t-0 producer q acks=1\n");
+    let outcome = search(of_node(&scenario, Promise::NothingLost, FaultKind::Stop, "1", 1)).outcome();
+    assert_eq!(outcome, NotTested(NotTestedReason::LateProducer("q".into())));
+}

@@ -417,6 +417,18 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 프로듀서가 레코드를 포기함. 트래픽이 더 많으면 나중 레코드만 성공해 빈틈이 생길 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::FewRetriesLeft { faults } => say(
+            lang,
+            "after “%0”, a producer came close to its limit of retries. With other traffic, a write can fail",
+            "‘%0’ 뒤에 프로듀서의 재시도 횟수가 retries 한도에 가까워짐. 다른 트래픽에서는 쓰기가 실패할 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
+        NotTestedReason::CoordinatorStateLost { faults } => say(
+            lang,
+            "after “%0”, committed offsets or the state of transactions were lost. A pipeline can then repeat or skip its input",
+            "‘%0’ 뒤에 커밋된 오프셋이나 트랜잭션 상태가 유실됨. 그러면 파이프라인이 입력을 다시 처리하거나 건너뛸 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::StaleMetadata { producer, topic } => say(
             lang,
             "%0 has an outdated number of partitions for %1. The search's records name their partitions, so they do not show what that does",

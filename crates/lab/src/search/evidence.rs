@@ -9,7 +9,7 @@ use crate::lab::runner::ScenarioResult;
 use crate::sim::{Micros, NodeId};
 use crate::world::UnappliedCommand;
 use crate::world::World;
-use crate::world::account::{ClientStats, Finding};
+use crate::world::account::{ClientStats, Finding, Note};
 use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise};
 use crate::world::promise::{Outcome, PromiseVerdict};
@@ -110,6 +110,14 @@ pub enum NotTestedReason {
     },
     /// After these faults, a producer gave up on a record. With other traffic, a later record may succeed and leave a gap.
     FailedRecord {
+        faults: Vec<String>,
+    },
+    /// After these faults, a producer retried almost as often as `retries` allows. With other traffic, it may give up.
+    FewRetriesLeft {
+        faults: Vec<String>,
+    },
+    /// These faults lost records of an internal topic. A pipeline can then process its input again, but the search repeats no transaction.
+    CoordinatorStateLost {
         faults: Vec<String>,
     },
     /// This producer spreads the records of a key over several partitions. The traffic of the search names its partitions.
@@ -309,6 +317,10 @@ impl Evidence {
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
+            Promise::WriteWithin(_) if run.retries.is_near_limit => Some(NotTestedReason::FewRetriesLeft { faults }),
+            Promise::EffectOnce if run.report().notes.iter().any(|note| matches!(note, Note::CoordinatorStateLost(_))) => {
+                Some(NotTestedReason::CoordinatorStateLost { faults })
+            }
             Promise::StoredOnce if run.retries.can_duplicate => Some(NotTestedReason::UnrecognizedRetry { faults }),
             Promise::KeyOrder if run.retries.can_reorder => Some(NotTestedReason::UnorderedRetry { faults }),
             // After a fault that lasts for good, no later record may succeed either.
@@ -353,7 +365,8 @@ impl Evidence {
         } else if let Some(producer) = self.key_ignoring_producer.clone().filter(|_| *promise == Promise::KeyOrder) {
             Some(NotTestedReason::KeysIgnored { producer })
         } else {
-            (promise.needs_readers() && self.read == 0).then_some(NotTestedReason::NothingRead)
+            // A pipeline may have read its input before the search began.
+            (promise.needs_readers() && *promise != Promise::EffectOnce && self.read == 0).then_some(NotTestedReason::NothingRead)
         }
     }
 

@@ -188,7 +188,7 @@ impl FaultSearch {
         evidence.has_untried_changes = scope.has_untried_changes;
         let late_node = scope.late_node(&question).map(|node| NotTestedReason::LateNode(scope.trial.world.name(node).to_string()));
         let late_producer = scope.late_producer().filter(|_| question.meanwhile.is_empty());
-        let late_node = late_node.or(late_producer.map(|node| NotTestedReason::LateProducer(scope.trial.world.name(node).to_string())));
+        let late_node = late_node.or(late_producer.map(|name| NotTestedReason::LateProducer(name.to_string())));
         evidence.late_addition = late_node.or_else(|| Some(NotTestedReason::LatePartition(scope.late_partition()?.to_string())));
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
@@ -405,7 +405,7 @@ impl FaultSearch {
             _ if self.best.is_none() && variants::may_depend_on_chance(run, &verdict) => {
                 let schedule = schedule(self);
                 let variants = self.variant_trials.variants(&self.scope, run, &verdict, &schedule);
-                variants.into_iter().find(|variant| self.judge_variant(variant))
+                variants.into_iter().find_map(|variant| self.judge_variant(variant))
             }
             _ => None,
         };
@@ -414,12 +414,17 @@ impl FaultSearch {
         is_broken
     }
 
-    /// Runs a variant of a run that did not break the promise. Returns whether the variant breaks it.
-    fn judge_variant(&mut self, variant: &Schedule) -> bool {
-        let Some(run) = variant.run(&self.scope.base) else { return false };
+    /// Runs a variant of a run that did not break the promise. Returns the variant, or its continuation, if that breaks it.
+    fn judge_variant(&mut self, variant: Schedule) -> Option<Schedule> {
+        let run = variant.run(&self.scope.base)?;
         let verdict = run.verdict();
         self.report.evidence.on_verdict(&run, &verdict);
-        verdict.outcome == Outcome::Broken
+        if verdict.outcome == Outcome::Broken {
+            return Some(variant);
+        }
+        // A partial power loss can destroy a marker and keep its records. A variant with more traffic has been continued already.
+        let continued = variants::with_final_transactions(&self.scope, &run, &variant);
+        self.judge_variant(continued.filter(|_| variant.meanwhile == self.scope.traffic)?)
     }
 
     fn on_run_without_faults(&mut self, ActiveRun { run, instants, .. }: &ActiveRun) {

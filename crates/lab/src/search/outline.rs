@@ -100,7 +100,8 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     // A run that has raised a doubt must not be skipped in favour of one that has not.
     let retries = [run.retries.can_reorder, run.retries.can_duplicate, run.retries.has_failure];
     matches!(scope.promise, Promise::KeyOrder | Promise::StoredOnce).then_some(retries).hash(&mut state);
-    run.risky_resets.hash(&mut state);
+    matches!(scope.promise, Promise::WriteWithin(_)).then_some(run.retries.is_near_limit).hash(&mut state);
+    (run.risky_resets, run.shortened_logs.at_risk.is_some()).hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting.
     if scope.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));

@@ -2,16 +2,23 @@
 
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
-use crate::kafka::record::RecordId;
+use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{NodeId, SortedMap};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
 use std::collections::BTreeSet;
 
-/// What has happened to the writes of producers without transactions.
+/// How many more attempts a batch may need with other timing.
+const RETRY_MARGIN: i32 = 2;
+
+/// What has happened to the writes of producers. Duplicates, order and failures are noted only for those without transactions.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Retries {
     has_retry: bool,
+    /// How many retries each producer has made for a partition since its latest ack there.
+    consecutive: SortedMap<(NodeId, TopicPartition), i32>,
+    /// Whether such a number has come close to the producer's `retries`.
+    pub(super) is_near_limit: bool,
     /// For each producer without idempotence, the batches appended since its latest retry, each identified by its first record.
     stored_since_retry: SortedMap<NodeId, BTreeSet<RecordId>>,
     /// Whether a batch was retried although a later batch could overtake it, or could overtake its first attempt.
@@ -27,7 +34,10 @@ impl Retries {
     pub(super) fn on_fact(&mut self, world: &World, TraceEntry { node, fact, .. }: &TraceEntry) {
         let config = || world.producer(*node).map(|producer| producer.client.config()).filter(|config| config.transactional_id.is_none());
         match fact {
-            Fact::BatchRetried { error, .. } => {
+            Fact::BatchRetried { partition, error, .. } => {
+                let count = self.consecutive.entry((*node, partition.clone())).or_default();
+                *count += 1;
+                self.is_near_limit |= world.producer(*node).is_some_and(|of| of.client.config().retries - *count < RETRY_MARGIN);
                 let Some(config) = config() else { return };
                 self.has_retry = true;
                 self.stored_since_retry.extend((!config.idempotence).then(|| (*node, BTreeSet::new())));
@@ -45,7 +55,10 @@ impl Retries {
                 // After a refusal, the batches in flight are sent again with a new epoch (`TransactionManager.handleFailedBatch`).
                 self.can_duplicate |= config.idempotence && self.has_retry && *error != Exception::TimedOut;
             }
-            Fact::RecordAcknowledged { .. } => self.has_ack_after_failure |= self.has_failure,
+            Fact::RecordAcknowledged { partition, .. } => {
+                self.consecutive.remove(&(*node, partition.clone()));
+                self.has_ack_after_failure |= self.has_failure;
+            }
             _ => {}
         }
     }

@@ -193,11 +193,19 @@ impl Scope {
     }
 
     /// A producer that a waiting line starts or resumes, and that sends nothing afterwards.
-    pub(super) fn late_producer(&self) -> Option<NodeId> {
+    pub(super) fn late_producer(&self) -> Option<Rc<str>> {
         let (before, after) = (&self.base.world, &self.trial.world);
         let latest = |world: &World, node| world.ledger.recent_sends(node).next_back().map(|sent| sent.record);
         let is_late = |node: &NodeId| after.is_running(node.0) && !before.is_running(node.0);
-        after.producers().map(|(node, _)| *node).filter(is_late).find(|node| latest(before, *node) == latest(after, *node))
+        let started = after.producers().find(|(node, _)| is_late(node) && latest(before, **node) == latest(after, **node));
+        // The lines that are still waiting at the end of the trial can fire after a fault.
+        let waiting = || after.deferred_lines().map(Command::undeferred);
+        let is_idle = |name: &Rc<str>| waiting().chain(&self.traffic).filter_map(traffic::send_of).all(|(sender, _)| sender != name);
+        let triggered = waiting().find_map(|command| match command {
+            Command::Producer { producer, .. } if is_idle(producer) => Some(producer),
+            _ => None,
+        });
+        started.map(|(_, of)| &of.name).or(triggered).cloned()
     }
 
     /// A partition that is added during the search to a topic of the traffic, and that gets no record.

@@ -195,15 +195,29 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
             Some(transactions) => (transactions as Micros, TRANSACTION_INTERVAL),
             None => (count, RECORD_INTERVAL.max(linger + LINGER_MARGIN)),
         };
+        // A second transaction follows the first at once. This is how long it stays open, and how it ends.
+        let second_transaction = match promise {
+            // An abort drops the records that have not been sent.
+            Promise::NoAbortedRead => Some((CONNECT_DURATION + batch_duration(world, producer), Command::Abort { producer: name() })),
+            // Its write has to wait for the markers of the first.
+            Promise::WriteWithin(_) => Some((0, Command::Commit { client: name() })),
+            _ => None,
+        };
+        let transaction_interval = TRANSACTION_INTERVAL + second_transaction.as_ref().map_or(0, |(open_for, _)| *open_for);
         for (index, partition) in (0..).zip(&partitions) {
             // In one transaction, a partition that delays the commit would hide what happens to an earlier commit.
-            let begin = if is_transactional { index * TRANSACTION_INTERVAL } else { 0 };
+            let begin = if is_transactional { index * transaction_interval } else { 0 };
             let at = |step| begin + start + step * interval;
             traffic.commands.extend(is_transactional.then(|| after(begin, Command::Begin { producer: name() })));
             traffic.commands.push(after(begin, send(partition, "record-1")));
             let later = (first..count).zip(2..);
             traffic.commands.extend(later.map(|(step, number)| after(at(step), send(partition, &format!("record-{number}")))));
             traffic.commands.extend(is_transactional.then(|| after(at(count), Command::Commit { client: name() })));
+            if is_transactional && let Some((open_for, end)) = &second_transaction {
+                let writes = [Command::Begin { producer: name() }, send(partition, "record-next")];
+                traffic.commands.extend(writes.map(|command| after(at(count), command)));
+                traffic.commands.push(after(at(count) + open_for, end.clone()));
+            }
             // If the other records share a batch that is flushed, this one is acknowledged without a flush.
             if !is_transactional && flushes_in_groups(world, &partition.topic) {
                 traffic.commands.push(after(at(count) + batch_duration(world, producer), send(partition, "record-alone")));
@@ -245,11 +259,11 @@ pub(super) fn repeated(command: &Command, delay: Micros, suffix: &str) -> Comman
     Command::After { delay, command: Rc::new(command) }
 }
 
-/// Whether a command is a send, or a transaction's begin or commit, now or later.
+/// Whether a command is a send, or a transaction's begin or end, now or later.
 pub(super) fn is_repeatable(command: &Command) -> bool {
     match command {
         Command::After { command, .. } => is_repeatable(command),
-        _ => matches!(command, Command::Send { .. } | Command::Begin { .. } | Command::Commit { .. }),
+        _ => matches!(command, Command::Send { .. } | Command::Begin { .. } | Command::Commit { .. } | Command::Abort { .. }),
     }
 }
 

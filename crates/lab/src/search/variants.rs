@@ -49,9 +49,27 @@ pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) ->
     (verdict.outcome == Outcome::Kept && run.has_election_race())
         || (verdict.longest_wait() > 0 && !run.injections.is_empty())
         || !run.shortened_logs.of_leaders.is_empty()
+        || may_commit_aborted_records(run, &verdict.promise)
         || ack_wait(run, &verdict.promise).is_some_and(|wait| {
             wait >= MIN_CONNECT_TIMEOUT || is_near_timeout(&run.world, wait) || !expired_request_timeouts(&run.world, wait).is_empty()
         })
+}
+
+/// Whether a run for `no-aborted-read` ends with records that have no marker in their leader's log. The next marker of their producer then
+/// decides about them too (`ProducerAppendInfo.appendEndTxnMarker`).
+fn may_commit_aborted_records(run: &SearchRun, promise: &Promise) -> bool {
+    let running = run.world.brokers.values().filter(|broker| run.world.is_running(broker.id));
+    let mut leaders = running.flat_map(|broker| broker.replicas.values()).filter(|replica| replica.leader_state().is_some());
+    *promise == Promise::NoAbortedRead && leaders.any(|replica| replica.last_stable_offset() < replica.high_watermark)
+}
+
+/// Returns the schedule with its traffic repeated at the end of its run, if that can commit aborted records.
+pub(super) fn with_final_transactions(scope: &Scope, run: &SearchRun, schedule: &Schedule) -> Option<Schedule> {
+    (may_commit_aborted_records(run, &scope.promise) && schedule.meanwhile.iter().any(is_repeatable)).then(|| {
+        let (mut variant, delay) = (schedule.clone(), (run.world.now - schedule.begin) / MILLISECOND * MILLISECOND);
+        variant.meanwhile.extend(schedule.meanwhile.iter().filter(|of| is_repeatable(of)).map(|of| repeated(of, delay, "final")));
+        variant
+    })
 }
 
 /// By how much the time of a fault can prolong a `wait`. The slowest check runs every half of `replica.lag.time.max.ms`, and no check is
@@ -95,7 +113,9 @@ impl VariantTrials {
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
         let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
         let more_sends = ack_wait.map(|wait| self.with_write_before_timeout(scope, run, schedule, wait)).unwrap_or_default();
-        [other_connect_timeouts(schedule, wait), later, fewer_sends, more_sends, self.partial_losses(scope, run, schedule)].concat()
+        let more_commits = Vec::from_iter(with_final_transactions(scope, run, schedule));
+        [other_connect_timeouts(schedule, wait), later, fewer_sends, more_sends, more_commits, self.partial_losses(scope, run, schedule)]
+            .concat()
     }
 
     /// Returns variants of a single fault in which the traffic comes again just before a request times out. The new batch wakes the
