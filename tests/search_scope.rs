@@ -267,3 +267,28 @@ fn a_producer_that_only_a_fault_starts_is_not_tested() {
     let outcome = search(of_node(&scenario, Promise::NothingLost, FaultKind::Stop, "1", 1)).outcome();
     assert_eq!(outcome, NotTested(NotTestedReason::LateProducer("q".into())));
 }
+
+#[test]
+fn a_partition_is_written_also_if_the_failing_broker_has_no_replica_of_it() {
+    // Why: only t-1 got records, although t-0 was about to move to that broker, or its group's commits depended on it.
+    let moved = "cluster brokers=3\ntopic t replicas=1,2/2,3\nproducer p\nwait 2s\nafter 5s reassign t-0 3\n";
+    assert_eq!(search(of_node(moved, Promise::NothingLost, FaultKind::LoseDisk, "3", 1)).outcome(), Broken);
+    let read = "cluster brokers=3\ntopic t replicas=1,2/3,1\nproducer p\nconsumer c topics=t group=g\nwait 8s\n";
+    assert_eq!(search(of_node(read, Promise::ReadOnce, FaultKind::Kill, "3", 1)).evidence.written, ["t-0", "t-1"]);
+}
+
+#[test]
+fn a_waiting_fault_on_a_role_can_strike_any_partition() {
+    // Why: the group had no coordinator yet, so the partitions seemed equal, and the one that loses its follower got no records.
+    let scenario = "cluster brokers=4\ntopic t replicas=1,2/1,3/1,4\nproducer p\n\
+        consumer c topics=t group=g auto.offset.reset=earliest\nafter 5s kill coordinator:g\n";
+    assert_eq!(search(of_node(scenario, Promise::NothingLost, FaultKind::LoseDisk, "1", 1)).outcome(), Broken);
+}
+
+#[test]
+fn a_very_slow_link_gets_later_records_too() {
+    // Why: the first records went with a fetch that was already waiting, so the follower never left the ISR.
+    let scenario = "cluster brokers=2 unclean.leader.election.enable=true\ntopic t replicas=1,2\nproducer p\nwait 2200ms\n\
+        slow 1 2 latency=20s\n";
+    assert_eq!(search(of_node(scenario, Promise::NothingLost, FaultKind::Stop, "1", 1)).outcome(), Broken);
+}

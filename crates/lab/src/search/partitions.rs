@@ -14,7 +14,7 @@ use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition, is_
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::cluster::RateStream;
-use crate::world::command::{Command, Promise, SubscriptionSpec};
+use crate::world::command::{Command, NodeName, Promise, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -93,6 +93,8 @@ pub(super) struct PartitionClass {
     /// For each word of the scenario's waiting `after` and `on` lines that can be a name: whether it names the partition, and which replicas
     /// it names by their broker or by their log directory.
     mentions: Vec<(bool, Vec<usize>)>,
+    /// The brokers of the replicas, if a waiting line names a role. Any of them may have that role when the line is due.
+    brokers: Option<Vec<i32>>,
     /// The topic's own configurations that can make a difference.
     configs: Vec<(Rc<str>, Rc<str>)>,
     /// A large value can also override a small one of the brokers, so the class has these as they apply.
@@ -127,6 +129,11 @@ impl PartitionClass {
         self.is_offline || self.in_sync < self.replicas.len()
     }
 
+    /// Whether a waiting line names the partition or one of its replicas. It may move the partition to a broker that can fail.
+    pub(super) fn is_named_in_waiting_line(&self) -> bool {
+        self.brokers.is_some() || self.mentions.iter().any(|(is_named, replicas)| *is_named || !replicas.is_empty())
+    }
+
     pub(super) fn is_read(&self) -> bool {
         !self.readers.is_empty() || !self.later_readers.is_empty()
     }
@@ -149,6 +156,8 @@ pub(super) struct Classifier<'a> {
     unreached_size: i64,
     /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
     deferred_words: Vec<(String, Vec<NodeId>)>,
+    /// Whether one of those lines acts on a role, such as `coordinator:g`.
+    has_deferred_role: bool,
 }
 
 impl<'a> Classifier<'a> {
@@ -210,6 +219,8 @@ impl<'a> Classifier<'a> {
             partitions.filter(|one| !shared.contains(&(&share.group, one))).for_each(|one| add(one, node, None, true));
         }
         let changes = meanwhile.iter().filter(|command| !is_repeatable(command) && !matches!(command, Command::Rate { .. }));
+        let acts_on_role = |line: &Command| line.undeferred().nodes().iter().any(|name| matches!(name, NodeName::Role(_)));
+        let has_deferred_role = world.deferred_lines().chain(changes.clone()).any(acts_on_role);
         let lines: Vec<String> = world.deferred_lines().chain(changes).map(ToString::to_string).collect();
         let with_nodes = |word: &str| {
             let names = Command::parse(&format!("isolate {}", word.rsplit('=').next().unwrap_or(word))).map(|command| command.nodes());
@@ -242,6 +253,7 @@ impl<'a> Classifier<'a> {
             share_groups: world.share_consumers().filter(|_| with_readers).map(|(_, share)| &share.group).collect(),
             transaction_brokers: brokers_of(world, &coordinator_partitions(world, &BTreeSet::new(), false)),
             deferred_words: lines.iter().flat_map(|line| line.split(' ')).map(with_nodes).collect(),
+            has_deferred_role,
         }
     }
 
@@ -300,6 +312,7 @@ impl<'a> Classifier<'a> {
             has_tombstone: self.world.is_compacted(&partition.topic) && log(&state.leader).is_some_and(has_tombstone),
             diverged: differ_after_compaction(&Vec::from_iter(state.replicas.iter().filter_map(log))).then(|| partition.clone()),
             mentions: self.deferred_words.iter().map(mention).collect(),
+            brokers: self.has_deferred_role.then(|| state.replicas.clone()),
             configs: configs
                 .filter(|(name, value)| self.can_matter(name, value))
                 .map(|(name, value)| (name.clone(), value.clone()))

@@ -280,13 +280,14 @@ fn flushes_in_groups(world: &World, topic: &Rc<str>) -> bool {
 
 /// Returns the classes of partitions that a producer writes to, each with one of its partitions. The producer writes to `topic`, or else to
 /// the topics that it has written to. It writes to all topics if it has not written yet, or if no fault can hurt its own.
+/// The classes that the faults affect only indirectly come last.
 fn target_classes(
     world: &World,
     classifier: &Classifier,
     producer: NodeId,
     topic: Option<&str>,
     promise: &Promise,
-) -> BTreeMap<PartitionClass, TopicPartition> {
+) -> Vec<(PartitionClass, TopicPartition)> {
     let latest = world.ledger.recent_sends(producer).next_back().map(|sent| &sent.partition);
     // An open transaction holds back other producers' records only if they write to the same partition.
     let needs_common_partitions = matches!(promise, Promise::ReadWithin(_)) && !transactional_producers(world).is_empty();
@@ -318,10 +319,13 @@ fn target_classes(
     if promise.needs_readers() && classes.keys().any(PartitionClass::is_read) {
         classes.retain(|class, _| class.is_read());
     }
-    if classes.keys().any(PartitionClass::can_be_hurt) {
-        classes.retain(|class, _| class.can_be_hurt() || class.is_degraded());
-    }
-    classes
+    // Through coordinators and metadata requests, a broker also affects the transactions, reads and waits of other brokers' partitions.
+    let is_plain = world.producer(producer).is_some_and(|of| of.client.config().transactional_id.is_none());
+    let needs_all = *promise != Promise::NothingLost || !is_plain || !classes.keys().any(PartitionClass::can_be_hurt);
+    let (mut targets, others): (Vec<_>, Vec<_>) =
+        classes.into_iter().partition(|(class, _)| class.can_be_hurt() || class.is_degraded() || class.is_named_in_waiting_line());
+    targets.extend(others.into_iter().filter(|_| needs_all));
+    targets
 }
 
 /// Returns the producers that send to a specific partition in these commands, each with its partitions.
