@@ -728,3 +728,12 @@ fn a_second_tombstone_is_no_retry_of_one_that_is_in_flight() {
     assert_verdict(recording, "stored-once", (NotTested, Some(Finding::EqualContents)));
     assert_verdict(recording, "key-order", (NotTested, Some(Finding::OldValueRepeated)));
 }
+
+#[test]
+fn a_record_that_is_fetched_again_may_have_waited_until_then() {
+    // Why: the application got the record after 7 s, and the report said that each was read within about 100 ms.
+    for recording in [include_str!("runs/paused-with-prefetch.txt"), include_str!("runs/late-restart-with-prefetch.txt")] {
+        assert_verdict(recording, "read-within 3s", (NotTested, Some(Finding::RefetchDelay)));
+        assert_verdict(recording, "read-within 20s", (Kept, None));
+    }
+}

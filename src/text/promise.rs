@@ -272,6 +272,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that record waited %2 for the restart.",
             "그룹을 알 수 없는 컨슈머가 %1 앞까지 읽었습니다. 그룹 %3의 이전 인스턴스였다면 이 레코드는 재시작을 %2 동안 기다린 것입니다.",
         ),
+        Finding::RefetchDelay => (
+            "%1 was fetched again after %2, without a commit in between. The application may not have got it the first time.",
+            "%1 레코드를 커밋 없이 %2 뒤에 다시 가져갔습니다. 처음에는 애플리케이션에 전달되지 않았을 수 있습니다.",
+        ),
         Finding::PossibleSkipAtRestart => (
             "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that group skipped %0 record|s.",
             "그룹을 알 수 없는 컨슈머가 %1 앞까지 읽었습니다. 그룹 %3의 이전 인스턴스였다면 이 그룹은 레코드 %0개를 건너뛴 것입니다.",

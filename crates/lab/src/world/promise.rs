@@ -73,8 +73,12 @@ impl Promise {
             (None, doubt) => (Outcome::NotTested, doubt),
         };
         let shown = finding.map(|finding| if finding == Finding::HiddenWait { Finding::Offline } else { finding });
-        // A write can have waited in the client, so the time that a verdict gives must include that wait.
-        let unseen = matches!(self, Promise::WriteWithin(_)).then_some(&Finding::HeldBack);
+        // The time that a verdict gives must include what the application may have waited inside its client.
+        let unseen = match self {
+            Promise::WriteWithin(_) => Some(&Finding::HeldBack),
+            Promise::ReadWithin(_) => Some(&Finding::RefetchDelay),
+            _ => None,
+        };
         // Without a finding, the only harms with a case are waits within the limit.
         let longest_wait = || harms.iter().chain(unseen).filter_map(|harm| findings.worst(*harm)).max_by_key(|wait| wait.duration());
         let mut verdict = PromiseVerdict {
@@ -114,7 +118,12 @@ impl Promise {
             (Some((wait, limit)), _) if wait == finding => findings.longest(wait) > limit,
             (
                 Some((_, limit)),
-                Finding::CommitDelay | Finding::HeldBack | Finding::DelayedJoin | Finding::PartlyOffline | Finding::PossibleRestart,
+                Finding::CommitDelay
+                | Finding::HeldBack
+                | Finding::DelayedJoin
+                | Finding::PartlyOffline
+                | Finding::PossibleRestart
+                | Finding::RefetchDelay,
             ) => findings.longest(finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
             // Without a pipeline, `nothing-lost` and `read-all` alone report a possible loss.
@@ -214,6 +223,7 @@ impl Promise {
                     F::Undelivered,
                     F::PendingReads,
                     F::ReadOfFormerTopic,
+                    F::RefetchDelay,
                 ],
             ),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::PartlyOffline, F::StillOffline, F::DeletedOffline]),

@@ -104,6 +104,8 @@ pub enum Finding {
     RestartedBeforeCommit,
     /// An external consumer fetched records that its group had fetched and not committed. The first copy may never have left a client's buffer.
     FetchedAgain,
+    /// The longest time from storing a record to another fetch of it, if an external consumer had fetched it and not committed it.
+    RefetchDelay,
     /// An external client read committed records again on another connection. That may be a second consumer with the same client id.
     SeekOrOtherConsumer,
     /// The longest time that a record waited at the position of an external consumer with an unknown group, until a group with `assign`

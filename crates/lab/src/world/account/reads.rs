@@ -431,6 +431,16 @@ impl ClientAccounting {
             if is_primary {
                 self.tallies.partition(partition).read += records;
             }
+            // An external consumer may have dropped the first copy with its buffer, and then the application has waited until now.
+            let uncommitted = repeated.within(committed.max(reader.ignored_commit)..i64::MAX);
+            if is_primary
+                && before.is_some_and(|(before, _)| self.outside.contains(&before))
+                && let Some(OffsetAndEpoch { offset, .. }) = uncommitted.lowest()
+                && let Some(stored) = of.history.stored_by(offset)
+            {
+                let wait = WorstCase::of_wait(partition, offset, &client, stored.at.max(reader.since)..at, Some(fact));
+                self.tallies.findings.add_wait(Finding::RefetchDelay, wait);
+            }
             // A reread below the committed offset is not counted, because the consumer has sought on purpose, unless it is a former owner
             // or a consumer with `assign` that goes on from its own position. A share group's redeliveries are counted above.
             let is_counted = matches!(&client, ReportedClient::Group(_)) && !is_shared;
