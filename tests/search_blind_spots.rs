@@ -1,5 +1,6 @@
 //! Tests that a search gives no all-clear if its own few records bypass what ordinary traffic would run into.
 
+use crate::search_scope::of_node;
 use crate::search_verdicts::{search, spec};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
@@ -80,4 +81,20 @@ fn a_class_of_nodes_that_no_chosen_fault_can_strike_is_listed_as_not_tried() {
     let nodes = [NodeClass::Brokers, NodeClass::Controllers].map(NodeSelector::Role).into();
     let report = search(SearchSpec { nodes, lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::LoseDisk], 1) });
     assert!(report.left_out.roles.contains(&NodeClass::Controllers));
+}
+
+#[test]
+fn a_delay_near_a_timeout_is_no_all_clear() {
+    // Why: the search's two records got through in time. With a stream, the follower leaves the ISR and the leader has the only copy.
+    let outcome = |line: &str| {
+        let scenario = format!("cluster brokers=2\ntopic t replicas=1,2\nproducer p\nwait 2200ms\n{line}\n");
+        search(of_node(&scenario, Promise::NothingLost, FaultKind::LoseDisk, "1", 1)).outcome()
+    };
+    for line in ["disk 2 latency=40s", "slow 1 2 latency=14s", "slow 1 2 latency=1ms jitter=20s", "slow 1 2 latency=1ms loss=3/4"] {
+        assert_ne!(outcome(line), SearchOutcome::Kept, "{line}");
+        assert_ne!(outcome(&format!("after 1s {line}")), SearchOutcome::Kept, "after 1s {line}");
+    }
+    for line in ["disk 2 latency=1s", "slow 1 2 latency=500ms loss=1/10"] {
+        assert_eq!(outcome(line), SearchOutcome::Kept, "{line}");
+    }
 }

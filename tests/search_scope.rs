@@ -286,9 +286,9 @@ fn a_waiting_fault_on_a_role_can_strike_any_partition() {
 }
 
 #[test]
-fn a_very_slow_link_gets_later_records_too() {
-    // Why: the first records went with a fetch that was already waiting, so the follower never left the ISR.
-    let scenario = "cluster brokers=2 unclean.leader.election.enable=true\ntopic t replicas=1,2\nproducer p\nwait 2200ms\n\
-        slow 1 2 latency=20s\n";
-    assert_eq!(search(of_node(scenario, Promise::NothingLost, FaultKind::Stop, "1", 1)).outcome(), Broken);
+fn a_role_in_a_trigger_can_select_any_partition() {
+    // Why: the line strikes only the writes to one leader, so a partition on another broker can't stand for that one.
+    let scenario = "cluster brokers=3\ntopic t replicas=1/2/3\nproducer p\nconsumer c topics=t group=g\n\
+        on Produce to=coordinator:g lose response\n";
+    assert_eq!(search(spec(scenario, &[FaultKind::Kill], 1)).evidence.written, ["t-0", "t-1", "t-2"]);
 }

@@ -453,6 +453,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "장애가 %0의 delete.retention.ms보다 길어 복제본이 툼스톤을 놓칠 수 있음. 탐색의 레코드는 키를 삭제하지 않음",
             &[Arg::Text(topic)],
         ),
+        NotTestedReason::DelayNearTimeout => say(
+            lang,
+            "a link or a disk is so slow that other traffic may cause a timeout, and remove a replica from the ISR. Try `cut` in its place",
+            "링크나 디스크가 너무 느려 트래픽이 다르면 타임아웃이 나고 복제본이 ISR에서 빠질 수 있음. 대신 `cut`으로 탐색 가능",
+            &[],
+        ),
         NotTestedReason::KeysIgnored { producer } => say(
             lang,
             "the partitioner of %0 ignores keys, so the records of one key can go to several partitions and arrive in any order",

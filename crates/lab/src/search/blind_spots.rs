@@ -1,25 +1,49 @@
-//! Finds the risks of a scenario that the search's default traffic can't show, because its few records name their partitions, have keys of
-//! their own, and include no tombstone.
+//! Finds the risks of a scenario that the search's default traffic can't show, because its records are few, name their partitions, have
+//! keys of their own, and include no tombstone.
 
 use super::evidence::NotTestedReason;
 use super::scope::Scope;
 use super::traffic::{user_topics, writes};
 use crate::kafka::record::Topic;
-use crate::sim::MILLISECOND;
+use crate::sim::{MILLISECOND, Micros};
 use crate::world::World;
 use crate::world::account::ClientAccounting;
-use crate::world::command::Promise;
+use crate::world::command::{Command, Promise};
+
+/// Under steady traffic, a follower counts as caught up only as of its previous fetch (`Replica.updateFetchStateOrThrow`), so its lag can
+/// reach two round trips.
+const DELAYS_PER_LAG: Micros = 4;
+/// TCP doubles its timeout after each loss. At this rate, about one message in a million is delayed for as long as a broker's session.
+const MAX_HARMLESS_LOSS_PERCENT: u64 = 10;
 
 /// Why a search with the default traffic can't test its promise. `earlier` is the accounting of the scenario.
 pub(super) fn find(scope: &Scope, earlier: &ClientAccounting) -> Option<NotTestedReason> {
     let world = &scope.base.world;
-    match scope.promise {
+    let of_promise = match scope.promise {
         Promise::NothingLost => short_tombstone_retention(scope),
         Promise::KeyOrder => stale_metadata(world, |known, actual| known != actual).or_else(|| moved_keys(world, earlier)),
         Promise::WriteWithin(_) => stale_metadata(world, |known, actual| known > actual),
         Promise::ReadAll | Promise::ReadWithin(_) => offset_beyond_end(world),
         _ => None,
-    }
+    };
+    of_promise.or_else(|| delay_near_timeout(scope))
+}
+
+/// Finds a slow link or disk, now or in a waiting line, that can make a timeout expire. A few records may still get through in time.
+fn delay_near_timeout(scope: &Scope) -> Option<NotTestedReason> {
+    let (world, timeout) = (&scope.base.world, *scope.timeouts.first()?);
+    let is_slow = |delay: Micros| delay > timeout / DELAYS_PER_LAG;
+    // A link that loses every packet does the same to all traffic.
+    let is_lossy = |(lost, of): (u32, u32)| lost < of && u64::from(lost) * 100 > u64::from(of) * MAX_HARMLESS_LOSS_PERCENT;
+    let slows_down = |line: &Command| match *line.undeferred() {
+        Command::Slow { latency, jitter, loss, .. } => is_slow(latency + jitter) || loss.is_some_and(|loss| is_lossy((loss.part, loss.of))),
+        Command::Disk { latency, .. } => is_slow(latency),
+        _ => false,
+    };
+    let is_found = world.network.changed_links().any(|(_, link)| is_slow(link.latency + link.jitter) || is_lossy(link.loss))
+        || world.brokers.values().any(|broker| is_slow(broker.disk.latency))
+        || world.deferred_lines().any(slows_down);
+    is_found.then_some(NotTestedReason::DelayNearTimeout)
 }
 
 /// Finds a running producer whose number of partitions for a topic `is_wrong`, compared with the actual one.

@@ -9,7 +9,7 @@ use crate::lab::runner::ScenarioResult;
 use crate::sim::{Micros, NodeId};
 use crate::world::UnappliedCommand;
 use crate::world::World;
-use crate::world::account::{ClientStats, Finding, Note};
+use crate::world::account::{ClientStats, Finding};
 use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise};
 use crate::world::promise::{Outcome, PromiseVerdict};
@@ -142,6 +142,8 @@ pub enum NotTestedReason {
     NoDeletions {
         topic: String,
     },
+    /// A link or a disk of the scenario is so slow that the traffic and its timing decide whether a timeout expires.
+    DelayNearTimeout,
     /// The scenario's waiting lines change the cluster more often than the search repeats its traffic.
     TooManyChanges,
     /// This node may fail, but starts only after the search has begun.
@@ -318,9 +320,7 @@ impl Evidence {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
             Promise::WriteWithin(_) if run.retries.is_near_limit => Some(NotTestedReason::FewRetriesLeft { faults }),
-            Promise::EffectOnce if run.report().notes.iter().any(|note| matches!(note, Note::CoordinatorStateLost(_))) => {
-                Some(NotTestedReason::CoordinatorStateLost { faults })
-            }
+            Promise::EffectOnce if run.may_repeat_input() => Some(NotTestedReason::CoordinatorStateLost { faults }),
             Promise::StoredOnce if run.retries.can_duplicate => Some(NotTestedReason::UnrecognizedRetry { faults }),
             Promise::KeyOrder if run.retries.can_reorder => Some(NotTestedReason::UnorderedRetry { faults }),
             // After a fault that lasts for good, no later record may succeed either.

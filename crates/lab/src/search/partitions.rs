@@ -130,7 +130,7 @@ impl PartitionClass {
     }
 
     /// Whether a waiting line names the partition or one of its replicas. It may move the partition to a broker that can fail.
-    pub(super) fn is_named_in_waiting_line(&self) -> bool {
+    pub(super) fn may_change_later(&self) -> bool {
         self.brokers.is_some() || self.mentions.iter().any(|(is_named, replicas)| *is_named || !replicas.is_empty())
     }
 
@@ -156,7 +156,7 @@ pub(super) struct Classifier<'a> {
     unreached_size: i64,
     /// The words of the waiting `after` and `on` lines, each with the nodes that it names.
     deferred_words: Vec<(String, Vec<NodeId>)>,
-    /// Whether one of those lines acts on a role, such as `coordinator:g`.
+    /// Whether one of those lines names a role, such as `coordinator:g`.
     has_deferred_role: bool,
 }
 
@@ -219,8 +219,7 @@ impl<'a> Classifier<'a> {
             partitions.filter(|one| !shared.contains(&(&share.group, one))).for_each(|one| add(one, node, None, true));
         }
         let changes = meanwhile.iter().filter(|command| !is_repeatable(command) && !matches!(command, Command::Rate { .. }));
-        let acts_on_role = |line: &Command| line.undeferred().nodes().iter().any(|name| matches!(name, NodeName::Role(_)));
-        let has_deferred_role = world.deferred_lines().chain(changes.clone()).any(acts_on_role);
+        let has_deferred_role = world.deferred_lines().chain(changes.clone()).any(names_role);
         let lines: Vec<String> = world.deferred_lines().chain(changes).map(ToString::to_string).collect();
         let with_nodes = |word: &str| {
             let names = Command::parse(&format!("isolate {}", word.rsplit('=').next().unwrap_or(word))).map(|command| command.nodes());
@@ -397,6 +396,16 @@ impl<'a> Classifier<'a> {
             let known = brokers_of(self.world, chosen.iter());
             chosen.extend(members.into_iter().min_by_key(|partition| brokers_of(self.world, [partition]).difference(&known).count()));
         }
+    }
+}
+
+/// Whether a line names a role, in its command or in its trigger.
+fn names_role(line: &Command) -> bool {
+    let is_role = |name: &NodeName| matches!(name, NodeName::Role(_));
+    match line {
+        Command::After { command, .. } => names_role(command),
+        Command::On { occurrence, command, .. } => occurrence.from.iter().chain(&occurrence.to).any(is_role) || names_role(command),
+        _ => line.nodes().iter().any(is_role),
     }
 }
 

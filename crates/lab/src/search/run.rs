@@ -435,16 +435,12 @@ impl SearchRun {
         let mut lines = count_lines(&self.world);
         let can_change = lines > 0 || self.initial_settling_time.is_some();
         let mut changes = Vec::from_iter(has_stuck_follower(&self.world).then_some(self.world.now));
-        // The first records can still reach a follower in the response to a fetch that it sent before its link became slow.
-        let has_slow_link = self.world.network.changed_links().any(|(_, link)| link.latency >= PROMPT_DURATION);
-        changes.extend(has_slow_link.then_some(self.world.now + PROMPT_DURATION));
         let is_change = |entry: &TraceEntry| is_partition_change(&entry.fact) || entry.fact.kind() == FactKind::Fault;
         let mut watch = |run: &SearchRun, facts: &[TraceEntry]| {
             let has_fired = std::mem::replace(&mut lines, count_lines(&run.world)) != lines;
             changes.extend((has_fired || (can_change && facts.iter().any(is_change))).then_some(run.world.now));
         };
         while self.advance(usize::MAX, &mut watch).is_none() {}
-        changes.sort_unstable();
         changes
     }
 
@@ -578,6 +574,11 @@ impl SearchRun {
             let of_records = world.brokers.values().find_map(deletes).filter(|_| *self.promise != Promise::ReadOnce);
             of_records.or((can_reset && world.brokers.values().any(forgets)).then_some("offsets.retention.minutes"))
         })
+    }
+
+    /// Whether an internal topic has lost records in a run for `effect-once`. A pipeline can then process its input again.
+    pub(super) fn may_repeat_input(&self) -> bool {
+        *self.promise == Promise::EffectOnce && self.account.has_lost_coordinator_state()
     }
 
     /// What the clients have experienced since the accounting began.

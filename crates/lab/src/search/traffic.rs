@@ -323,7 +323,7 @@ fn target_classes(
     let is_plain = world.producer(producer).is_some_and(|of| of.client.config().transactional_id.is_none());
     let needs_all = *promise != Promise::NothingLost || !is_plain || !classes.keys().any(PartitionClass::can_be_hurt);
     let (mut targets, others): (Vec<_>, Vec<_>) =
-        classes.into_iter().partition(|(class, _)| class.can_be_hurt() || class.is_degraded() || class.is_named_in_waiting_line());
+        classes.into_iter().partition(|(class, _)| class.can_be_hurt() || class.is_degraded() || class.may_change_later());
     targets.extend(others.into_iter().filter(|_| needs_all));
     targets
 }

@@ -50,13 +50,17 @@ impl CoordinatorState {
         }
     }
 
+    pub(super) fn lost_partitions(&self) -> impl Iterator<Item = &TopicPartition> {
+        self.0.iter().filter(|(_, known)| known.has_lost_records).map(|(partition, _)| partition)
+    }
+
     /// Names the partitions that have lost committed records, and those with records that have no running in-sync replica now.
     pub(super) fn notes(&self, world: &World) -> impl Iterator<Item = Note> {
         let is_online = |partition: &TopicPartition| {
             let state = world.leader(partition).and(world.metadata()).and_then(|image| image.partition(partition));
             state.is_some_and(|state| state.isr.iter().any(|id| world.is_up(NodeId(*id))))
         };
-        let lost = Vec::from_iter(self.0.iter().filter(|(_, known)| known.has_lost_records).map(|(partition, _)| partition.clone()));
+        let lost = Vec::from_iter(self.lost_partitions().cloned());
         let offline = Vec::from_iter(self.0.keys().filter(|partition| !is_online(partition)).cloned());
         let lost = (!lost.is_empty()).then_some(Note::CoordinatorStateLost(lost));
         lost.into_iter().chain((!offline.is_empty()).then_some(Note::CoordinatorStateOffline(offline)))

@@ -285,6 +285,11 @@ impl ClientAccounting {
         self.unsimulated.iter().map(ToString::to_string).collect()
     }
 
+    /// Whether an internal topic has lost committed records.
+    pub(crate) fn has_lost_coordinator_state(&self) -> bool {
+        self.coordinator_state.lost_partitions().next().is_some()
+    }
+
     fn notes(&self, world: &World, offline: &[TopicPartition]) -> Vec<Note> {
         let disconnected = self.killed.keys().filter(|node| self.outside.contains(node));
         let mut notes: Vec<Note> = disconnected.map(|node| Note::OnlyDisconnected(world.name(*node))).collect();
