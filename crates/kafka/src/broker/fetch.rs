@@ -8,7 +8,7 @@ use crate::fetch_session::{CachedPartition, FetchSession};
 use crate::protocol::{BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, Request, Response};
 use crate::record::{TopicId, TopicPartition};
 use crate::sim::network::Ticket;
-use crate::sim::{Micros, ShortVec};
+use crate::sim::{Micros, ShortVec, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::rc::Rc;
@@ -18,6 +18,8 @@ use std::rc::Rc;
 pub(super) struct DelayedFetch {
     request: Rc<Request>,
     pub(super) deadline: Micros,
+    /// The base offset of the segment that held each fetch offset when the request arrived.
+    segments: SortedMap<TopicPartition, i64>,
 }
 
 impl DelayedFetch {
@@ -41,12 +43,14 @@ impl Broker {
             Some(follower) => self.read_for_follower(now, fetch, follower, &session, out),
             None => self.read(fetch, &session),
         };
-        if fetch.max_wait <= 0 || session.partitions().is_empty() || can_complete(fetch, &answer) {
+        let segments = self.fetched_segments(fetch, &session);
+        let is_ready = can_complete(fetch, &answer) || self.has_enough_in_logs(fetch, &session, &segments);
+        if fetch.max_wait <= 0 || session.partitions().is_empty() || is_ready {
             session.record_response(&answer);
             self.respond_to_fetch(ticket, answer, out);
         } else {
             let deadline = now + fetch.max_wait;
-            self.fetches.insert(ticket, DelayedFetch { request, deadline });
+            self.fetches.insert(ticket, DelayedFetch { request, deadline, segments });
             self.set_request_timer(deadline, out);
         }
         self.fetch_sessions.insert(ticket.connection, session);
@@ -185,6 +189,31 @@ impl Broker {
         followers.max_by_key(|(id, follower)| (follower.log_end_offset, follower.last_caught_up_at, **id)).map(|(id, _)| *id)
     }
 
+    /// The base offset of the segment that holds each fetch offset. It is empty for a fetch that any record completes.
+    fn fetched_segments(&self, fetch: &FetchRequest, session: &FetchSession) -> SortedMap<TopicPartition, i64> {
+        if min_bytes(fetch) == 1 {
+            return SortedMap::new();
+        }
+        let requested = session.partitions().iter().map(|cached| &cached.requested);
+        requested.filter_map(|p| Some((p.partition.clone(), self.log(&p.partition)?.segment_offsets(p.fetch_offset).start))).collect()
+    }
+
+    /// Whether a fetch completes although its response is too small: the logs have enough bytes, counting a batch that does not fit, or
+    /// one has readable records in a later segment than that in `segments` (`DelayedFetch.tryComplete`).
+    fn has_enough_in_logs(&self, fetch: &FetchRequest, session: &FetchSession, segments: &SortedMap<TopicPartition, i64>) -> bool {
+        let mut bytes = 0;
+        for (partition, segment) in segments {
+            let Some((cached, replica)) = session.partition(partition).zip(self.replicas.get(partition)) else { continue };
+            let (from, to) = (cached.requested.fetch_offset, max_fetch_offset(replica, fetch));
+            if from < to && replica.log.segment_offsets(*segment).end < to {
+                return true;
+            }
+            let available: i64 = replica.log.batches(from, to).map(|batch| i64::from(batch.size_bytes())).sum();
+            bytes += available.min(fetch.partition_max_bytes.into());
+        }
+        bytes >= min_bytes(fetch).into()
+    }
+
     /// Completes the fetch requests that were waiting for a partition.
     pub(super) fn complete_fetches(&mut self, partition: &TopicPartition, out: &mut Effects) {
         let replica = self.replicas.get(partition);
@@ -202,11 +231,11 @@ impl Broker {
     /// Completes a delayed fetch if it has enough data or has expired (`is_up`). The follower's state is not updated here, because it was
     /// updated when the request arrived.
     pub(super) fn try_complete_fetch(&mut self, ticket: Ticket, is_up: bool, out: &mut Effects) {
-        let Some(request) = self.fetches.get(&ticket).map(|delayed| delayed.request.clone()) else { return };
+        let Some(DelayedFetch { request, segments, .. }) = self.fetches.get(&ticket).cloned() else { return };
         let Request::Fetch(fetch) = &*request else { return };
         let mut session = self.take_session(ticket);
         let answer = self.read(fetch, &session);
-        if is_up || can_complete(fetch, &answer) {
+        if is_up || can_complete(fetch, &answer) || self.has_enough_in_logs(fetch, &session, &segments) {
             self.fetches.remove(&ticket);
             session.record_response(&answer);
             self.respond_to_fetch(ticket, answer, out);
@@ -291,7 +320,9 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
     }
     let bound = max_fetch_offset(replica, fetch);
     if p.fetch_offset < bound {
-        answer.batches = log.read(p.fetch_offset, bound, fetch.partition_max_bytes);
+        // A read returns the records of one segment (`LocalLog.read`).
+        let first = log.batches(p.fetch_offset, bound).next().map_or(bound, |batch| batch.base_offset);
+        answer.batches = log.read(p.fetch_offset, bound.min(log.segment_offsets(first).end), fetch.partition_max_bytes);
         if fetch.isolation == Isolation::LastStable
             && let (Some(first), Some(last)) = (answer.batches.first(), answer.batches.last())
         {
@@ -326,5 +357,10 @@ fn can_complete(fetch: &FetchRequest, answer: &[FetchedPartition]) -> bool {
         }
         bytes += p.batches.iter().map(|b| b.size_bytes()).sum::<i32>();
     }
-    bytes >= fetch.min_bytes.max(1)
+    bytes >= min_bytes(fetch)
+}
+
+/// A fetch does not wait for more bytes than it can return (`KafkaApis.handleFetchRequest`).
+fn min_bytes(fetch: &FetchRequest) -> i32 {
+    fetch.min_bytes.min(fetch.max_bytes).max(1)
 }

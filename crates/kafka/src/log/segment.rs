@@ -3,6 +3,7 @@
 use super::Log;
 use crate::record::RecordBatch;
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
 
 /// A segment's metadata. Its records are stored in the log's chunks.
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
@@ -45,6 +46,15 @@ impl Log {
     /// The first offset that is still on disk. After DeleteRecords, the log start offset can be higher.
     pub fn first_offset(&self) -> i64 {
         self.segments().next().map_or(0, |segment| segment.base_offset)
+    }
+
+    /// The offsets of the segment that holds `offset`. Those of the active segment have no end.
+    pub(crate) fn segment_offsets(&self, offset: i64) -> Range<i64> {
+        if offset >= self.active_segment.base_offset {
+            return self.active_segment.base_offset..i64::MAX;
+        }
+        let (before, after) = self.closed.split_at(self.closed.partition_point(|segment| segment.base_offset <= offset));
+        before.last().map_or(offset, |segment| segment.base_offset)..after.first().unwrap_or(&self.active_segment).base_offset
     }
 
     /// Flushes the active segment and begins the next one (UnifiedLog.roll).

@@ -2,6 +2,7 @@
 
 pub mod compression;
 pub mod coordinator;
+mod coordinator_size;
 mod digest;
 pub mod format;
 pub(crate) mod recorded;
@@ -148,9 +149,9 @@ impl Record {
     /// The size in bytes without the batch header, as both the producer's accumulator and the broker count it.
     pub(crate) fn size_bytes(&self) -> i32 {
         let text = |t: &Option<Rc<str>>| t.as_ref().map_or(0, |t| t.len() as i32);
-        match self.coordinator.as_deref() {
-            Some(CoordinatorRecord::EndMarker { .. }) => 17,
-            _ => 12 + text(&self.key) + text(&self.value),
+        match self.coordinator.as_deref().and_then(CoordinatorRecord::size_bytes) {
+            Some(size) => size as i32,
+            None => 12 + text(&self.key) + text(&self.value),
         }
     }
 

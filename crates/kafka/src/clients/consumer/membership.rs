@@ -16,6 +16,9 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
+/// The shortest time that the application lets `poll()` wait for records.
+const MIN_EMPTY_POLL_DURATION: Micros = 50 * MILLISECOND;
+
 /// The state of a member (`AbstractCoordinator.MemberState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ConsumerMemberState {
@@ -155,6 +158,13 @@ impl Membership {
         self.commits.iter().any(|commit| commit.purpose == purpose)
     }
 
+    /// Whether `max.poll.interval.ms` applies. A classic member's heartbeat thread is disabled while it waits for its JoinGroup response
+    /// (`MemberState.hasNotJoinedGroup`).
+    pub(super) fn checks_poll_interval(&self) -> bool {
+        let is_joining = self.state == ConsumerMemberState::PreparingRebalance && self.consumer_protocol.is_none();
+        self.state != ConsumerMemberState::Unjoined && !is_joining
+    }
+
     fn leave_request(&self) -> GroupRequest {
         let member = LeavingMember { member_id: self.member_id.clone(), instance_id: None };
         GroupRequest::LeaveGroup { group: self.group.clone(), members: vec![member] }
@@ -214,7 +224,7 @@ impl Consumer {
     /// Drives coordinator lookup, heartbeats, joining, commits and leaving. Returns the time of the next poll.
     pub(super) fn poll_group(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         self.membership.as_ref()?;
-        let late_at = self.check_poll_interval(now, out);
+        let late_at = self.check_poll_interval(now, out).or_else(|| self.next_empty_poll(now));
         let coordinator_at = self.poll_coordinator(now, out);
         let is_modern = self.membership.as_ref()?.consumer_protocol.is_some();
         let heartbeat_at = if is_modern { self.poll_consumer_protocol(now, out) } else { self.poll_heartbeat(now, out) };
@@ -238,7 +248,7 @@ impl Consumer {
         }
         // The consumer protocol checks the time only while it has a coordinator (`AbstractHeartbeatRequestManager.poll`).
         let m = self.membership.as_ref().filter(|m| m.consumer_protocol.is_none() || m.coordinator.is_some())?;
-        if late && m.state != ConsumerMemberState::Unjoined && !self.closing {
+        if late && m.checks_poll_interval() && !self.closing {
             out.fact(Fact::PollOverdue { group: m.group.clone() });
             if m.consumer_protocol.is_some() {
                 self.leave_after_poll_timeout(out);
@@ -252,6 +262,12 @@ impl Consumer {
             return None;
         }
         self.max_poll_deadline().map(|at| at + 1)
+    }
+
+    /// When a member that gets no response calls `poll()` again. Without these calls, a long wait would look like a paused process.
+    fn next_empty_poll(&self, now: Micros) -> Option<Micros> {
+        let is_needed = self.is_in_poll() && self.membership.as_ref()?.checks_poll_interval();
+        is_needed.then(|| now + (self.config.max_poll_interval / 2).max(MIN_EMPTY_POLL_DURATION))
     }
 
     fn poll_coordinator(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
@@ -415,6 +431,7 @@ impl Consumer {
             return self.on_join_error(now, *error, out);
         }
         m.state = ConsumerMemberState::CompletingRebalance;
+        self.last_poll = Some(now);
         m.join_error = None;
         m.generation = *generation;
         m.member_id = member_id.clone();
@@ -546,8 +563,9 @@ impl Consumer {
             E::CoordinatorLoadInProgress => m.join_at = pause,
             _ => {
                 m.join_at = now + self.config.client.retry_backoff_max;
-                m.join_error = Some(error.into());
-                self.fail(error.into(), out);
+                let exception = if error == E::UnknownServerError { Exception::Kafka } else { error.into() };
+                m.join_error = Some(exception);
+                self.fail(exception, out);
             }
         }
     }
@@ -692,6 +710,7 @@ impl Consumer {
                 m.rejoin = false;
                 Some(error.into())
             }
+            E::UnknownServerError => Some(Exception::Kafka),
             _ => Some(error.into()),
         };
         m.commits.pop_front();
