@@ -44,7 +44,8 @@ impl Broker {
             None => self.read(fetch, &session),
         };
         let segments = self.fetched_segments(fetch, &session);
-        let is_ready = can_complete(fetch, &answer) || self.has_enough_in_logs(fetch, &session, &segments);
+        let is_ready =
+            must_respond(&answer) || size_bytes(&answer) >= min_bytes(fetch) || self.has_enough_in_logs(fetch, &session, &segments);
         if fetch.max_wait <= 0 || session.partitions().is_empty() || is_ready {
             session.record_response(&answer);
             self.respond_to_fetch(ticket, answer, out);
@@ -198,7 +199,7 @@ impl Broker {
         requested.filter_map(|p| Some((p.partition.clone(), self.log(&p.partition)?.segment_offsets(p.fetch_offset).start))).collect()
     }
 
-    /// Whether a fetch completes although its response is too small: the logs have enough bytes, counting a batch that does not fit, or
+    /// Whether a waiting fetch completes: the logs have enough bytes, of which each counts with at most `max.partition.fetch.bytes`, or
     /// one has readable records in a later segment than that in `segments` (`DelayedFetch.tryComplete`).
     fn has_enough_in_logs(&self, fetch: &FetchRequest, session: &FetchSession, segments: &SortedMap<TopicPartition, i64>) -> bool {
         let mut bytes = 0;
@@ -235,7 +236,8 @@ impl Broker {
         let Request::Fetch(fetch) = &*request else { return };
         let mut session = self.take_session(ticket);
         let answer = self.read(fetch, &session);
-        if is_up || can_complete(fetch, &answer) || self.has_enough_in_logs(fetch, &session, &segments) {
+        let has_enough = if min_bytes(fetch) == 1 { size_bytes(&answer) > 0 } else { self.has_enough_in_logs(fetch, &session, &segments) };
+        if is_up || has_enough || must_respond(&answer) {
             self.fetches.remove(&ticket);
             session.record_response(&answer);
             self.respond_to_fetch(ticket, answer, out);
@@ -348,16 +350,13 @@ pub(super) fn partition_error(partition: &TopicPartition, error: ErrorCode) -> F
     }
 }
 
-/// Whether a fetch can complete now: it has enough bytes, an error, a diverging epoch or a preferred read replica.
-fn can_complete(fetch: &FetchRequest, answer: &[FetchedPartition]) -> bool {
-    let mut bytes = 0;
-    for p in answer {
-        if !p.error.is_none() || p.diverging.is_some() || p.preferred_read_replica.is_some() {
-            return true;
-        }
-        bytes += p.batches.iter().map(|b| b.size_bytes()).sum::<i32>();
-    }
-    bytes >= min_bytes(fetch)
+/// Whether a response can't wait for records, because it has an error, a diverging epoch or a preferred read replica.
+fn must_respond(answer: &[FetchedPartition]) -> bool {
+    answer.iter().any(|p| !p.error.is_none() || p.diverging.is_some() || p.preferred_read_replica.is_some())
+}
+
+fn size_bytes(answer: &[FetchedPartition]) -> i32 {
+    answer.iter().flat_map(|p| &p.batches).map(|batch| batch.size_bytes()).sum()
 }
 
 /// A fetch does not wait for more bytes than it can return (`KafkaApis.handleFetchRequest`).

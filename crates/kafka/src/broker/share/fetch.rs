@@ -457,7 +457,7 @@ impl Broker {
         });
         let found: Vec<_> = found.collect();
         let bytes: i64 = found.iter().flat_map(|(_, _, batches, _)| batches).map(|batch| i64::from(batch.size_bytes())).sum();
-        let is_enough = !found.is_empty() && bytes >= i64::from(request.min_bytes);
+        let is_enough = !found.is_empty() && bytes >= i64::from(request.min_bytes.min(request.max_bytes));
         if !must && !is_enough && (records.len() < request.partitions.len() || request.partitions.is_empty()) && request.max_wait > 0 {
             return;
         }

@@ -51,6 +51,9 @@ pub struct ShareConsumer {
     /// Whether the application calls `poll()`.
     polling: bool,
     polled_at: Micros,
+    /// Whether the last `poll()` returned nothing. The background thread then fetches until it has records, also if the application stops
+    /// polling (`ShareConsumeRequestManager.fetchMoreRecords`).
+    awaits_records: bool,
     /// The progress of the application's latest explicit acknowledgements.
     commit: Option<AcknowledgementCommit>,
     alarm: Alarm,
@@ -78,6 +81,7 @@ impl ShareConsumer {
             errors: BTreeSet::new(),
             polling: true,
             polled_at: 0,
+            awaits_records: false,
             commit: None,
             alarm: Alarm::default(),
             close_deadline: None,

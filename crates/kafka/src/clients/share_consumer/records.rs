@@ -73,6 +73,7 @@ impl ShareConsumer {
         if !self.renewed.is_empty() {
             // A poll returns renewed records before any new ones (ShareConsumerImpl.poll).
             self.held = std::mem::take(&mut self.renewed);
+            self.awaits_records = false;
             return;
         }
         let mut read: Option<(TopicPartition, OffsetRange)> = None;
@@ -93,6 +94,7 @@ impl ShareConsumer {
             }
         }
         tell(read);
+        self.awaits_records = self.held.is_empty();
     }
 
     /// Whether the application calls `poll()` now.
@@ -140,7 +142,7 @@ impl ShareConsumer {
         self.leaders.values().any(|leader| leader.epoch > 0 || leader.in_flight.is_some())
     }
 
-    /// Sends acknowledgements, and fetches more records if the application is polling. Returns the time of the next poll.
+    /// Sends acknowledgements, and fetches more records if the application has asked for them. Returns the time of the next poll.
     pub(super) fn poll_leaders(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let mut wanted: SortedMap<NodeId, Vec<(TopicPartition, TopicId)>> = SortedMap::new();
         let mut leaderless = false;
@@ -156,7 +158,7 @@ impl ShareConsumer {
         if leaderless {
             self.metadata.request_update();
         }
-        let polls = self.is_in_poll() && self.fetched.is_empty();
+        let polls = (self.is_in_poll() || self.awaits_records) && self.fetched.is_empty();
         let nodes: Vec<NodeId> = self.leaders.keys().copied().collect();
         let mut next: Option<Micros> = None;
         for place in 0..nodes.len() {
