@@ -737,3 +737,11 @@ fn a_record_that_is_fetched_again_may_have_waited_until_then() {
         assert_verdict(recording, "read-within 20s", (Kept, None));
     }
 }
+
+#[test]
+fn a_producer_that_is_refused_at_once_gets_no_all_clear() {
+    // Why: only a wait of more than a second counted, but a client does not repeat a request after a fatal error.
+    for recording in [include_str!("runs/refused-producer-id.txt"), include_str!("runs/invalid-topic-name.txt")] {
+        assert_verdict(recording, "write-within 2s", (NotTested, Some(Finding::DelayedStart)));
+    }
+}

@@ -98,3 +98,20 @@ fn a_delay_near_a_timeout_is_no_all_clear() {
         assert_eq!(outcome(line), SearchOutcome::Kept, "{line}");
     }
 }
+
+#[test]
+fn a_long_wait_for_more_bytes_is_no_all_clear() {
+    // Why: the search's two records reached `fetch.min.bytes`, but a single one waited for 15 s without any fault.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\n\
+        consumer c assign=t-0 fetch.min.bytes=100 fetch.max.wait.ms=20000\nwait 8s\n";
+    let outcome = search(of_node(scenario, Promise::ReadWithin(10 * SECOND), FaultKind::Stop, "3", 1)).outcome();
+    assert_ne!(outcome, SearchOutcome::Kept);
+}
+
+#[test]
+fn a_failover_can_outlast_the_limit_for_timestamps() {
+    // Why: the longest wait was 9 s, and the leader refused a record that had waited a little longer at another time.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 message.timestamp.before.max.ms=9500\nproducer p\nwait 9500ms\n";
+    let outcome = search(of_node(scenario, Promise::WriteWithin(100 * SECOND), FaultKind::Kill, "1", 15)).outcome();
+    assert_eq!(outcome, SearchOutcome::Broken);
+}

@@ -453,6 +453,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "장애가 %0의 delete.retention.ms보다 길어 복제본이 툼스톤을 놓칠 수 있음. 탐색의 레코드는 키를 삭제하지 않음",
             &[Arg::Text(topic)],
         ),
+        NotTestedReason::LongFetchWait { consumer } => say(
+            lang,
+            "the fetch.max.wait.ms of %0 exceeds the promised time, and a single record may not reach its fetch.min.bytes",
+            "%0의 fetch.max.wait.ms가 약속한 시간보다 길고, 레코드 하나로는 fetch.min.bytes에 못 미칠 수 있음",
+            &[Arg::Text(consumer)],
+        ),
         NotTestedReason::DelayNearTimeout => say(
             lang,
             "a link or a disk is so slow that other traffic may cause a timeout, and remove a replica from the ISR. Try `cut` in its place",

@@ -23,7 +23,8 @@ pub(super) fn find(scope: &Scope, earlier: &ClientAccounting) -> Option<NotTeste
         Promise::NothingLost => short_tombstone_retention(scope),
         Promise::KeyOrder => stale_metadata(world, |known, actual| known != actual).or_else(|| moved_keys(world, earlier)),
         Promise::WriteWithin(_) => stale_metadata(world, |known, actual| known > actual),
-        Promise::ReadAll | Promise::ReadWithin(_) => offset_beyond_end(world),
+        Promise::ReadAll => offset_beyond_end(world),
+        Promise::ReadWithin(limit) => offset_beyond_end(world).or_else(|| long_fetch_wait(&scope.trial.world, limit)),
         _ => None,
     };
     of_promise.or_else(|| delay_near_timeout(scope))
@@ -72,6 +73,13 @@ fn offset_beyond_end(world: &World) -> Option<NotTestedReason> {
         let (partition, _) = committed.iter().find(|(partition, of)| end(partition).is_some_and(|end| end < of.offset))?;
         Some(NotTestedReason::OffsetBeyondEnd { group: group.to_string(), partition: partition.to_string() })
     })
+}
+
+/// Finds a consumer whose fetch can wait for more bytes for longer than `limit`.
+fn long_fetch_wait(world: &World, limit: Micros) -> Option<NotTestedReason> {
+    let (node, _) =
+        world.consumers().find(|(_, of)| of.client.config().fetch_min_bytes > 1 && of.client.config().fetch_max_wait > limit)?;
+    Some(NotTestedReason::LongFetchWait { consumer: world.name(*node).to_string() })
 }
 
 /// Finds a compacted topic of the traffic in which a replica can be away for longer than a tombstone is kept.

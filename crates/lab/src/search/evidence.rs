@@ -142,6 +142,10 @@ pub enum NotTestedReason {
     NoDeletions {
         topic: String,
     },
+    /// This consumer waits for `fetch.min.bytes` for longer than promised. The traffic of the search may be enough to end that wait.
+    LongFetchWait {
+        consumer: String,
+    },
     /// A link or a disk of the scenario is so slow that the traffic and its timing decide whether a timeout expires.
     DelayNearTimeout,
     /// The scenario's waiting lines change the cluster more often than the search repeats its traffic.

@@ -7,7 +7,7 @@ use super::power_loss::PartialLoss;
 use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
-use super::traffic::{after, is_repeatable, repeated, send_of, transactional_producers};
+use super::traffic::{after, is_repeatable, repeated, send_of, transactional_producers, user_topics};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -84,12 +84,16 @@ fn ack_wait(run: &SearchRun, promise: &Promise) -> Option<Micros> {
     (is_about_writes && !run.injections.is_empty()).then(|| run.report().findings.longest(Finding::WriteDelay))
 }
 
-/// Whether at another time this `wait` for an ack may reach a producer's timeout. The record then fails, or is sent again.
+/// Whether at another time this `wait` for an ack may reach a producer's timeout, or a topic's `message.timestamp.before.max.ms`.
+/// The record then fails, or is sent again.
 fn is_near_timeout(world: &World, wait: Micros) -> bool {
     let is_near = |timeout: Micros| wait < timeout && timeout <= wait + check_period(world, wait);
     let retries_safely = |config: &ProducerConfig| config.idempotence && config.retries == i32::MAX;
     let mut configs = world.producers().map(|(_, producer)| producer.client.config());
     configs.any(|config| is_near(config.delivery_timeout) || (!retries_safely(config) && is_near(config.client.request_timeout)))
+        || world.brokers.values().next().is_some_and(|broker| {
+            user_topics(world).any(|topic| is_near(world.log_config(broker, topic).timestamp_before_max_ms.saturating_mul(MILLISECOND)))
+        })
 }
 
 /// The producers' values of `request.timeout.ms` that a `wait` for an ack has reached.

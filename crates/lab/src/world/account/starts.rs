@@ -44,7 +44,13 @@ impl ClientAccounting {
             return;
         }
         let is_stuck = time.end - time.start > SECOND;
-        tallies.findings.add(Finding::DelayedStart, u64::from(is_stuck && may_write), None);
+        // A producer does not ask again after a fatal error, so that wait is short.
+        let is_refused = match &wait.prerequisite {
+            Prerequisite::ProducerId => wait.until.is_some(),
+            Prerequisite::Topic { topic, may_create: true } => self.partitions_wanted(0, now).all(|(of, _)| of.topic != *topic),
+            _ => false,
+        };
+        tallies.findings.add(Finding::DelayedStart, u64::from((is_stuck || is_refused) && may_write), None);
         let mut written = self.partitions_wanted(wait.since, time.end).filter(|(_, of)| of.end > 0);
         let mut never_read = |topic: &Topic, reader: ReportedClient| {
             written.find(|(partition, of)| partition.topic == *topic && !of.readers.contains_key(&reader)).map(|(at, _)| at.clone())
