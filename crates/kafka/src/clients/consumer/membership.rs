@@ -16,9 +16,6 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
-/// The shortest time that the application lets `poll()` wait for records.
-const MIN_EMPTY_POLL_DURATION: Micros = 50 * MILLISECOND;
-
 /// The state of a member (`AbstractCoordinator.MemberState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ConsumerMemberState {
@@ -158,14 +155,7 @@ impl Membership {
         self.commits.iter().any(|commit| commit.purpose == purpose)
     }
 
-    /// Whether `max.poll.interval.ms` applies. A classic member's heartbeat thread is disabled while it waits for its JoinGroup response
-    /// (`MemberState.hasNotJoinedGroup`).
-    pub(super) fn checks_poll_interval(&self) -> bool {
-        let is_joining = self.state == ConsumerMemberState::PreparingRebalance && self.consumer_protocol.is_none();
-        self.state != ConsumerMemberState::Unjoined && !is_joining
-    }
-
-    fn leave_request(&self) -> GroupRequest {
+    pub(super) fn leave_request(&self) -> GroupRequest {
         let member = LeavingMember { member_id: self.member_id.clone(), instance_id: None };
         GroupRequest::LeaveGroup { group: self.group.clone(), members: vec![member] }
     }
@@ -182,7 +172,7 @@ impl Membership {
     }
 
     /// Resets the generation. If `forget_member` is true, also clears the member id. A subscribed member then rejoins.
-    fn reset_generation(&mut self, forget_member: bool) {
+    pub(super) fn reset_generation(&mut self, forget_member: bool) {
         self.generation = -1;
         self.state = ConsumerMemberState::Unjoined;
         self.is_leader = false;
@@ -237,37 +227,6 @@ impl Consumer {
             self.poll_leave(out);
         }
         [late_at, coordinator_at, heartbeat_at, auto_at, join_at, commit_at, offsets_at].into_iter().flatten().min()
-    }
-
-    /// Leaves the group if more than `max.poll.interval.ms` has passed since the last `poll()`. Otherwise returns the deadline for the next
-    /// `poll()`.
-    fn check_poll_interval(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
-        let late = self.last_poll.is_some_and(|last| now - last > self.config.max_poll_interval);
-        if self.is_in_poll() {
-            self.last_poll = Some(now);
-        }
-        // The consumer protocol checks the time only while it has a coordinator (`AbstractHeartbeatRequestManager.poll`).
-        let m = self.membership.as_ref().filter(|m| m.consumer_protocol.is_none() || m.coordinator.is_some())?;
-        if late && m.checks_poll_interval() && !self.closing {
-            out.fact(Fact::PollOverdue { group: m.group.clone() });
-            if m.consumer_protocol.is_some() {
-                self.leave_after_poll_timeout(out);
-                return None;
-            }
-            if self.config.group_instance_id.is_none() {
-                let leave = m.leave_request();
-                self.send_to_coordinator(out, leave, self.config.client.request_timeout);
-            }
-            self.membership.as_mut()?.reset_generation(true);
-            return None;
-        }
-        self.max_poll_deadline().map(|at| at + 1)
-    }
-
-    /// When a member that gets no response calls `poll()` again. Without these calls, a long wait would look like a paused process.
-    fn next_empty_poll(&self, now: Micros) -> Option<Micros> {
-        let is_needed = self.is_in_poll() && self.membership.as_ref()?.checks_poll_interval();
-        is_needed.then(|| now + (self.config.max_poll_interval / 2).max(MIN_EMPTY_POLL_DURATION))
     }
 
     fn poll_coordinator(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {

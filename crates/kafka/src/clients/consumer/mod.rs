@@ -5,6 +5,7 @@ mod config;
 mod consumer_protocol;
 mod fetcher;
 mod membership;
+mod poll_interval;
 
 use super::metadata::{ClientMetadata, MetadataEvent};
 use super::producer::GroupOffsets;
