@@ -22,7 +22,8 @@ impl Segment {
     pub(super) fn add(&mut self, batch: &RecordBatch) {
         let timestamp_ms = largest_timestamp_ms(batch);
         self.bytes += i64::from(batch.size_bytes());
-        self.first_timestamp_ms.get_or_insert(timestamp_ms);
+        // A batch without timestamps does not make its segment old (`LogSegment.timeWaitedForRoll`).
+        self.first_timestamp_ms = self.first_timestamp_ms.or((timestamp_ms >= 0).then_some(timestamp_ms));
         self.largest_timestamp_ms = self.largest_timestamp_ms.max(timestamp_ms);
     }
 
