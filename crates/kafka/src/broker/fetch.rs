@@ -199,8 +199,8 @@ impl Broker {
         requested.filter_map(|p| Some((p.partition.clone(), self.log(&p.partition)?.segment_offsets(p.fetch_offset).start))).collect()
     }
 
-    /// Whether a waiting fetch completes: the logs have enough bytes, of which each counts with at most `max.partition.fetch.bytes`, or
-    /// one has readable records in a later segment than that in `segments` (`DelayedFetch.tryComplete`).
+    /// Whether a waiting fetch completes: the logs hold `fetch.min.bytes`, or a log has readable records beyond its segment in `segments`.
+    /// Each partition counts for at most `max.partition.fetch.bytes` (`DelayedFetch.tryComplete`).
     fn has_enough_in_logs(&self, fetch: &FetchRequest, session: &FetchSession, segments: &SortedMap<TopicPartition, i64>) -> bool {
         let mut bytes = 0;
         for (partition, segment) in segments {

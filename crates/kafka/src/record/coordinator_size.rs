@@ -1,6 +1,6 @@
 //! The sizes that the records of coordinators have in Kafka's format. A group or a transaction fails if they exceed `max.message.bytes`.
 //!
-//! Each number is the sum of the fixed fields and length prefixes of a schema. A variable-length integer counts as one byte.
+//! Each number estimates the bytes of the fixed fields and length prefixes of a schema. A variable-length integer counts as one byte.
 
 use super::TopicPartition;
 use super::coordinator::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, GroupMetadata, MemberMetadata, StoredMember};

@@ -44,7 +44,7 @@ impl Consumer {
         self.max_poll_deadline().map(|at| at + 1)
     }
 
-    /// When a member that gets no response calls `poll()` again. Without these calls, a long wait would look like a paused process.
+    /// The time of the next `poll()` if no response arrives. Without that call, a long wait would look like a paused process.
     pub(super) fn next_empty_poll(&self, now: Micros) -> Option<Micros> {
         let is_needed = self.is_in_poll() && self.membership.as_ref()?.checks_poll_interval();
         is_needed.then(|| now + (self.config.max_poll_interval / 2).max(MIN_EMPTY_POLL_DURATION))
