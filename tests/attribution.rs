@@ -745,3 +745,28 @@ fn a_producer_that_is_refused_at_once_gets_no_all_clear() {
         assert_verdict(recording, "write-within 2s", (NotTested, Some(Finding::DelayedStart)));
     }
 }
+
+#[test]
+fn librdkafka_takes_an_ack_also_for_the_failed_batches_before_it() {
+    // Why: the application was told that its record was delivered, and the report called it a failed write.
+    for recording in [include_str!("runs/implicit-ack.txt"), include_str!("runs/implicit-ack-in-transaction.txt")] {
+        assert_verdict(recording, "write-within 3s", (Kept, None));
+        assert_eq!(assert_verdict(recording, "nothing-lost", (Kept, None)), 3);
+    }
+}
+
+#[test]
+fn a_refused_batch_that_librdkafka_reports_as_delivered_is_lost() {
+    // Why: the promise was kept, although the application had a delivery report for a record that no log has ever held.
+    let recording = include_str!("runs/implicit-ack-of-refused-batch.txt");
+    assert_eq!(assert_verdict(recording, "nothing-lost", (Broken, Some(Finding::AssumedStored))), 1);
+}
+
+#[test]
+fn a_consumer_without_a_valid_position_gets_no_all_clear() {
+    // Why: it polled for 4 s and got nothing, but only a healthy group beside it was judged.
+    for recording in [include_str!("runs/assigned-out-of-range.txt"), include_str!("runs/assigned-without-offset.txt")] {
+        assert_verdict(recording, "read-within 2s", (NotTested, Some(Finding::NeverStarted)));
+        assert_verdict(recording, "read-all", (NotTested, Some(Finding::NeverStarted)));
+    }
+}

@@ -91,7 +91,7 @@ fn a_delay_near_a_timeout_is_no_all_clear() {
         search(of_node(&scenario, Promise::NothingLost, FaultKind::LoseDisk, "1", 1)).outcome()
     };
     for line in ["disk 2 latency=40s", "slow 1 2 latency=14s", "slow 1 2 latency=1ms jitter=20s", "slow 1 2 latency=1ms loss=3/4"] {
-        assert_ne!(outcome(line), SearchOutcome::Kept, "{line}");
+        assert_eq!(outcome(line), SearchOutcome::NotTested(NotTestedReason::DelayNearTimeout), "{line}");
         assert_ne!(outcome(&format!("after 1s {line}")), SearchOutcome::Kept, "after 1s {line}");
     }
     for line in ["disk 2 latency=1s", "slow 1 2 latency=500ms loss=1/10"] {
@@ -102,10 +102,24 @@ fn a_delay_near_a_timeout_is_no_all_clear() {
 #[test]
 fn a_long_wait_for_more_bytes_is_no_all_clear() {
     // Why: the search's two records reached `fetch.min.bytes`, but a single one waited for 15 s without any fault.
-    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\n\
-        consumer c assign=t-0 fetch.min.bytes=100 fetch.max.wait.ms=20000\nwait 8s\n";
-    let outcome = search(of_node(scenario, Promise::ReadWithin(10 * SECOND), FaultKind::Stop, "3", 1)).outcome();
-    assert_ne!(outcome, SearchOutcome::Kept);
+    for consumer in ["consumer c assign=t-0", "share c group=g topics=t"] {
+        let outcome = |wait_ms: u32| {
+            let consumer = format!("{consumer} fetch.min.bytes=100 fetch.max.wait.ms={wait_ms}");
+            let scenario = format!("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nproduce p t\n{consumer}\nwait 18s\n");
+            search(of_node(&scenario, Promise::ReadWithin(10 * SECOND), FaultKind::Pause, "3", 1)).outcome()
+        };
+        for found in [20_000, 9_900].map(outcome) {
+            assert!(matches!(found, SearchOutcome::NotTested(NotTestedReason::LongFetchWait { .. })), "{consumer}: {found:?}");
+        }
+        assert_eq!(outcome(2_000), SearchOutcome::Kept, "{consumer}");
+    }
+}
+
+#[test]
+fn a_single_record_waits_for_linger_ms() {
+    // Why: the search's records filled the small batch, so the longest wait was 1 s.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p linger.ms=10000 batch.size=100\nwait 11s\n";
+    assert_eq!(search(of_node(scenario, Promise::WriteWithin(5 * SECOND), FaultKind::Pause, "3", 1)).outcome(), SearchOutcome::Broken);
 }
 
 #[test]
@@ -114,4 +128,17 @@ fn a_failover_can_outlast_the_limit_for_timestamps() {
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 message.timestamp.before.max.ms=9500\nproducer p\nwait 9500ms\n";
     let outcome = search(of_node(scenario, Promise::WriteWithin(100 * SECOND), FaultKind::Kill, "1", 15)).outcome();
     assert_eq!(outcome, SearchOutcome::Broken);
+}
+
+#[test]
+fn a_blocked_connection_does_not_hide_that_writes_are_refused() {
+    // Why: the search's writes queued behind one that waited for its ack. A second producer got NOT_ENOUGH_REPLICAS and gave up.
+    let outcome = |retries: i32| {
+        let topic = "topic t replicas=1,2,3 min.insync.replicas=3";
+        let scenario = format!("cluster brokers=3\n{topic}\nproducer p retries={retries} request.timeout.ms=100000\nwait 8s\n");
+        let (promise, lasts) = (Promise::WriteWithin(300 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
+        search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Cut], 1) }).outcome()
+    };
+    assert!(matches!(outcome(0), SearchOutcome::NotTested(NotTestedReason::BelowMinIsr { .. })));
+    assert_eq!(outcome(i32::MAX), SearchOutcome::Kept);
 }

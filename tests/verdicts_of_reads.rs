@@ -495,3 +495,13 @@ fn an_offset_reset_is_no_seek_although_a_commit_arrives_after_it() {
         · send p o value=v1 · on Fetch o error OFFSET_OUT_OF_RANGE · wait 11s";
     assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice)));
 }
+
+#[test]
+fn a_lost_record_that_arrives_after_its_successor_is_not_read_twice() {
+    // Why: two records with the same offset were taken for one.
+    let scenario = "cluster brokers=3 · topic t replicas=1 · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 · wait 8s · pause c · produce p t value=old · wait 1s \
+        · power-loss 1 · wait 12s · start 1 · wait 40s · produce p t value=new · consumer d topics=t group=g auto.offset.reset=earliest \
+        · wait 20s · resume c · wait 20s";
+    assert_eq!(assert_verdict(scenario, "read-once", (Kept, None)), 2);
+}

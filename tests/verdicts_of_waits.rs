@@ -415,3 +415,11 @@ fn a_write_that_dies_with_its_producer_after_a_second_is_not_tested() {
     let scenario = "cluster brokers=1 · topic t replicas=1 · producer p · produce p t · isolate p · send p t · wait 1s · kill p · wait 30s";
     assert_verdict(scenario, "write-within 10s", (NotTested, Some(Finding::PendingWrites)));
 }
+
+#[test]
+fn a_record_that_dies_with_its_producer_during_an_outage_has_no_outcome() {
+    // Why: it was left out because it was younger than a second, although the outage had held it back.
+    let scenario =
+        "cluster brokers=3 · topic t replicas=1,2,3 · producer p · produce p t · kill 1 · send p t · wait 500ms · kill p · wait 60s";
+    assert_verdict(scenario, "write-within 30s", (NotTested, Some(Finding::PendingWrites)));
+}

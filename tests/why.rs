@@ -137,7 +137,7 @@ macro_rules! kinds {
 }
 
 kinds! { Fact, FACTS, fact_name:
-    RecordSent RecordAcknowledged BatchSent BatchAcknowledged RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset FetchConnectionClosed PartitionsRevoked PartitionsAssigned
+    RecordSent RecordAcknowledged BatchSent BatchAcknowledged BatchAssumedStored RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset FetchConnectionClosed PartitionsRevoked PartitionsAssigned
     PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty GroupDeleted OffsetsCommitted OffsetsRemoved RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced InternalRecordsCommitted HighWatermarkLearned BecameLeader BecameFollower LeaderReplicaDeleted RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
     SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
@@ -165,6 +165,16 @@ const SCENES: &[&str] = &[
      topic t
      reset g t-0@0
      delete t
+     wait 1s",
+    // librdkafka gets an ack for its second batch only.
+    "cluster brokers=1 seed=1
+     topic o replicas=1
+     producer p1 enable.idempotence=false
+     produce p1 o
+     on Produce o error NOT_ENOUGH_REPLICAS
+     outside 1 connect app 1 librdkafka 2.16.0
+     outside 1 request 1 Produce AgAAAYCOzhwAAQFvAEaO146TAwIAnN6PpZhjAAAAAAA
+     outside 1 request 2 Produce AgAAAYCOzhwAAQFvAEaE-fFrAgCo34-lmGMAAAACAA
      wait 1s",
     // Faults of an application.
     "cluster brokers=1 seed=1

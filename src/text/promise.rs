@@ -107,6 +107,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%0 record|s acknowledged and never stored. The producer reused the sequence number of %1, so the leader saw a duplicate.",
             "레코드 %0개가 ack를 받았지만 저장되지 않았습니다. 프로듀서가 %1의 시퀀스 번호를 다시 써서 리더가 중복으로 판단했습니다.",
         ),
+        Finding::AssumedStored => (
+            "%0 record|s reported as delivered and not stored. librdkafka took the ack of %1 also for a failed batch before it.",
+            "레코드 %0개가 전달됐다고 보고됐지만 저장되어 있지 않습니다. librdkafka가 %1의 ack를 그 앞에서 실패한 배치의 ack로도 간주했습니다.",
+        ),
         Finding::LostInCompaction => (
             "Compaction has undone %0 acknowledged record|s on a current or former leader; the first is %1. A replica that is behind for longer than delete.retention.ms misses tombstones and abort markers, and an unclean election can lose a marker.",
             "현재 또는 이전 리더에서 컴팩션으로 ack를 받은 레코드 %0개가 무효가 되었습니다. 첫 레코드는 %1입니다. delete.retention.ms보다 오래 뒤처진 복제본은 툼스톤과 중단 마커를 놓치고, unclean 선출로도 마커가 유실될 수 있습니다.",
@@ -273,8 +277,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹을 알 수 없는 컨슈머가 %1 앞까지 읽었습니다. 그룹 %3의 이전 인스턴스였다면 이 레코드는 재시작을 %2 동안 기다린 것입니다.",
         ),
         Finding::RefetchDelay => (
-            "%1 was fetched again after %2, without a commit in between. The application may not have got it the first time.",
-            "%1 레코드를 커밋 없이 %2 뒤에 다시 가져갔습니다. 처음에는 애플리케이션에 전달되지 않았을 수 있습니다.",
+            "%1 was fetched again %2 after it was stored, without a commit in between. The application may not have got it the first time.",
+            "%1 레코드를 저장된 지 %2 뒤에 커밋 없이 다시 가져갔습니다. 처음에는 애플리케이션에 전달되지 않았을 수 있습니다.",
         ),
         Finding::PossibleSkipAtRestart => (
             "A consumer with an unknown group had come as far as %1. If it was an earlier instance of group %3, that group skipped %0 record|s.",

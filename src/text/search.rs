@@ -423,6 +423,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 프로듀서의 재시도 횟수가 retries 한도에 가까워짐. 다른 트래픽에서는 쓰기가 실패할 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::BelowMinIsr { faults } => say(
+            lang,
+            "after “%0”, a partition was below its min.insync.replicas. With other traffic, a producer may run out of retries",
+            "‘%0’ 뒤에 파티션의 ISR이 min.insync.replicas보다 작아짐. 다른 트래픽에서는 프로듀서가 retries를 모두 소진할 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::CoordinatorStateLost { faults } => say(
             lang,
             "after “%0”, committed offsets or the state of transactions were lost. A pipeline can then repeat or skip its input",
@@ -453,16 +459,16 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "장애가 %0의 delete.retention.ms보다 길어 복제본이 툼스톤을 놓칠 수 있음. 탐색의 레코드는 키를 삭제하지 않음",
             &[Arg::Text(topic)],
         ),
-        NotTestedReason::LongFetchWait { consumer } => say(
+        NotTestedReason::LongFetchWait { consumer, .. } => say(
             lang,
-            "the fetch.max.wait.ms of %0 exceeds the promised time, and a single record may not reach its fetch.min.bytes",
-            "%0의 fetch.max.wait.ms가 약속한 시간보다 길고, 레코드 하나로는 fetch.min.bytes에 못 미칠 수 있음",
+            "a single record may not reach the fetch.min.bytes of %0, and its fetch.max.wait.ms plus the longest wait exceeds the promised time",
+            "레코드 하나로는 %0의 fetch.min.bytes에 못 미칠 수 있고, fetch.max.wait.ms에 최장 대기 시간을 더하면 약속한 시간을 넘음",
             &[Arg::Text(consumer)],
         ),
         NotTestedReason::DelayNearTimeout => say(
             lang,
-            "a link or a disk is so slow that other traffic may cause a timeout, and remove a replica from the ISR. Try `cut` in its place",
-            "링크나 디스크가 너무 느려 트래픽이 다르면 타임아웃이 나고 복제본이 ISR에서 빠질 수 있음. 대신 `cut`으로 탐색 가능",
+            "a link or a disk is so slow that other traffic may cause a timeout, and remove a replica from the ISR",
+            "링크나 디스크가 너무 느려 트래픽이 다르면 타임아웃이 나고 복제본이 ISR에서 빠질 수 있음",
             &[],
         ),
         NotTestedReason::KeysIgnored { producer } => say(

@@ -108,7 +108,11 @@ pub enum Fact {
         /// The transactional id, if the batch belongs to a transaction.
         transaction: Option<Rc<str>>,
         digests: Digests,
+        /// Whether the batch's own request has failed, and the client takes the ack of a later batch for it.
+        is_implicit: bool,
     },
+    /// An external client takes the ack of a later batch, at `next_offset`, for a failed one that the leader does not have.
+    BatchAssumedStored { partition: TopicPartition, records: i32, next_offset: i64, is_transactional: bool, digests: Digests },
     /// A request of an external client failed. `error` is `None` if the client closed the connection before the response arrived.
     RequestFailed { request: Api, partition: Option<TopicPartition>, error: Option<ErrorCode> },
     /// The producer gave up on a record.
@@ -520,6 +524,7 @@ impl Fact {
             Fact::IsrProposed { partition, .. }
             | Fact::BecameLeader { partition, .. }
             | Fact::PositionReset { partition, .. }
+            | Fact::BatchAssumedStored { partition, .. }
             | Fact::FetchConnectionClosed { partition }
             | Fact::LogCompacted { partition, .. }
             | Fact::ReplicaFailed { partition } => (Some(FactSubject::Partition(partition)), FactKind::Cluster),

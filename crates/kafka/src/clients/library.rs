@@ -31,6 +31,12 @@ impl Library {
         self.is_librdkafka() || (!is_new_topic && matches!(&*self.name, "apache-kafka-java" | "kafka-python" | "kgo"))
     }
 
+    /// Whether an idempotent producer of this library takes the ack of a batch also for its earlier batches that await a retry
+    /// (`rd_kafka_dr_implicit_ack`).
+    pub fn has_implicit_acks(&self) -> bool {
+        self.is_librdkafka()
+    }
+
     /// Clients built on librdkafka can be recognized by their name or version.
     fn is_librdkafka(&self) -> bool {
         &*self.name == "librdkafka" || self.name.starts_with("confluent-kafka-") || self.version.contains("rdkafka")

@@ -262,6 +262,11 @@ impl RecordBatch {
         (last % (i64::from(i32::MAX) + 1)) as i32
     }
 
+    /// Whether both batches are idempotent, and have the same producer id and epoch.
+    pub fn has_same_producer(&self, other: &RecordBatch) -> bool {
+        self.producer_id != NO_PRODUCER_ID && (self.producer_id, self.producer_epoch) == (other.producer_id, other.producer_epoch)
+    }
+
     /// The size in bytes, with the header.
     pub fn size_bytes(&self) -> i32 {
         match &self.records {

@@ -17,7 +17,7 @@ use crate::world::command::{Command, Outside};
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::trace::{TraceCause, TraceEntry};
 pub use question::WhyTarget;
-use relations::{is_link_between, is_outcome, is_related, node_with_state_change, resolves_send};
+use relations::{changes_record, is_link_between, is_outcome, is_related, node_with_state_change, resolves_send};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -214,21 +214,6 @@ pub(super) fn is_informative(fact: &Fact) -> bool {
             | Fact::BatchSent { .. }
             | Fact::ConnectionLost { .. }
     )
-}
-
-/// Whether a fact can change the explanation for the record at `offset`.
-fn changes_record(fact: &Fact, of: &TopicPartition, offset: i64) -> bool {
-    match fact {
-        Fact::Appended { .. }
-        | Fact::RecordAcknowledged { .. }
-        | Fact::BatchAcknowledged { .. }
-        | Fact::HighWatermarkAdvanced { .. }
-        | Fact::FetchIgnored { .. }
-        | Fact::Truncated { .. }
-        | Fact::DataLost { .. } => fact.is_about_record(of, offset),
-        Fact::RecordFailed { .. } | Fact::BecameLeader { .. } => fact.partition() == Some(of),
-        _ => false,
-    }
 }
 
 /// The `acks` setting that a producer had at the simulation step `step`. Its current setting may be different.
@@ -704,6 +689,9 @@ impl<'a> CauseSearch<'a> {
                 let is_appended = |fact: &Fact| matches!(fact, Fact::Appended { base_offset: base, .. } if base == base_offset);
                 self.committed(entry, partition, *last_offset).or_else(|| self.latest_of(partition, number, is_appended))
             }
+            Fact::BatchAssumedStored { partition, .. } => self.latest(number, |e| {
+                e.node == node && matches!(&e.fact, Fact::RequestFailed { partition: Some(of), .. } if of == partition)
+            }),
             Fact::HighWatermarkAdvanced { partition, to, .. } => return self.high_watermark_causes(number, partition, *to),
             Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
                 if let Some(before) = self.read_before(number, node, partition, *first_offset) {

@@ -5,7 +5,7 @@ use super::evidence::NotTestedReason;
 use super::scope::Scope;
 use super::traffic::{user_topics, writes};
 use crate::kafka::record::Topic;
-use crate::sim::{MILLISECOND, Micros};
+use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
 use crate::world::account::ClientAccounting;
 use crate::world::command::{Command, Promise};
@@ -23,11 +23,10 @@ pub(super) fn find(scope: &Scope, earlier: &ClientAccounting) -> Option<NotTeste
         Promise::NothingLost => short_tombstone_retention(scope),
         Promise::KeyOrder => stale_metadata(world, |known, actual| known != actual).or_else(|| moved_keys(world, earlier)),
         Promise::WriteWithin(_) => stale_metadata(world, |known, actual| known > actual),
-        Promise::ReadAll => offset_beyond_end(world),
-        Promise::ReadWithin(limit) => offset_beyond_end(world).or_else(|| long_fetch_wait(&scope.trial.world, limit)),
+        Promise::ReadAll | Promise::ReadWithin(_) => offset_beyond_end(world),
         _ => None,
     };
-    of_promise.or_else(|| delay_near_timeout(scope))
+    of_promise.or_else(|| delay_near_timeout(scope)).or_else(|| long_fetch_wait(scope))
 }
 
 /// Finds a slow link or disk, now or in a waiting line, that can make a timeout expire. A few records may still get through in time.
@@ -41,7 +40,10 @@ fn delay_near_timeout(scope: &Scope) -> Option<NotTestedReason> {
         Command::Disk { latency, .. } => is_slow(latency),
         _ => false,
     };
-    let is_found = world.network.changed_links().any(|(_, link)| is_slow(link.latency + link.jitter) || is_lossy(link.loss))
+    let nodes = || world.brokers.keys().map(|id| NodeId(*id));
+    let between_brokers = nodes().flat_map(|from| nodes().map(move |to| world.network.link(from, to)));
+    let mut links = between_brokers.chain(world.network.changed_links().map(|(_, link)| *link));
+    let is_found = links.any(|link| is_slow(link.latency + link.jitter) || is_lossy(link.loss))
         || world.brokers.values().any(|broker| is_slow(broker.disk.latency))
         || world.deferred_lines().any(slows_down);
     is_found.then_some(NotTestedReason::DelayNearTimeout)
@@ -75,11 +77,13 @@ fn offset_beyond_end(world: &World) -> Option<NotTestedReason> {
     })
 }
 
-/// Finds a consumer whose fetch can wait for more bytes for longer than `limit`.
-fn long_fetch_wait(world: &World, limit: Micros) -> Option<NotTestedReason> {
-    let (node, _) =
-        world.consumers().find(|(_, of)| of.client.config().fetch_min_bytes > 1 && of.client.config().fetch_max_wait > limit)?;
-    Some(NotTestedReason::LongFetchWait { consumer: world.name(*node).to_string() })
+/// For `read-within`, finds the consumer whose fetch can wait longest for more bytes.
+fn long_fetch_wait(scope: &Scope) -> Option<NotTestedReason> {
+    let (world, Promise::ReadWithin(limit)) = (&scope.trial.world, &scope.promise) else { return None };
+    let plain = world.consumers().map(|(node, of)| (node, of.client.config().fetch_min_bytes, of.client.config().fetch_max_wait));
+    let shared = world.share_consumers().map(|(node, of)| (node, of.client.config().fetch_min_bytes, of.client.config().fetch_max_wait));
+    let (node, _, wait) = plain.chain(shared).filter(|(_, min_bytes, _)| *min_bytes > 1).max_by_key(|(.., wait)| *wait)?;
+    Some(NotTestedReason::LongFetchWait { consumer: world.name(*node).to_string(), margin: limit - wait })
 }
 
 /// Finds a compacted topic of the traffic in which a replica can be away for longer than a tombstone is kept.

@@ -116,6 +116,10 @@ pub enum NotTestedReason {
     FewRetriesLeft {
         faults: Vec<String>,
     },
+    /// These faults took a partition below its minimum ISR. A producer with few retries may give up if it writes just then.
+    BelowMinIsr {
+        faults: Vec<String>,
+    },
     /// These faults lost records of an internal topic. A pipeline can then process its input again, but the search repeats no transaction.
     CoordinatorStateLost {
         faults: Vec<String>,
@@ -142,9 +146,11 @@ pub enum NotTestedReason {
     NoDeletions {
         topic: String,
     },
-    /// This consumer waits for `fetch.min.bytes` for longer than promised. The traffic of the search may be enough to end that wait.
+    /// This consumer waits for `fetch.min.bytes` for so long that any other delay of more than `margin` breaks the promise. The traffic of
+    /// the search may be enough to end that wait.
     LongFetchWait {
         consumer: String,
+        margin: Micros,
     },
     /// A link or a disk of the scenario is so slow that the traffic and its timing decide whether a timeout expires.
     DelayNearTimeout,
@@ -324,6 +330,7 @@ impl Evidence {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
             Promise::WriteWithin(_) if run.retries.is_near_limit => Some(NotTestedReason::FewRetriesLeft { faults }),
+            Promise::WriteWithin(_) if run.retries.can_be_refused => Some(NotTestedReason::BelowMinIsr { faults }),
             Promise::EffectOnce if run.may_repeat_input() => Some(NotTestedReason::CoordinatorStateLost { faults }),
             Promise::StoredOnce if run.retries.can_duplicate => Some(NotTestedReason::UnrecognizedRetry { faults }),
             Promise::KeyOrder if run.retries.can_reorder => Some(NotTestedReason::UnorderedRetry { faults }),
@@ -374,6 +381,13 @@ impl Evidence {
         }
     }
 
+    fn has_blind_spot(&self) -> bool {
+        match &self.blind_spot {
+            Some(NotTestedReason::LongFetchWait { margin, .. }) => self.longest_wait > *margin,
+            other => other.is_some(),
+        }
+    }
+
     /// Why the faults of a finished search have not tested its promise, if that is so.
     pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
         if self.is_already_broken {
@@ -384,7 +398,7 @@ impl Evidence {
             Some(NotTestedReason::ElectionRace)
         } else if self.near_miss.is_some() {
             self.near_miss.clone()
-        } else if self.blind_spot.is_some() {
+        } else if self.has_blind_spot() {
             self.blind_spot.clone()
         } else if self.has_untried_changes {
             Some(NotTestedReason::TooManyChanges)

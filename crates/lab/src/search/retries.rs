@@ -1,9 +1,10 @@
 //! Notes the retries and failures of a run's producers. Even if they did no harm, they can with other timing or more traffic.
 
+use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
-use crate::sim::{NodeId, SortedMap};
+use crate::sim::{MILLISECOND, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
 use std::collections::BTreeSet;
@@ -19,6 +20,9 @@ pub(super) struct Retries {
     consecutive: SortedMap<(NodeId, TopicPartition), i32>,
     /// Whether such a number has come close to the producer's `retries`.
     pub(super) is_near_limit: bool,
+    /// Whether a partition has fallen below its minimum ISR while a producer with few retries wrote to it. A request that waits for its
+    /// ack blocks the connection, so the producer's other writes may not have reached the leader in that time.
+    pub(super) can_be_refused: bool,
     /// For each producer without idempotence, the batches appended since its latest retry, each identified by its first record.
     stored_since_retry: SortedMap<NodeId, BTreeSet<RecordId>>,
     /// Whether a batch was retried although a later batch could overtake it, or could overtake its first attempt.
@@ -49,6 +53,13 @@ impl Retries {
                 let Some(first) = records.first() else { return };
                 self.can_reorder |= self.stored_since_retry.get_mut(&NodeId(first.producer)).is_some_and(|stored| !stored.insert(*first));
             }
+            Fact::IsrChanged { partition, to, .. } => {
+                self.can_be_refused |= world.producers().any(|(node, of)| {
+                    has_few_retries(of.client.config())
+                        && (to.len() as i32) < min_isr(world, partition)
+                        && world.ledger.recent_sends(*node).any(|sent| sent.partition == *partition)
+                });
+            }
             Fact::RecordFailed { error, .. } => {
                 let Some(config) = config() else { return };
                 self.has_failure = true;
@@ -62,4 +73,15 @@ impl Retries {
             _ => {}
         }
     }
+}
+
+/// Whether a producer that gets NOT_ENOUGH_REPLICAS can run out of retries while one request may still be waiting.
+fn has_few_retries(config: &ProducerConfig) -> bool {
+    config.acks < 0 && config.client.retry_backoff.max(MILLISECOND).saturating_mul(config.retries.into()) < config.client.request_timeout
+}
+
+/// The minimum ISR is at most the number of replicas (`Partition.effectiveMinIsr`).
+fn min_isr(world: &World, partition: &TopicPartition) -> i32 {
+    let replicas = world.metadata().and_then(|image| image.partition(partition)).map_or(0, |state| state.replicas.len());
+    world.min_insync_replicas(&partition.topic).min(replicas as i32)
 }

@@ -25,6 +25,8 @@ const TRANSACTION_INTERVAL: Micros = 250 * MILLISECOND;
 const RECORDS_PER_PARTITION: Micros = 2;
 /// With acks=1, each record is a race between its ack and its replication, so two records often show only one order.
 const RECORDS_PER_PARTITION_WITH_ACKS_1: Micros = 6;
+/// The records that a producer sends to a partition fit into a batch of this size.
+const MAX_BATCH_BYTES: i32 = 1024;
 /// A producer writes to at most this many partitions, because each partition adds injection times to try.
 const MAX_PARTITIONS_PER_PRODUCER: usize = 6;
 /// The time between the records of a stream that follows a fault, unless a consumer is too slow for that.
@@ -218,8 +220,10 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
                 traffic.commands.extend(writes.map(|command| after(at(count), command)));
                 traffic.commands.push(after(at(count) + open_for, end.clone()));
             }
-            // If the other records share a batch that is flushed, this one is acknowledged without a flush.
-            if !is_transactional && flushes_in_groups(world, &partition.topic) {
+            // If the other records share a batch that is flushed, this one is acknowledged without a flush. If they fill their batch, only
+            // this one waits for `linger.ms`.
+            let may_skip_linger = matches!(promise, Promise::WriteWithin(_)) && producer.client.config().batch_size_bytes < MAX_BATCH_BYTES;
+            if !is_transactional && (may_skip_linger || flushes_in_groups(world, &partition.topic)) {
                 traffic.commands.push(after(at(count) + batch_duration(world, producer), send(partition, "record-alone")));
             }
         }

@@ -91,7 +91,7 @@ fn is_near_timeout(world: &World, wait: Micros) -> bool {
     let retries_safely = |config: &ProducerConfig| config.idempotence && config.retries == i32::MAX;
     let mut configs = world.producers().map(|(_, producer)| producer.client.config());
     configs.any(|config| is_near(config.delivery_timeout) || (!retries_safely(config) && is_near(config.client.request_timeout)))
-        || world.brokers.values().next().is_some_and(|broker| {
+        || world.brokers.values().any(|broker| {
             user_topics(world).any(|topic| is_near(world.log_config(broker, topic).timestamp_before_max_ms.saturating_mul(MILLISECOND)))
         })
 }

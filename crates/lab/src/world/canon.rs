@@ -171,6 +171,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
                 ShareChange::DeadLettered => write!(f, " change=deadLettered"),
             }
         }
+        Fact::BatchAssumedStored { partition, records, .. } => write!(f, "BatchAssumedStored {partition} records={records}"),
         Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, acks, .. } => {
             write!(
                 f,

@@ -136,7 +136,7 @@ impl Promise {
     fn findings(&self) -> (&'static [Finding], &'static [Finding]) {
         use Finding as F;
         match self {
-            Promise::NothingLost => (&[F::Lost, F::Discarded, F::LostInCompaction], &F::LOSS_DOUBTS),
+            Promise::NothingLost => (&[F::Lost, F::Discarded, F::AssumedStored, F::LostInCompaction], &F::LOSS_DOUBTS),
             Promise::NothingReadLost => (
                 &[F::LostAfterRead],
                 &[F::LostInCompaction, F::DeletedAfterCompaction, F::Unreplicated, F::UnreplicatedRead, F::DivergedReplicas],

@@ -191,7 +191,7 @@ impl Consumer {
     /// The time at which the member will leave its group for exceeding `max.poll.interval.ms`. Returns `None` if the application is in
     /// `poll()` or the member has not joined.
     pub fn max_poll_deadline(&self) -> Option<Micros> {
-        let joined = self.membership.as_ref().is_some_and(Membership::checks_poll_interval);
+        let joined = self.membership.as_ref().is_some_and(Membership::has_poll_deadline);
         self.last_poll.filter(|_| joined && !self.is_in_poll()).map(|last| last + self.config.max_poll_interval)
     }
 

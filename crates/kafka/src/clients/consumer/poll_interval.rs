@@ -12,7 +12,7 @@ const MIN_EMPTY_POLL_DURATION: Micros = 50 * MILLISECOND;
 impl Membership {
     /// Whether `max.poll.interval.ms` applies. A classic member's heartbeat thread is disabled while it waits for its JoinGroup response
     /// (`MemberState.hasNotJoinedGroup`).
-    pub(super) fn checks_poll_interval(&self) -> bool {
+    pub(super) fn has_poll_deadline(&self) -> bool {
         let is_joining = self.state == ConsumerMemberState::PreparingRebalance && self.consumer_protocol.is_none();
         self.state != ConsumerMemberState::Unjoined && !is_joining
     }
@@ -28,7 +28,7 @@ impl Consumer {
         }
         // The consumer protocol checks the time only while it has a coordinator (`AbstractHeartbeatRequestManager.poll`).
         let m = self.membership.as_ref().filter(|m| m.consumer_protocol.is_none() || m.coordinator.is_some())?;
-        if late && m.checks_poll_interval() && !self.closing {
+        if late && m.has_poll_deadline() && !self.closing {
             out.fact(Fact::PollOverdue { group: m.group.clone() });
             if m.consumer_protocol.is_some() {
                 self.leave_after_poll_timeout(out);
@@ -46,7 +46,7 @@ impl Consumer {
 
     /// The time of the next `poll()` if no response arrives. Without that call, a long wait would look like a paused process.
     pub(super) fn next_empty_poll(&self, now: Micros) -> Option<Micros> {
-        let is_needed = self.is_in_poll() && self.membership.as_ref()?.checks_poll_interval();
+        let is_needed = self.is_in_poll() && self.membership.as_ref()?.has_poll_deadline();
         is_needed.then(|| now + (self.config.max_poll_interval / 2).max(MIN_EMPTY_POLL_DURATION))
     }
 }

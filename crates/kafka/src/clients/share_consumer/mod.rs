@@ -63,6 +63,10 @@ pub struct ShareConsumer {
 }
 
 impl ShareConsumer {
+    pub fn config(&self) -> &ShareConsumerConfig {
+        &self.config
+    }
+
     pub fn new(client_id: Rc<str>, group: Rc<str>, config: ShareConsumerConfig, topics: Vec<Topic>, bootstrap: Vec<NodeId>) -> Self {
         let mut metadata = ClientMetadata::new(config.client.clone(), bootstrap);
         topics.iter().for_each(|topic| metadata.track_topic(topic));

@@ -1,7 +1,7 @@
 //! Predicates that say whether a fact concerns a link, a record, a node or another fact.
 
 use crate::kafka::fact::{Fact, FactSubject};
-use crate::kafka::record::RecordId;
+use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::NodeId;
 use crate::world::trace::TraceEntry;
 
@@ -56,5 +56,20 @@ pub(super) fn is_related(cause: &TraceEntry, effect: &TraceEntry) -> bool {
         (FactSubject::Topic(topic), Some(partition)) => partition.topic == *topic,
         (_, Some(partition)) => cause.fact.partition() == Some(partition),
         (subject, None) => subject == effect.subject(),
+    }
+}
+
+/// Whether a fact can change the explanation for the record at `offset`.
+pub(super) fn changes_record(fact: &Fact, of: &TopicPartition, offset: i64) -> bool {
+    match fact {
+        Fact::Appended { .. }
+        | Fact::RecordAcknowledged { .. }
+        | Fact::BatchAcknowledged { .. }
+        | Fact::HighWatermarkAdvanced { .. }
+        | Fact::FetchIgnored { .. }
+        | Fact::Truncated { .. }
+        | Fact::DataLost { .. } => fact.is_about_record(of, offset),
+        Fact::RecordFailed { .. } | Fact::BecameLeader { .. } => fact.partition() == Some(of),
+        _ => false,
     }
 }

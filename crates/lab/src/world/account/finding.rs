@@ -14,6 +14,8 @@ pub enum Finding {
     Lost,
     /// Records were acknowledged and never stored, because they had the sequence numbers of other records.
     Discarded,
+    /// An external client reported records as delivered because a later batch was acknowledged, but they are not stored.
+    AssumedStored,
     /// After compaction, a current or former leader lacks the latest acknowledged record of a key. It has a deleted or aborted value instead.
     LostInCompaction,
     /// Records were lost after a consumer had read them.

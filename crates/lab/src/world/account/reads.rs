@@ -409,10 +409,11 @@ impl ClientAccounting {
                     self.tallies.findings.add(Finding::ReadTwice, count, case);
                 }
             }
-            let returned = read.intersection(&reader.records).within(read_to..i64::MAX);
-            let mut repeated = reader.add_read(ranges.iter().copied());
+            let known = read.intersection(&reader.records);
+            let returned = known.within(read_to..i64::MAX);
+            let mut repeated = reader.add_read(ranges.iter().copied()).within(0..lost_from);
             reader.read_to = reader.read_to.min(lost_from.max(read_to));
-            repeated.add_all(&returned);
+            repeated.add_all(&known.within(read_to.min(lost_from)..i64::MAX));
             ranges.iter().for_each(|range| reader.records.add(*range));
             reader.next = reader.next.max(Some(last + 1));
             (reader.last, reader.connection) = (Some((node, at)), connection);

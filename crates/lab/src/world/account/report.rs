@@ -234,7 +234,8 @@ impl ClientImpactReport {
 
     /// The number of acknowledged records that were lost.
     pub fn lost_count(&self) -> u64 {
-        self.lost.len() as u64 + self.findings.count(Finding::Discarded) + self.findings.count(Finding::LostInCompaction)
+        let others = [Finding::Discarded, Finding::AssumedStored, Finding::LostInCompaction];
+        self.lost.len() as u64 + others.into_iter().map(|finding| self.findings.count(finding)).sum::<u64>()
     }
 
     /// The longest time in which clients could not reach a leader of some partition.

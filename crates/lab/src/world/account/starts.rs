@@ -29,7 +29,7 @@ impl ClientAccounting {
             // An admin client can ask for a topic long before it exists. A client that keeps asking in vain may hold records for it.
             Prerequisite::Topic { may_create, .. } => (is_writer && (may_create || !wait.is_over), false),
             Prerequisite::ProducerId => (true, false),
-            Prerequisite::Assignment { .. } => (false, false),
+            Prerequisite::Assignment { .. } | Prerequisite::OffsetReset { .. } => (false, false),
             Prerequisite::GroupCoordinator | Prerequisite::Membership(_) | Prerequisite::Position => (false, true),
         };
         if wait.is_over || matches!(wait.prerequisite, Prerequisite::Leader(broker) if !world.leads_user_partition(broker)) {
@@ -62,6 +62,12 @@ impl ClientAccounting {
             }
             // The leader of a KafkaJS group assigns only the topics that it has subscribed to itself.
             (Prerequisite::Assignment { group, topic }, _) => never_read(topic, ReportedClient::Group(group.clone())),
+            // If the group reads the partition, the client may only have been watching its offsets.
+            (Prerequisite::OffsetReset { group, partition }, own) => {
+                let group = group.clone().or(own.clone()).map(ReportedClient::Group);
+                let is_read = |of: &PartitionAccount| group.as_ref().is_some_and(|group| of.readers.contains_key(group));
+                written.any(|(other, of)| other == partition && !is_read(of)).then(|| partition.clone())
+            }
             // The cluster does not learn the topics of a group that it never admits.
             (Prerequisite::Membership(group), _) if !self.tallies.clients.contains_key(&ReportedClient::Group(group.clone())) => {
                 written.next().map(|_| no_partition())

@@ -2,6 +2,7 @@
 
 use super::finding::{Finding, WorstCase};
 use super::history::FactAt;
+use super::leaders::Leaders;
 use super::report::{ClientStats, ClientWait, ReportedClient};
 use super::{ClientAccounting, Tallies};
 use crate::kafka::errors::{ErrorCode, Exception};
@@ -43,6 +44,14 @@ pub(super) struct ExternalWrites {
     pub(super) acknowledged_at: Micros,
     /// For each batch without a response, its timestamp, or else the time at which it was sent.
     pub(super) timestamps: VecDeque<Micros>,
+}
+
+impl ExternalWrites {
+    /// Ends the oldest open request, and returns the timestamp of its batch.
+    fn on_response(&mut self) -> Option<Micros> {
+        self.open = self.open.saturating_sub(1);
+        self.timestamps.pop_front()
+    }
 }
 
 impl ClientAccounting {
@@ -102,13 +111,13 @@ impl ClientAccounting {
                 }
                 writes.waits_since.get_or_insert(since);
             }
-            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, .. } => {
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, is_implicit, .. } => {
                 let writes = self.writes.entry((node, partition.clone())).or_default();
-                writes.open = writes.open.saturating_sub(1);
+                let timestamp = if *is_implicit { None } else { writes.on_response() };
                 let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
                 writes.acknowledged_at = at;
                 // A batch can also have waited in the client while others were acknowledged.
-                if let Some(created_at) = writes.created_at.take().into_iter().chain(writes.timestamps.pop_front()).min() {
+                if let Some(created_at) = writes.created_at.take().into_iter().chain(timestamp).min() {
                     self.tallies.add_producer_wait(Finding::HeldBack, node, created_at..at, Some(when.fact));
                 }
                 if let Some(id) = transaction {
@@ -118,8 +127,7 @@ impl ClientAccounting {
             }
             Fact::RequestFailed { request: Api::Produce, partition: Some(partition), error } => {
                 let writes = self.writes.entry((node, partition.clone())).or_default();
-                writes.open = writes.open.saturating_sub(1);
-                writes.timestamps.pop_front();
+                writes.on_response();
                 let since = writes.waits_since.unwrap_or(at);
                 // After a retriable error the client retries the batch, so its wait continues.
                 if writes.open == 0 && error.is_some_and(|error| !error.is_retriable()) {
@@ -205,10 +213,10 @@ impl ClientAccounting {
             }
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
                 for wait in self.end_commits(when, |producer, _| producer == node) {
-                    self.tallies.add_pending(node, &wait);
+                    self.tallies.add_pending(node, &wait, &self.leaders);
                 }
                 for (_, wait) in self.ack_waits(at).into_iter().filter(|(waiting, _)| *waiting == node) {
-                    self.tallies.add_pending(node, &wait);
+                    self.tallies.add_pending(node, &wait, &self.leaders);
                     self.tallies.add_ack_wait(node, wait, Some(when.fact));
                 }
                 self.unacked.retain(|record, _| record.producer != node.0);
@@ -280,7 +288,7 @@ impl ClientAccounting {
             Some((*node, ClientWait::new(None, since, until)))
         });
         let pending: Vec<_> = self.ack_waits(now).into_iter().chain(blocked).collect();
-        pending.iter().for_each(|(node, wait)| tallies.add_pending(*node, wait));
+        pending.iter().for_each(|(node, wait)| tallies.add_pending(*node, wait, &self.leaders));
         for (node, wait) in pending.into_iter().chain(failing) {
             tallies.add_ack_wait(node, if world.is_up(node) { wait.ongoing() } else { wait }, None);
         }
@@ -305,10 +313,11 @@ impl Tallies {
     }
 
     /// Notes a write without an outcome, unless it is so recent that nothing has delayed it.
-    fn add_pending(&mut self, node: NodeId, wait: &ClientWait) {
+    fn add_pending(&mut self, node: NodeId, wait: &ClientWait, leaders: &Leaders) {
         let (partition, client) = (wait.partition.clone().unwrap_or_else(no_partition), Some(ReportedClient::Producer(node)));
         let case = WorstCase { partition, offset: -1, client, from: wait.from, to: wait.to, fact: None };
-        self.findings.add(Finding::PendingWrites, u64::from(wait.duration() >= SECOND), Some(case));
+        let is_delayed = wait.duration() >= SECOND || leaders.was_offline_since(&case.partition, wait.from);
+        self.findings.add(Finding::PendingWrites, u64::from(is_delayed), Some(case));
     }
 
     fn add_producer_wait(&mut self, finding: Finding, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {

@@ -208,7 +208,7 @@ impl Cluster {
             self.add_fact(client, fact);
         }
         match &response {
-            Response::Produce(produced) => self.emit_acks(client, request, produced),
+            Response::Produce(produced) => self.emit_acks(ends, request, produced),
             Response::Fetch(fetched) => self.emit_reads(client, connection, request, fetched),
             Response::Share(response) => self.emit_share_reads(client, response),
             _ => {}
@@ -219,21 +219,38 @@ impl Cluster {
         self.replies.push(OutsideReply::Response { connection, call: call as i32, response });
     }
 
-    /// Emits a `BatchAcknowledged` fact for each batch that the response acknowledges.
-    fn emit_acks(&mut self, client: NodeId, request: &Request, produced: &[ProducedPartition]) {
+    /// Emits a fact for each batch that the client takes for acknowledged after this response.
+    fn emit_acks(&mut self, (client, broker): (NodeId, NodeId), request: &Request, produced: &[ProducedPartition]) {
         let Request::Produce { transactional_id: transaction, acks, batches, .. } = request else { return };
         for ProducedPartition { partition, error, base_offset, leader_epoch, .. } in produced {
             let Some((_, batch)) = batches.iter().find(|(of, _)| of == partition).filter(|_| error.is_none()) else { continue };
-            let fact = Fact::BatchAcknowledged {
+            let ack = |batch: &RecordBatch, base_offset, leader_epoch, is_implicit| Fact::BatchAcknowledged {
                 partition: partition.clone(),
-                base_offset: *base_offset,
+                base_offset,
                 last_offset: base_offset + batch.last_offset - batch.base_offset,
-                leader_epoch: *leader_epoch,
+                leader_epoch,
                 acks: *acks,
                 transaction: transaction.clone(),
                 digests: batch.digests(),
+                is_implicit,
             };
-            self.add_fact(client, fact);
+            for failed in self.outside_mut(client).map(|node| node.take_implicitly_acknowledged(partition, batch)).unwrap_or_default() {
+                let log = self.brokers.get(&broker.0).and_then(|broker| broker.log(partition));
+                let is_copy = |stored: &&Rc<RecordBatch>| stored.has_same_producer(&failed) && stored.base_sequence == failed.base_sequence;
+                let fact = match log.and_then(|log| log.batches(0, *base_offset).find(is_copy)) {
+                    Some(stored) => ack(&failed, stored.base_offset, stored.leader_epoch, true),
+                    // A leader can accept any sequence number from a producer that it does not know (KAFKA-15591).
+                    None => Fact::BatchAssumedStored {
+                        partition: partition.clone(),
+                        records: failed.records.len() as i32,
+                        next_offset: *base_offset,
+                        is_transactional: transaction.is_some(),
+                        digests: failed.digests(),
+                    },
+                };
+                self.add_fact(client, fact);
+            }
+            self.add_fact(client, ack(batch, *base_offset, *leader_epoch, false));
         }
     }
 

@@ -1,6 +1,7 @@
 //! Updates the audit with each fact of a run.
 
 use super::groups::{GroupProgress, UngroupedReads};
+use super::partition::AssumedRecord;
 use super::records::{Attempt, Identity, Origin, StoredCopy};
 use super::transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch};
 use super::{Audit, PartitionAudit, TopicAudit, simulated_attempt};
@@ -94,6 +95,11 @@ impl Audit {
                     self.last_trouble = when.fact;
                 }
                 return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
+            }
+            Fact::BatchAssumedStored { partition, records, next_offset, is_transactional, digests } => {
+                let digests = (0..*records as usize).map(|index| digests.as_ref()?.get(index).copied());
+                let record = |digest| AssumedRecord { digest, next_offset: *next_offset, is_transactional: *is_transactional, when };
+                self.partition(partition).assumed_stored.extend(digests.map(record));
             }
             Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: Some(ErrorCode::OffsetOutOfRange) } => {
                 self.partition(partition).reads_without_group.get_mut(&node)?.on_out_of_range();

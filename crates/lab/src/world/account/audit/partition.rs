@@ -21,6 +21,7 @@ pub(super) struct PartitionAudit {
     pub(super) read: RecordSet,
     /// The acknowledgements that name the position of another record, each with that position.
     pub(super) mistaken_acks: Vec<(RecordDigest, OffsetAndEpoch, FactAt)>,
+    pub(super) assumed_stored: Vec<AssumedRecord>,
     /// The records of external clients that have no digest.
     pub(super) unidentified: RecordSet,
     pub(super) transactions: Transactions,
@@ -53,6 +54,16 @@ pub(super) struct PartitionAudit {
     pub(super) reads_without_group: SortedMap<NodeId, UngroupedReads>,
     /// The clients that have closed, restarted or disconnected, and have not returned to the partition since.
     pub(super) departed: BTreeSet<NodeId>,
+}
+
+/// A record that its producer has reported as delivered, although the leader did not have it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct AssumedRecord {
+    pub(super) digest: Option<RecordDigest>,
+    /// The offset of the later batch that was acknowledged.
+    pub(super) next_offset: i64,
+    pub(super) is_transactional: bool,
+    pub(super) when: FactAt,
 }
 
 impl PartitionAudit {

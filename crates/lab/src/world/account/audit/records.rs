@@ -235,6 +235,10 @@ impl Records {
         }
     }
 
+    pub(super) fn was_unacknowledged_at_commit(&self, digest: RecordDigest) -> bool {
+        self.unacknowledged_at_commit.contains(&Identity::Content(digest.content))
+    }
+
     /// The copies of the records whose commit their producer has not asked for. A delayed one can still end up in the next transaction.
     pub(super) fn unrequested_copies(&self) -> impl Iterator<Item = &StoredCopy> {
         self.unrequested.iter().flat_map(|(identity, sent)| self.records[identity].copies.iter().filter(|copy| copy.appended.fact > *sent))

@@ -276,19 +276,26 @@ impl TopicAudit {
             summary.tallies.findings.add(Finding::PossibleGap, 1, Some(case(&copy)));
         }
         for Fates { partition, audit, acknowledged, .. } in fates.values() {
-            for (digest, position, when) in audit.mistaken_acks.iter().filter(|(_, at, _)| acknowledged.has(*at)) {
-                let case = WorstCase::of_record(partition, position.offset, Some(*when), now);
+            let discarded = audit.mistaken_acks.iter().filter(|(_, at, _)| acknowledged.has(*at));
+            let discarded = discarded.map(|(digest, at, when)| (Finding::Discarded, Some(*digest), at.offset, *when));
+            let is_committed = |digest| self.records.was_unacknowledged_at_commit(digest);
+            let assumed = audit.assumed_stored.iter().filter(|of| !of.is_transactional || of.digest.is_none_or(is_committed));
+            let assumed = assumed.map(|of| (Finding::AssumedStored, of.digest, of.next_offset, of.when));
+            for (finding, digest, offset, when) in discarded.chain(assumed) {
+                let case = WorstCase::of_record(partition, offset, Some(when), now);
                 // A later copy is the application's retry. An earlier one may be another record with equal contents.
-                if let Some(copy) = self.records.copies(*digest).unwrap_or_default().iter().rfind(|copy| counts(copy)) {
+                if let Some(copy) =
+                    digest.and_then(|digest| self.records.copies(digest)).unwrap_or_default().iter().rfind(|copy| counts(copy))
+                {
                     summary.tallies.findings.add(Finding::UncertainLoss, u64::from(copy.appended.fact < when.fact), Some(case));
                     continue;
                 }
-                for (group, _) in audit.groups.iter().filter(|(_, of)| of.was_assigned && of.start <= Some(position.offset)) {
+                for (group, _) in audit.groups.iter().filter(|(_, of)| of.was_assigned && of.start <= Some(offset)) {
                     let client = Some(ReportedClient::Group(group.clone()));
                     summary.tallies.findings.add(Finding::Skipped, 1, Some(WorstCase { client, ..case.clone() }));
                 }
                 summary.tallies.count(partition, None, |tally| tally.lost += 1);
-                summary.tallies.findings.add(Finding::Discarded, 1, Some(case));
+                summary.tallies.findings.add(finding, 1, Some(case));
             }
         }
         let (moved, count) = self.records.keys_in_several_partitions(&counts);

@@ -1,12 +1,13 @@
 //! Measures how long an external client waits for what it needs before it can write or read. Its records wait inside the client meanwhile,
 //! so no other request shows the delay.
 
+use crate::kafka::errors::ErrorCode;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::share::{ShareRequest, ShareResponse};
 use crate::kafka::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, Subscription};
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::kafka::protocol::{Api, Request, Response};
-use crate::kafka::record::{Topic, is_internal};
+use crate::kafka::record::{Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::cluster::Cluster;
 use serde::{Deserialize, Serialize};
@@ -36,6 +37,12 @@ pub(crate) enum Prerequisite {
     Membership(Rc<str>),
     /// The offset at which a consumer with `assign` begins.
     Position,
+    /// Another offset, after the fetched one was out of range or `group` had committed none. With `auto.offset.reset=none`, the consumer
+    /// does not ask for one.
+    OffsetReset {
+        group: Option<Rc<str>>,
+        partition: TopicPartition,
+    },
     /// The assignment of a subscribed topic's partitions. Any member can get them, so only the group's reads show whether the wait is over.
     /// Each request with the subscription is an attempt that ends at once.
     Assignment {
@@ -128,6 +135,12 @@ impl Setup {
                 }
             }
         }
+        self.waits
+            .retain(|wait| !matches!(&wait.prerequisite, Prerequisite::OffsetReset { partition, .. } if has_offset(response, partition)));
+        for wanted in needed_resets(request, response) {
+            self.begin_attempt(now, wanted.clone());
+            self.end_attempt(now, &wanted, false);
+        }
         prerequisite_of(request).into_iter().for_each(|wanted| self.on_result(now, wanted, has_succeeded));
     }
 
@@ -143,7 +156,7 @@ impl Setup {
         if self.satisfied.contains(&wanted) {
             return;
         }
-        let needs_retries = !matches!(wanted, Prerequisite::Assignment { .. });
+        let needs_retries = !matches!(wanted, Prerequisite::Assignment { .. } | Prerequisite::OffsetReset { .. });
         let given_up_at = self.current(&wanted).and_then(|wait| wait.until).filter(|until| needs_retries && now - until > MAX_RETRY_DELAY);
         given_up_at.into_iter().for_each(|at| self.end_attempt(at, &wanted, true));
         if let Some(wait) = self.current(&wanted) {
@@ -184,6 +197,33 @@ fn assignments_of(request: &Request) -> impl Iterator<Item = Prerequisite> {
     subscription
         .into_iter()
         .flat_map(|(group, topics)| topics.into_iter().map(|topic| Prerequisite::Assignment { group: group.clone(), topic }))
+}
+
+/// The resets that a consumer needs because of this response.
+fn needed_resets(request: &Request, response: &Response) -> Vec<Prerequisite> {
+    let reset = |group: Option<&Rc<str>>, partition: &TopicPartition| Prerequisite::OffsetReset {
+        group: group.cloned(),
+        partition: partition.clone(),
+    };
+    match (request, response) {
+        (_, Response::Fetch(all)) => {
+            all.iter().filter(|of| of.error == ErrorCode::OffsetOutOfRange).map(|of| reset(None, &of.partition)).collect()
+        }
+        (Request::Group(request), Response::Group(response)) => {
+            let GroupResponse::OffsetFetch { offsets, .. } = &**response else { return Vec::new() };
+            offsets.iter().filter(|(_, committed)| matches!(committed, Ok(None))).map(|(of, _)| reset(request.group(), of)).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Whether a response gives the client a valid offset in a partition, or confirms one.
+fn has_offset(response: &Response, partition: &TopicPartition) -> bool {
+    match response {
+        Response::Fetch(all) => all.iter().any(|of| of.partition == *partition && of.error.is_none()),
+        Response::ListOffsets(all) => all.iter().any(|of| of.partition == *partition && of.error.is_none()),
+        _ => false,
+    }
 }
 
 fn prerequisite_of(request: &Request) -> Option<Prerequisite> {
