@@ -770,3 +770,11 @@ fn a_consumer_without_a_valid_position_gets_no_all_clear() {
         assert_verdict(recording, "read-all", (NotTested, Some(Finding::NeverStarted)));
     }
 }
+
+#[test]
+fn a_retry_in_another_partition_ends_the_wait() {
+    // Why: every send took less than a second, but the wait went on until the next record for the first partition, 10 s later.
+    let recording = include_str!("runs/retry-in-other-partition.txt");
+    assert_verdict(recording, "write-within 5s", (NotTested, Some(Finding::HeldBack)));
+    assert_verdict(recording, "write-within 100ms", (Broken, Some(Finding::WriteDelay)));
+}

@@ -153,3 +153,14 @@ fn input_that_is_removed_before_the_pipeline_starts_gets_no_all_clear() {
     );
     assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::RemovedUnread)));
 }
+
+#[test]
+fn skipped_input_has_no_effect_until_a_transaction_commits_it() {
+    // Why: it was enough that the group read the record later, outside of any transaction.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 min.insync.replicas=2 · topic o · producer i \
+        · producer p transactional.id=x · consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false \
+        · produce i t value=a · wait 5s · begin p · produce p o value=A · offsets p c · commit p · poll c off \
+        · produce i t value=b count=2 · seek c t-0 2 · poll c on · wait 2s · begin p · produce p o value=B1 · offsets p c · commit p \
+        · wait 1s · seek c t-0 1 · wait 1s";
+    assert_eq!(assert_verdict(scenario, "effect-once", (Broken, Some(Finding::SkippedInput))), 1);
+}

@@ -505,3 +505,36 @@ fn a_lost_record_that_arrives_after_its_successor_is_not_read_twice() {
         · wait 20s · resume c · wait 20s";
     assert_eq!(assert_verdict(scenario, "read-once", (Kept, None)), 2);
 }
+
+#[test]
+fn records_that_a_group_comes_back_for_have_waited() {
+    // Why: they were read after 100 s, and the report said "each within 3.1 s".
+    let start = "cluster brokers=3 · topic t · producer p · consumer c topics=t group=g auto.offset.reset=earliest · produce p t · wait 6s";
+    for moves in [
+        "close c · produce p t count=3 · reset g t-0@3 · start c · wait 100s · close c · reset g t-0@1 · start c",
+        "poll c off · produce p t count=3 · seek c t-0 3 · poll c on · wait 100s · seek c t-0 1",
+    ] {
+        let scenario = format!("{start} · {moves} · wait 6s");
+        assert_verdict(&scenario, "read-within 30s", (Broken, Some(Finding::ReadDelay)));
+        assert_verdict(&scenario, "read-within 200s", (Kept, None));
+    }
+}
+
+#[test]
+fn a_consumer_without_a_group_skips_the_records_that_it_seeks_past() {
+    // Why: only a reset of its position counted.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p · produce p t value=a count=3 \
+        · consumer c assign=t-0 auto.offset.reset=earliest · wait 6s · poll c off · wait 1s · produce p t value=b count=3 \
+        · seek c t-0 5 · poll c on · wait 100s";
+    assert_eq!(assert_verdict(scenario, "read-within 30s", (Broken, Some(Finding::SkippedWithoutGroup))), 2);
+}
+
+#[test]
+fn a_reset_that_was_undone_excuses_no_reread() {
+    // Why: the group read everything again because its offsets had expired, and that passed for the replay.
+    let scenario = "cluster brokers=3 offsets.retention.minutes=1 offsets.retention.check.interval.ms=5000 \
+        · topic t replicas=1,2,3 min.insync.replicas=2 · producer p · produce p t value=a count=3 \
+        · consumer c topics=t group=g auto.offset.reset=earliest · wait 12s · close c · reset g t-0@0 · reset g t-0@3 · start c \
+        · wait 12s · close c · wait 100s · start c · wait 10s";
+    assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice))), 3);
+}

@@ -238,7 +238,8 @@ impl Audit {
             transactions,
             ..
         } = of;
-        let of_groups = groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.before_start]);
+        let of_groups =
+            groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.read_after_commit, &mut progress.before_start]);
         let of_others = reads_without_group.iter_mut().flat_map(|(_, reads)| [&mut reads.records, &mut reads.passed]);
         let Transactions { unrequested, confirmed, .. } = transactions;
         let sets = [written, appended, acknowledged, read, unidentified, committed_reads, compacted, unrequested, confirmed];

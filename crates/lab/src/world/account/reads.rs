@@ -114,6 +114,20 @@ impl ReaderProgress {
         repeated
     }
 
+    /// Notes the unread offsets between the position and `to`, where the reader continues.
+    fn jump_to(&mut self, to: i64) {
+        if let Some(from) = self.next.map(|next| next.max(self.read_to)).filter(|from| *from < to) {
+            self.passed.add(OffsetRange { epoch: 0, from, to });
+        }
+    }
+
+    /// Handles an operator's reset forward to `offset`. The records below it that an earlier reset was to replay count as read again.
+    fn cancel_replay_below(&mut self, offset: i64) {
+        let Some((read_to, _)) = self.before_reset.filter(|_| self.read_to < offset) else { return };
+        self.records.add_all(&self.replayed.within(self.read_to..offset));
+        self.read_to = self.read_to.max(offset.min(read_to));
+    }
+
     /// The first of these offsets that the reader had jumped over.
     fn first_passed(&self, ranges: &[OffsetRange]) -> Option<i64> {
         ranges.iter().find_map(|range| Some(self.passed.within(range.from..range.to).lowest()?.offset))
@@ -221,6 +235,7 @@ impl ClientAccounting {
     /// Handles an operator's reset that has taken effect.
     fn reset_group(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
         self.audit.on_reset(group, partition, offset);
+        self.group_reader(group, partition).into_iter().for_each(|reader| reader.cancel_replay_below(offset));
         let Some(reader) = self.group_reader(group, partition).filter(|reader| offset < reader.read_to) else { return };
         reader.before_reset.get_or_insert((reader.read_to, reader.since));
         (reader.committed, reader.read_to, reader.since) = (offset, offset, at);
@@ -381,6 +396,10 @@ impl ClientAccounting {
                     add_delay(offset, stored.at.max(reader.since));
                 }
             }
+            // A simulated consumer's seek, or its start at a committed offset, shows only in its next read.
+            if !is_shared {
+                reader.jump_to(first);
+            }
             let passed = reader.first_passed(ranges).map(|offset| (offset, 0));
             for (offset, since) in passed.into_iter().chain(reader.before_reset.take_if(|(offset, _)| *offset <= last)) {
                 if let Some(stored) = of.history.stored_by(offset) {
@@ -534,8 +553,8 @@ impl ClientAccounting {
                 reader.gaps.add(OffsetRange { epoch: 0, from: reader.read_to, to: to.min(end) });
                 reader.read_to = to.min(end);
             }
-            if let Some(from) = reader.next.map(|next| next.max(reader.read_to)).filter(|from| reset && !starts_anew && *from < to) {
-                reader.passed.add(OffsetRange { epoch: 0, from, to });
+            if !starts_anew {
+                reader.jump_to(from);
             }
             // The commit of the records below `read_to` can arrive after the reset.
             reader.is_resuming = if reset { to < reader.committed.max(reader.read_to) } else { reader.is_resuming };

@@ -8,11 +8,11 @@ use super::{ClientAccounting, Tallies};
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::{Fact, TransactionEndReason};
 use crate::kafka::protocol::Api;
-use crate::kafka::record::{TopicPartition, is_internal};
+use crate::kafka::record::{RecordDigest, TopicPartition, is_internal};
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -44,9 +44,15 @@ pub(super) struct ExternalWrites {
     pub(super) acknowledged_at: Micros,
     /// For each batch without a response, its timestamp, or else the time at which it was sent.
     pub(super) timestamps: VecDeque<Micros>,
+    /// The contents of the records that have no ack. `None` stands for records whose contents are not known.
+    pub(super) unacked_contents: BTreeSet<Option<u64>>,
 }
 
 impl ExternalWrites {
+    fn remove_contents(&mut self, acknowledged: &[RecordDigest]) {
+        acknowledged.iter().for_each(|digest| _ = self.unacked_contents.remove(&Some(digest.content)));
+    }
+
     /// Ends the oldest open request, and returns the timestamp of its batch.
     fn on_response(&mut self) -> Option<Micros> {
         self.open = self.open.saturating_sub(1);
@@ -90,11 +96,15 @@ impl ClientAccounting {
             } => {
                 self.delayed_starts.insert(*client);
             }
-            Fact::BatchSent { partition, age, may_be_older, .. } => {
+            Fact::BatchSent { partition, age, may_be_older, digests, .. } => {
                 self.has_external_writes = true;
                 self.tallies.producer(node);
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 writes.open += 1;
+                match digests {
+                    Some(digests) => writes.unacked_contents.extend(digests.iter().map(|digest| Some(digest.content))),
+                    None => _ = writes.unacked_contents.insert(None),
+                }
                 // A batch that was created between the loss of the connection and the end of the outage has waited for a new connection.
                 // Any other timestamp may be an event time.
                 let was_cut_off = writes.cut_off_at.take().is_some_and(|cut_off_at| cut_off_at <= at - age);
@@ -111,11 +121,13 @@ impl ClientAccounting {
                 }
                 writes.waits_since.get_or_insert(since);
             }
-            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, is_implicit, .. } => {
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, is_implicit, digests, .. } => {
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 let timestamp = if *is_implicit { None } else { writes.on_response() };
                 let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
                 writes.acknowledged_at = at;
+                let digests = digests.as_deref().unwrap_or_default();
+                writes.remove_contents(digests);
                 // A batch can also have waited in the client while others were acknowledged.
                 if let Some(created_at) = writes.created_at.take().into_iter().chain(timestamp).min() {
                     self.tallies.add_producer_wait(Finding::HeldBack, node, created_at..at, Some(when.fact));
@@ -124,6 +136,7 @@ impl ClientAccounting {
                     self.transaction_acks.insert((node, id.clone()), at);
                 }
                 self.on_ack(node, partition, since.min(first_sent.unwrap_or(at)), when, (last_offset - base_offset + 1) as u64);
+                self.end_rerouted_writes(partition, digests, when);
             }
             Fact::RequestFailed { request: Api::Produce, partition: Some(partition), error } => {
                 let writes = self.writes.entry((node, partition.clone())).or_default();
@@ -256,6 +269,25 @@ impl ClientAccounting {
         self.tallies.acks.record_event(when.at);
         self.tallies.count(partition, Some(ReportedClient::Producer(node)), |tally| tally.acknowledged += count);
         self.tallies.add_ack_wait(node, ClientWait::new(Some(partition), from.max(self.since), when.at), Some(when.fact));
+    }
+
+    /// Ends each series of failures whose records have all been acknowledged now, in another partition of the topic or to another
+    /// producer. KafkaJS chooses the partition anew for a retry.
+    fn end_rerouted_writes(&mut self, acknowledged_in: &TopicPartition, digests: &[RecordDigest], when: FactAt) {
+        self.failing.retain(|(node, partition), failures| {
+            let partition = partition.as_ref().filter(|partition| partition.topic == acknowledged_in.topic);
+            let Some(writes) = partition.and_then(|partition| self.writes.get_mut(&(*node, partition.clone()))) else { return true };
+            writes.remove_contents(digests);
+            let is_waiting = writes.open > 0 || !writes.unacked_contents.is_empty();
+            if !is_waiting {
+                if let Some(created_at) = writes.created_at.take() {
+                    self.tallies.add_producer_wait(Finding::HeldBack, *node, created_at..when.at, Some(when.fact));
+                }
+                writes.waits_since = None;
+                self.tallies.add_ack_wait(*node, ClientWait::new(partition, failures.from, when.at), Some(when.fact));
+            }
+            is_waiting
+        });
     }
 
     /// Handles a failed write. The time without an ack goes on from the first failed write of the series.

@@ -62,7 +62,7 @@ impl UngroupedReads {
     }
 
     pub(super) fn add(&mut self, ranges: &Rc<[OffsetRange]>, when: FactAt, appended: &RecordSet) {
-        if let Some(first) = ranges.first().filter(|_| self.position.is_none()) {
+        if let Some(first) = ranges.first() {
             self.on_position(first.from, when, appended);
         }
         ranges.iter().for_each(|range| self.records.add(*range));
@@ -124,6 +124,8 @@ pub(super) struct GroupProgress {
     /// The offset at which the group continues.
     pub(super) position: i64,
     pub(super) read: RecordSet,
+    /// The records that were first read after a transaction had committed past them, and that no transaction has committed since.
+    pub(super) read_after_commit: RecordSet,
     /// The offsets that the position has jumped over.
     pub(super) jumps: Vec<(Range<i64>, FactAt)>,
     /// The fact numbers of the reads that began below the end of the previous one.
@@ -315,6 +317,11 @@ impl GroupProgress {
 
     pub(super) fn on_read(&mut self, node: NodeId, ranges: &[OffsetRange], when: FactAt) {
         let Some((first, last)) = ranges.first().zip(ranges.last()).filter(|_| self.members.contains(&node)) else { return };
+        if let Some(commit) =
+            self.transactional_commits.last().filter(|commit| first.from < commit.offsets.end && commit.when.fact < when.fact)
+        {
+            self.read_after_commit.add_all(&RecordSet::from_iter(ranges.iter().copied()).within(0..commit.offsets.end).without(&self.read));
+        }
         ranges.iter().for_each(|range| self.read.add(*range));
         let is_owner = self.members.last() == Some(&node);
         self.has_overlapping_readers |= !is_owner || self.last_read.is_some_and(|(reader, end)| reader != node && first.from < end);
@@ -368,6 +375,9 @@ impl GroupProgress {
         } else {
             self.prefetch.on_commit(offset, producer_id.is_some(), when);
             self.confirmed_to = self.confirmed_to.max(self.read.last().map(|last| offset.min(last.offset + 1)));
+        }
+        if producer_id.is_some() {
+            self.read_after_commit = self.read_after_commit.within(offset..i64::MAX);
         }
         let from = self.committed_or_start().unwrap_or(offset);
         if producer_id.is_some() || (from < offset && self.plain_commits.len() < MAX_PLAIN_COMMITS) {

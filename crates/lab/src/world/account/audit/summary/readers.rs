@@ -102,8 +102,11 @@ impl Fates<'_> {
             skipped = skipped.without(&passed);
         }
         summary.tallies.findings.add(Finding::Skipped, skipped.len(), case(&skipped, &jump));
-        if !progress.transactional_commits.is_empty() {
-            summary.tallies.findings.add(Finding::SkippedInput, skipped.len(), case(&skipped, &jump));
+        if let Some(commit) = progress.transactional_commits.last() {
+            let late = progress.read_after_commit.within(0..commit.offsets.end).intersection(&expected);
+            let mut omitted = RecordSet::from_iter(late.iter().filter(|of| jump(of.offset).is_some()).map(Into::into));
+            omitted.add_all(&skipped);
+            summary.tallies.findings.add(Finding::SkippedInput, omitted.len(), case(&omitted, &jump));
             let dropped = self.lost_before_commit(progress, summary);
             summary.tallies.findings.add(Finding::UncertainEffect, dropped.len(), case(&dropped, &|_| None));
         }
