@@ -147,3 +147,28 @@ fn fencing_a_leader_that_is_cut_off_does_not_end_the_doubt() {
         assert_verdict(&format!("{scenario} · wait {wait}"), "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
     }
 }
+
+#[test]
+fn compaction_does_not_hide_an_earlier_skip() {
+    // Why: the skipped record was the value of its key for ten minutes, and was excused because another one replaced it after that.
+    let scenario = "cluster brokers=3 \
+        · topic t replicas=1,2,3 min.insync.replicas=2 cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01 \
+        · producer p · consumer c topics=t group=g · wait 4s · kill c · produce p t key=k value=old · expire c · start c · wait 10s \
+        · produce p t key=x value=x · wait 10m · produce p t key=k value=new · wait 2s · produce p t key=y value=y · wait 60s";
+    assert_eq!(assert_verdict(scenario, "read-within 30s", (Broken, Some(Finding::Skipped))), 1);
+    let scenario = "cluster brokers=3 \
+        · topic t replicas=1,2,3 min.insync.replicas=2 cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01 · topic o \
+        · producer i · producer p transactional.id=x · consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false \
+        · produce i t key=a value=a · wait 5s · begin p · produce p o value=A · offsets p c · commit p · poll c off \
+        · produce i t key=b value=b · produce i t key=c value=c · seek c t-0 2 · poll c on · wait 2s · begin p · produce p o value=C \
+        · offsets p c · commit p · wait 10m · close c · produce i t key=b value=b2 · wait 2s · produce i t key=z value=z · wait 60s";
+    assert_eq!(assert_verdict(scenario, "effect-once", (Broken, Some(Finding::SkippedInput))), 1);
+}
+
+#[test]
+fn an_abort_does_not_hide_the_wait_before_it() {
+    // Why: a record waited for 100 s, and the report said "each within 30 ms".
+    let scenario = "cluster brokers=3 · topic t replicas=1 · producer p transactional.id=x · begin p · produce p t value=a · commit p \
+        · wait 1s · stop 1 · wait 5s · begin p · send p t value=b · wait 100s · abort p · await p · start 1 · wait 15s";
+    assert_verdict(scenario, "write-within 30s", (Broken, Some(Finding::WriteDelay)));
+}

@@ -174,8 +174,10 @@ impl ClientAccounting {
                     Some(partition) => self.tallies.count(partition, producer(), give_up),
                     None => give_up(self.tallies.producer(node)),
                 }
-                // The application itself withdrew the records of a transaction that it aborted.
-                if *error != Exception::TransactionAborted {
+                // The application itself withdrew the records of a transaction that it aborted, but they have waited until now.
+                if *error == Exception::TransactionAborted {
+                    self.tallies.add_ack_wait(node, ClientWait::new(partition.as_ref(), self.since.max(*sent_at), at), Some(when.fact));
+                } else {
                     let case =
                         partition.as_ref().map(|of| WorstCase { client: producer(), ..WorstCase::of_record(of, -1, Some(when), at) });
                     self.tallies.findings.add(Finding::WriteFailed, 1, case);

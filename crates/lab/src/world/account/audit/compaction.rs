@@ -10,7 +10,7 @@ use std::rc::Rc;
 #[derive(Default)]
 pub(super) struct Compaction {
     /// The positions of the stored records of each key that has several, in their order.
-    versions: Vec<Vec<OffsetAndEpoch>>,
+    pub(super) versions: Vec<Vec<OffsetAndEpoch>>,
     /// The records without a key. Compaction discards them although nothing replaces them.
     without_key: RecordSet,
     /// The records that are followed by an aborted record with the same key, which the log takes for committed.

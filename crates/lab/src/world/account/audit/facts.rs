@@ -176,7 +176,7 @@ impl Audit {
             }
             Fact::RecordsRemoved { partition, to, .. } => self.partition(partition).on_removed(*to, when),
             Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
-            Fact::LogCompacted { partition, removed } => self.partition(partition).compacted.add_all(&removed.iter().copied().collect()),
+            Fact::LogCompacted { partition, removed } => self.partition(partition).on_compacted(removed.iter().copied().collect(), when),
             // An application that gets its input again also writes its output again.
             Fact::RecordsRead { partition, ranges, .. } => {
                 if self.partition(partition).is_reread(node, ranges) {

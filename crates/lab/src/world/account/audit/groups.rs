@@ -93,6 +93,11 @@ impl UngroupedReads {
         }
     }
 
+    /// The first fetch that began beyond `offset`.
+    pub(super) fn first_beyond(&self, offset: i64) -> Option<FactAt> {
+        self.fetches.iter().find(|(ranges, _)| ranges.first().is_some_and(|first| offset < first.from)).map(|(_, when)| *when)
+    }
+
     /// The records that were read before the fact with this number.
     pub(super) fn before(&self, fact: u64) -> RecordSet {
         self.fetches.iter().take_while(|(_, when)| when.fact < fact).flat_map(|(ranges, _)| ranges.iter().copied()).collect()

@@ -37,6 +37,8 @@ pub(super) struct PartitionAudit {
     pub(super) committed_read_facts: Vec<(Range<i64>, FactAt)>,
     /// The records that a leader has removed by compaction.
     pub(super) compacted: RecordSet,
+    /// The same for each compaction, with the number of its fact.
+    pub(super) compactions: Vec<(u64, RecordSet)>,
     /// Whether a leader has taken a batch for a duplicate. Only then can an acknowledgement be mistaken.
     pub(super) has_found_duplicate: bool,
     /// Whether the leader lacks records of its own epoch. Otherwise, an append at a used position comes from the leader of a deleted topic.
@@ -78,6 +80,16 @@ impl PartitionAudit {
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
         self.reads_without_group.get_mut(&node).into_iter().for_each(UngroupedReads::on_disconnected);
         self.departed.insert(node);
+    }
+
+    pub(super) fn on_compacted(&mut self, removed: RecordSet, when: FactAt) {
+        self.compacted.add_all(&removed);
+        self.compactions.push((when.fact, removed));
+    }
+
+    /// Whether compaction had removed a record before the fact with this number.
+    pub(super) fn was_compacted_before(&self, record: OffsetAndEpoch, fact: u64) -> bool {
+        self.compactions.iter().any(|(number, removed)| *number < fact && removed.has(record))
     }
 
     /// Handles an advance of the log start offset to `offset`.

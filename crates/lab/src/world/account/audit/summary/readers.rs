@@ -15,7 +15,7 @@ impl Fates<'_> {
     /// Finds the records that consumers without a group have missed. An external one may have meant to leave them out.
     pub(super) fn summarize_readers_without_group(&self, summary: &mut Summary) {
         let world = summary.world;
-        for (node, UngroupedReads { records: read, position, passed, .. }) in &self.audit.reads_without_group {
+        for (node, reads @ UngroupedReads { records: read, position, passed, .. }) in &self.audit.reads_without_group {
             let assignment = summary.partition_account(&self.partition, self.deleted_at).and_then(|of| of.without_group.get(node)).copied();
             let finding = match world.consumer(*node) {
                 _ if assignment.is_some() => Finding::SkippedWithoutGroup,
@@ -25,6 +25,7 @@ impl Fates<'_> {
             };
             let mut missed = self.not_compacted(world, passed.intersection(&self.stored).without(&self.open).without(read));
             missed.add_all(&self.compaction.unread_updates(read).within(0..position.unwrap_or(0)));
+            missed.add_all(&self.skipped_before_replacement(passed, read, &|offset| reads.first_beyond(offset), summary));
             let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).chain(*position).min();
             missed.add_all(&self.losses.acknowledged.within(first.unwrap_or(0)..assignment.flatten().unwrap_or(i64::MAX)).without(read));
             let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
@@ -34,6 +35,33 @@ impl Fates<'_> {
                 summary.tallies.count(&self.partition, Some(ReportedClient::Consumer(*node)), |tally| tally.skipped += missed.len());
             }
         }
+    }
+
+    /// The `expected` records that a reader has passed, in the fact that `jump` gives for an offset, while each was the latest of its key.
+    /// A later record does not make up for that. An expired tombstone matters only to a reader of an earlier value.
+    fn skipped_before_replacement(
+        &self,
+        expected: &RecordSet,
+        read: &RecordSet,
+        jump: &dyn Fn(i64) -> Option<FactAt>,
+        summary: &Summary,
+    ) -> RecordSet {
+        let (account, mut skipped) = (summary.partition_account(&self.partition, self.deleted_at), RecordSet::default());
+        for versions in &self.compaction.versions {
+            let mut knows_key = false;
+            for (record, next) in versions.iter().zip(&versions[1..]) {
+                knows_key |= read.has(*record);
+                if expected.has(*record)
+                    && !read.has(*record)
+                    && let Some(passed) = jump(record.offset)
+                    && account.and_then(|of| of.history.stored_at(next.offset)).is_some_and(|stored| passed.fact < stored.fact)
+                    && (knows_key || !self.audit.was_compacted_before(*record, passed.fact))
+                {
+                    skipped.add(*record);
+                }
+            }
+        }
+        skipped
     }
 
     /// Finds the records that a share group has acquired, but that no member has received, for example because the responses were lost.
@@ -92,6 +120,7 @@ impl Fates<'_> {
         let missed = self.read_elsewhere.get(group).map_or_else(|| undelivered.clone(), |copies| undelivered.without(copies));
         skipped.add_all(&from_start(&self.losses.acknowledged).within(0..wanted_to).without(&read.without(&missed)));
         let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
+        skipped.add_all(&self.skipped_before_replacement(&expected, &read, &jump, summary));
         let delegated = self.possibly_read_for(progress, &skipped, summary);
         summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
         let mut skipped = skipped.without(&delegated);
