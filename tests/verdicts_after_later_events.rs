@@ -172,3 +172,12 @@ fn an_abort_does_not_hide_the_wait_before_it() {
         · wait 1s · stop 1 · wait 5s · begin p · send p t value=b · wait 100s · abort p · await p · start 1 · wait 15s";
     assert_verdict(scenario, "write-within 30s", (Broken, Some(Finding::WriteDelay)));
 }
+
+#[test]
+fn compaction_does_not_hide_what_a_restarted_consumer_has_passed() {
+    // Why: the promise was broken before the restart, and kept once the record had been replaced.
+    let start =
+        format!("{CLUSTER} · topic t {COMPACTED} · producer p · consumer c assign=t-0 · wait 8s · kill c · produce p t key=a · wait 40s");
+    let scenario = format!("{start} · start c · wait 5s · produce p t key=a · wait 2s · produce p t key=b · wait 9s");
+    assert_verdict(&scenario, "read-within 20s", (Broken, Some(Finding::SkippedWithoutGroup)));
+}

@@ -538,3 +538,12 @@ fn a_reset_that_was_undone_excuses_no_reread() {
         · wait 12s · close c · wait 100s · start c · wait 10s";
     assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice))), 3);
 }
+
+#[test]
+fn a_reset_forward_excuses_no_reread() {
+    // Why: the group read records again because it had crashed before its commit, and that passed for a replay.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false · produce p t value=a · wait 10s · commit c \
+        · produce p t value=b count=4 · wait 1s · kill c · wait 50s · reset g t-0@2 · start c · wait 6s";
+    assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice))), 3);
+}

@@ -220,13 +220,15 @@ impl ClientAccounting {
         // The coordinator refuses a reset while the group has members.
         let is_memberless = self.empty_groups.contains(group) || self.offset_groups.values().any(|other| other == group);
         for (partition, offset) in offsets {
-            self.partitions.get_mut(partition).into_iter().for_each(|of| _ = of.committed.insert(group.clone(), *offset));
+            let before = self.partitions.get_mut(partition).and_then(|of| of.committed.insert(group.clone(), *offset));
             let Some(reader) = self.group_reader(group, partition) else { continue };
             // A member can join while the reset is being replicated, but it gets its assignment only afterwards.
             let may_be_reset = (is_memberless || reader.released_at.is_some()) && !is_transactional;
             let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && may_be_reset;
             reader.committed = reader.committed.max(*offset);
-            if is_reset {
+            if is_reset && before.is_some_and(|before| before < *offset) {
+                reader.cancel_replay_below(*offset);
+            } else if is_reset {
                 self.reset_group(at, group, partition, *offset);
             }
         }
@@ -539,6 +541,9 @@ impl ClientAccounting {
                 if !may_choose_position {
                     self.check_first_position(at, &client, partition, to);
                 }
+                if !self.outside.contains(&node) {
+                    self.end_wait_of_passed_records(at, &client, partition, to);
+                }
                 // An external consumer with `assign` may pass records on purpose, but a fault may also have delayed its first position.
                 if !may_choose_position || !self.faults.is_empty() {
                     let late_start = self.late_start(at, node, &client, partition, to);
@@ -565,6 +570,16 @@ impl ClientAccounting {
         }
         group.iter().for_each(|group| self.claim(node, group, partition));
         self.update_reader_waits(at, partition);
+    }
+
+    /// The records below a new position have waited until now, also those that compaction excuses the reader from.
+    fn end_wait_of_passed_records(&mut self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) {
+        if let Some(of) = self.partitions.get_mut(partition)
+            && let Some(ReaderProgress { waits_since: Some(since), next: Some(next), read_to, .. }) = of.readers.get(client)
+            && *next.max(read_to) < to
+        {
+            of.abandoned.push(WorstCase::of_wait(partition, *next.max(read_to), client, *since..at, None));
+        }
     }
 
     /// With `auto.offset.reset=latest`, a late first position at `to` passes over records that were written for a running reader.

@@ -39,6 +39,16 @@ impl TransactionalCommit {
     }
 }
 
+/// The offsets that a reader's position has jumped over.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Jumps(pub(super) Vec<(Range<i64>, FactAt)>);
+
+impl Jumps {
+    pub(super) fn latest_over(&self, offset: i64) -> Option<FactAt> {
+        self.0.iter().rfind(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when)
+    }
+}
+
 /// What a consumer outside of all groups has read.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UngroupedReads {
@@ -50,6 +60,7 @@ pub(super) struct UngroupedReads {
     pub(super) position: Option<i64>,
     /// The records that the consumer has passed by moving its position forward.
     pub(super) passed: RecordSet,
+    pub(super) jumps: Jumps,
     /// The last offset that the consumer had fetched when it disconnected, if it did not go back to its first one afterwards.
     fetched_before_restart: Option<i64>,
     /// Whether the consumer has read a deleted topic with the same name. It is then expected to read the new one from its beginning.
@@ -73,7 +84,10 @@ impl UngroupedReads {
     pub(super) fn on_position(&mut self, offset: i64, when: FactAt, appended: &RecordSet) {
         self.first_position.get_or_insert((offset, when));
         let from = self.position.replace(offset).unwrap_or(if self.has_read_former_topic { 0 } else { offset });
-        self.passed.add_all(&appended.within(from..offset));
+        if from < offset {
+            self.passed.add_all(&appended.within(from..offset));
+            self.jumps.0.push((from..offset, when));
+        }
     }
 
     pub(super) fn on_disconnected(&mut self) {
@@ -91,11 +105,6 @@ impl UngroupedReads {
         if self.fetches.is_empty() && self.first_position.is_some_and(|(offset, _)| Some(offset) == self.position) {
             (self.first_position, self.position) = (None, None);
         }
-    }
-
-    /// The first fetch that began beyond `offset`.
-    pub(super) fn first_beyond(&self, offset: i64) -> Option<FactAt> {
-        self.fetches.iter().find(|(ranges, _)| ranges.first().is_some_and(|first| offset < first.from)).map(|(_, when)| *when)
     }
 
     /// The records that were read before the fact with this number.
@@ -131,8 +140,7 @@ pub(super) struct GroupProgress {
     pub(super) read: RecordSet,
     /// The records that were first read after a transaction had committed past them, and that no transaction has committed since.
     pub(super) read_after_commit: RecordSet,
-    /// The offsets that the position has jumped over.
-    pub(super) jumps: Vec<(Range<i64>, FactAt)>,
+    pub(super) jumps: Jumps,
     /// The fact numbers of the reads that began below the end of the previous one.
     pub(super) rewinds: Vec<u64>,
     /// The offsets from the end of the log at each deletion of the group to its next position. The last range can still be open.
@@ -305,7 +313,7 @@ impl GroupProgress {
             self.start = (self.stored_commit == Some(offset)).then_some(0);
         }
         if self.start.is_some() && offset > self.position {
-            self.jumps.push((self.position..offset, when));
+            self.jumps.0.push((self.position..offset, when));
         }
         // A first position that is out of range is replaced before anything is read.
         self.start = Some(self.start.map_or(offset, |start| if self.read.is_empty() { start.min(offset) } else { start }));

@@ -2,7 +2,7 @@
 
 use super::{Fates, IN_FLIGHT_DURATION};
 use crate::sim::Micros;
-use crate::world::account::audit::groups::{GroupProgress, UngroupedReads};
+use crate::world::account::audit::groups::{GroupProgress, Jumps, UngroupedReads};
 use crate::world::account::audit::prefetch::{AbandonedReads, Interruption};
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
@@ -15,7 +15,7 @@ impl Fates<'_> {
     /// Finds the records that consumers without a group have missed. An external one may have meant to leave them out.
     pub(super) fn summarize_readers_without_group(&self, summary: &mut Summary) {
         let world = summary.world;
-        for (node, reads @ UngroupedReads { records: read, position, passed, .. }) in &self.audit.reads_without_group {
+        for (node, UngroupedReads { records: read, position, passed, jumps, .. }) in &self.audit.reads_without_group {
             let assignment = summary.partition_account(&self.partition, self.deleted_at).and_then(|of| of.without_group.get(node)).copied();
             let finding = match world.consumer(*node) {
                 _ if assignment.is_some() => Finding::SkippedWithoutGroup,
@@ -25,7 +25,7 @@ impl Fates<'_> {
             };
             let mut missed = self.not_compacted(world, passed.intersection(&self.stored).without(&self.open).without(read));
             missed.add_all(&self.compaction.unread_updates(read).within(0..position.unwrap_or(0)));
-            missed.add_all(&self.skipped_before_replacement(passed, read, &|offset| reads.first_beyond(offset), summary));
+            missed.add_all(&self.skipped_before_replacement(passed, read, jumps, summary));
             let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).chain(*position).min();
             missed.add_all(&self.losses.acknowledged.within(first.unwrap_or(0)..assignment.flatten().unwrap_or(i64::MAX)).without(read));
             let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
@@ -37,15 +37,9 @@ impl Fates<'_> {
         }
     }
 
-    /// The `expected` records that a reader has passed, in the fact that `jump` gives for an offset, while each was the latest of its key.
+    /// The `expected` records that a reader has passed while each was the latest of its key.
     /// A later record does not make up for that. An expired tombstone matters only to a reader of an earlier value.
-    fn skipped_before_replacement(
-        &self,
-        expected: &RecordSet,
-        read: &RecordSet,
-        jump: &dyn Fn(i64) -> Option<FactAt>,
-        summary: &Summary,
-    ) -> RecordSet {
+    fn skipped_before_replacement(&self, expected: &RecordSet, read: &RecordSet, jumps: &Jumps, summary: &Summary) -> RecordSet {
         let (account, mut skipped) = (summary.partition_account(&self.partition, self.deleted_at), RecordSet::default());
         for versions in &self.compaction.versions {
             let mut knows_key = false;
@@ -53,7 +47,7 @@ impl Fates<'_> {
                 knows_key |= read.has(*record);
                 if expected.has(*record)
                     && !read.has(*record)
-                    && let Some(passed) = jump(record.offset)
+                    && let Some(passed) = jumps.latest_over(record.offset)
                     && account.and_then(|of| of.history.stored_at(next.offset)).is_some_and(|stored| passed.fact < stored.fact)
                     && (knows_key || !self.audit.was_compacted_before(*record, passed.fact))
                 {
@@ -119,8 +113,8 @@ impl Fates<'_> {
         // A member may have received another copy of an undelivered record.
         let missed = self.read_elsewhere.get(group).map_or_else(|| undelivered.clone(), |copies| undelivered.without(copies));
         skipped.add_all(&from_start(&self.losses.acknowledged).within(0..wanted_to).without(&read.without(&missed)));
-        let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
-        skipped.add_all(&self.skipped_before_replacement(&expected, &read, &jump, summary));
+        let jump = |offset| progress.jumps.latest_over(offset);
+        skipped.add_all(&self.skipped_before_replacement(&expected, &read, &progress.jumps, summary));
         let delegated = self.possibly_read_for(progress, &skipped, summary);
         summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
         let mut skipped = skipped.without(&delegated);
@@ -237,7 +231,7 @@ impl Fates<'_> {
             if progress.is_manual {
                 records.add_all(&reads.records);
             } else {
-                progress.jumps.iter().for_each(|(offsets, when)| records.add_all(&reads.before(when.fact).within(offsets.clone())));
+                progress.jumps.0.iter().for_each(|(offsets, when)| records.add_all(&reads.before(when.fact).within(offsets.clone())));
             }
         }
         records.intersection(skipped)
