@@ -44,13 +44,21 @@ pub struct OutsideNode {
     /// The assigned partitions of each group member that uses this client id. There can be several members, because several programs can
     /// use the same client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
-    /// The failed batches, which the client may retry, and their errors.
-    failed: SortedMap<TopicPartition, Vec<(RecordBatch, OutsideFailure)>>,
+    /// The failed batches, which the client may retry.
+    failed: SortedMap<TopicPartition, Vec<FailedBatch>>,
     /// The state of the latest transaction of each transactional id. An abort removes the entry.
     transactions: SortedMap<Rc<str>, TransactionState>,
     /// How often the client has repeated its latest request of each API. Requests that clients repeat by design are left out.
     pub(crate) repeats: Vec<RepeatedRequest>,
     pub(crate) setup: Setup,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct FailedBatch {
+    batch: RecordBatch,
+    /// This can't be computed later, because a stored world does not keep the records of `batch`.
+    fingerprint: u64,
+    failure: OutsideFailure,
 }
 
 /// What the requests of a client show about its latest transaction.
@@ -322,10 +330,9 @@ impl OutsideNode {
             write.waits_since.get_or_insert(now);
         }
         if let Some(failed) = self.failed.get_mut(partition)
-            && let Some(again) = failed.iter().position(|(known, _)| fingerprint(known) == fingerprint(batch))
+            && let Some(again) = failed.iter().position(|known| Some(known.fingerprint) == fingerprint(batch))
         {
-            let (_, trouble) = failed.remove(again);
-            told.push(Fact::BatchRetried { partition: partition.clone(), records, error: trouble.error() });
+            told.push(Fact::BatchRetried { partition: partition.clone(), records, error: failed.remove(again).failure.error() });
         }
         told
     }
@@ -423,8 +430,8 @@ impl OutsideNode {
     /// Removes and returns the failed batches that the client reports as delivered, now that `later` is acknowledged.
     pub(super) fn take_implicitly_acknowledged(&mut self, partition: &TopicPartition, later: &RecordBatch) -> Vec<RecordBatch> {
         let failed = self.failed.get_mut(partition).filter(|_| self.library.as_ref().is_some_and(Library::has_implicit_acks));
-        let is_earlier = |(batch, _): &mut (RecordBatch, _)| batch.has_same_producer(later) && batch.base_sequence < later.base_sequence;
-        failed.into_iter().flat_map(|failed| failed.extract_if(.., is_earlier)).map(|(batch, _)| batch).collect()
+        let is_earlier = |of: &mut FailedBatch| of.batch.has_same_producer(later) && of.batch.base_sequence < later.base_sequence;
+        failed.into_iter().flat_map(|failed| failed.extract_if(.., is_earlier)).map(|of| of.batch).collect()
     }
 
     fn on_write_failed(&mut self, partition: &TopicPartition, batch: &RecordBatch, trouble: OutsideFailure) {
@@ -434,9 +441,9 @@ impl OutsideNode {
         // The client does not retry after a non-retriable error.
         if !trouble.error().is_retriable() {
             write.waits_since = write.waits_since.filter(|_| write.open > 0);
-        } else if fingerprint(batch).is_some() {
+        } else if let Some(fingerprint) = fingerprint(batch) {
             let failed = self.failed.entry(partition.clone()).or_default();
-            failed.push((batch.for_recording(false), trouble));
+            failed.push(FailedBatch { batch: batch.for_recording(false), fingerprint, failure: trouble });
             failed.drain(..failed.len().saturating_sub(MAX_FAILED_BATCHES));
             if self.failed.len() > MAX_TRACKED_PARTITIONS {
                 self.failed.retain(|partition, _| self.writes.contains_key(partition));
