@@ -778,3 +778,11 @@ fn a_retry_in_another_partition_ends_the_wait() {
     assert_verdict(recording, "write-within 5s", (NotTested, Some(Finding::HeldBack)));
     assert_verdict(recording, "write-within 100ms", (Broken, Some(Finding::WriteDelay)));
 }
+
+#[test]
+fn a_record_without_an_ack_can_wait_in_its_client_too() {
+    // Why: it was held for 6 s, and only the other producer was timed.
+    let recording = include_str!("runs/linger-without-acks.txt");
+    assert_verdict(recording, "write-within 3s", (NotTested, Some(Finding::HeldBack)));
+    assert_verdict(recording, "write-within 9s", (Kept, None));
+}

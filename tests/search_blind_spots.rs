@@ -142,3 +142,24 @@ fn a_blocked_connection_does_not_hide_that_writes_are_refused() {
     assert!(matches!(outcome(0), SearchOutcome::NotTested(NotTestedReason::BelowMinIsr { .. })));
     assert_eq!(outcome(i32::MAX), SearchOutcome::Kept);
 }
+
+#[test]
+fn two_owners_of_a_partition_are_no_all_clear() {
+    // Why: the coordinator had lost the group. At a quarter of the possible times, the old and the new owner read the same records.
+    let consumer = "topics=t group=g request.timeout.ms=5000";
+    let scenario = format!(
+        "cluster brokers=3 racks=a,a,b offsets.topic.num.partitions=2\ntopic t replicas=1\nproducer p acks=1 linger.ms=500\n\
+         consumer c {consumer}\nconsumer d {consumer}\nwait 12s\n"
+    );
+    let lasts = vec![FaultDuration::For(50 * SECOND)];
+    let outcome = search(SearchSpec { promise: Promise::ReadOnce, lasts, ..spec(&scenario, &[FaultKind::PowerLoss], 1) }).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::TwoOwners { .. })), "{outcome:?}");
+}
+
+#[test]
+fn a_failover_can_outlast_max_block_ms() {
+    // Why: the longest wait was 9.7 s, far from the promised time. Half a second later, the same crash made the commit fail.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p transactional.id=x max.block.ms=10000\nwait 5s\n";
+    let (promise, lasts) = (Promise::WriteWithin(60 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }).outcome(), SearchOutcome::Broken);
+}

@@ -423,6 +423,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 프로듀서의 재시도 횟수가 retries 한도에 가까워짐. 다른 트래픽에서는 쓰기가 실패할 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::TwoOwners { faults } => say(
+            lang,
+            "after “%0”, two consumers of a group can have the same partition. With other timing, both may read a record",
+            "‘%0’ 뒤에 한 그룹의 두 컨슈머가 같은 파티션을 맡을 수 있음. 타이밍이 다르면 둘 다 같은 레코드를 읽을 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::BelowMinIsr { faults } => say(
             lang,
             "after “%0”, a partition was below its min.insync.replicas. With other traffic, a producer may run out of retries",

@@ -77,6 +77,10 @@ pub enum NotTestedReason {
     ResetToEarliest {
         faults: Vec<String>,
     },
+    /// After these faults, two consumers of a group had the same partition, or could have with other timing.
+    TwoOwners {
+        faults: Vec<String>,
+    },
     /// These faults lost an acknowledged record. No group skipped it only because it had been read just before.
     LostAfterRead {
         faults: Vec<String>,
@@ -325,6 +329,7 @@ impl Evidence {
         let (faults, has_reset) = (fault_names(run), run.risky_resets > self.initial_resets);
         match promise {
             Promise::ReadOnce if has_reset => Some(NotTestedReason::ResetToEarliest { faults }),
+            Promise::ReadOnce if run.may_have_two_owners() => Some(NotTestedReason::TwoOwners { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if has_reset => Some(NotTestedReason::ResetToLatest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })

@@ -92,6 +92,8 @@ pub(super) struct SearchRun {
     /// The `auto.offset.reset` that breaks the promise if a consumer applies it at the wrong moment, and how often one has applied it.
     risky_reset: Option<OffsetReset>,
     pub(super) risky_resets: u32,
+    /// Whether a partition was assigned to a consumer while another one of its group still had it.
+    has_had_two_owners: bool,
     pub(super) retries: Retries,
     pub(super) shortened_logs: ShortenedLogs,
     /// All faults so far, in the order of their injection.
@@ -151,6 +153,7 @@ impl SearchRun {
                 _ => None,
             },
             risky_resets: 0,
+            has_had_two_owners: false,
             retries: Retries::default(),
             shortened_logs: ShortenedLogs::default(),
             injections: Vec::new(),
@@ -222,6 +225,7 @@ impl SearchRun {
         self.account.on_facts(&self.world, &facts);
         for entry in &facts {
             self.risky_resets += u32::from(self.is_risky_reset(entry));
+            self.has_had_two_owners |= self.is_second_owner(&entry.fact);
             self.retries.on_fact(&self.world, entry);
             self.shortened_logs.on_fact(entry);
             match &entry.fact {
@@ -241,6 +245,13 @@ impl SearchRun {
             }
         }
         facts
+    }
+
+    fn is_second_owner(&self, fact: &Fact) -> bool {
+        let Fact::PartitionsAssigned { group, partitions, .. } = fact else { return false };
+        let members = || self.world.consumers().filter(|(member, of)| of.group.as_ref() == Some(group) && self.world.is_up(**member));
+        let owners = |partition| members().filter(|(_, of)| of.client.positions().any(|(owned, _)| owned == partition)).count();
+        partitions.iter().any(|partition| owners(partition) > 1)
     }
 
     fn is_risky_reset(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
@@ -579,6 +590,14 @@ impl SearchRun {
     /// Whether an internal topic has lost records in a run for `effect-once`. A pipeline can then process its input again.
     pub(super) fn may_repeat_input(&self) -> bool {
         *self.promise == Promise::EffectOnce && self.account.has_lost_coordinator_state()
+    }
+
+    /// Whether two consumers of a group have had the same partition, or could have. A coordinator that has lost a group gives all of its
+    /// partitions to the first member that joins again, while the others go on reading.
+    pub(super) fn may_have_two_owners(&self) -> bool {
+        let mut groups = self.world.consumers().filter(|(node, _)| self.world.is_up(**node)).filter_map(|(_, of)| of.group.as_ref());
+        let mut known = BTreeSet::new();
+        self.has_had_two_owners || (self.account.has_lost_coordinator_state() && groups.any(|group| !known.insert(group)))
     }
 
     /// What the clients have experienced since the accounting began.

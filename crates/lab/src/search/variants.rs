@@ -96,6 +96,15 @@ fn is_near_timeout(world: &World, wait: Micros) -> bool {
         })
 }
 
+/// For `write-within`, the longest wait of a write or a commit, if at another time it may reach `max.block.ms` or `transaction.timeout.ms`.
+fn wait_near_blocking_limit(run: &SearchRun, promise: &Promise) -> Option<Micros> {
+    let findings = (matches!(promise, Promise::WriteWithin(_)) && !run.injections.is_empty()).then(|| run.report().findings)?;
+    let wait = findings.longest(Finding::WriteDelay).max(findings.longest(Finding::CommitDelay));
+    let configs = run.world.producers().map(|(_, producer)| producer.client.config());
+    let mut limits = configs.flat_map(|of| [Some(of.max_block), of.transactional_id.as_ref().map(|_| of.transaction_timeout)]).flatten();
+    limits.any(|limit| limit <= wait + check_period(&run.world, wait)).then_some(wait)
+}
+
 /// The producers' values of `request.timeout.ms` that a `wait` for an ack has reached.
 fn expired_request_timeouts(world: &World, wait: Micros) -> BTreeSet<Micros> {
     world.producers().map(|(_, producer)| producer.client.config().client.request_timeout).filter(|timeout| *timeout <= wait).collect()
@@ -113,7 +122,13 @@ impl VariantTrials {
         let is_near = |limit| 3 * wait + check_period(&run.world, wait) > limit || ends_zookeeper_sessions(scope, schedule);
         let ack_wait = ack_wait(run, &scope.promise);
         let near_timeout = ack_wait.filter(|wait| is_near_timeout(&run.world, *wait));
-        let critical = scope.promise.time_limit().is_some_and(is_near).then_some(wait).max(near_timeout);
+        let critical = scope
+            .promise
+            .time_limit()
+            .is_some_and(is_near)
+            .then_some(wait)
+            .max(near_timeout)
+            .max(wait_near_blocking_limit(run, &scope.promise));
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
         let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
         let more_sends = ack_wait.map(|wait| self.with_write_before_timeout(scope, run, schedule, wait)).unwrap_or_default();

@@ -87,7 +87,10 @@ impl ClientAccounting {
                     }
                 }
             }
-            Fact::BatchSent { partition, records, acks: 0, .. } => {
+            Fact::BatchSent { partition, records, acks: 0, age, .. } => {
+                if at - age >= self.since.max(EPOCH) {
+                    self.tallies.add_producer_wait(Finding::HeldBack, node, at - age..at, Some(when.fact));
+                }
                 self.has_external_writes = true;
                 self.tallies.count(partition, producer(), |tally| tally.sent_without_ack += *records as u64);
             }
