@@ -145,7 +145,7 @@ fn a_blocked_connection_does_not_hide_that_writes_are_refused() {
 
 #[test]
 fn two_owners_of_a_partition_are_no_all_clear() {
-    // Why: the coordinator had lost the group. At a quarter of the possible times, the old and the new owner read the same records.
+    // Why: the search found nothing, but at 24 of 100 sampled times, the old and the new owner read the same records.
     let consumer = "topics=t group=g request.timeout.ms=5000";
     let scenario = format!(
         "cluster brokers=3 racks=a,a,b offsets.topic.num.partitions=2\ntopic t replicas=1\nproducer p acks=1 linger.ms=500\n\

@@ -121,7 +121,7 @@ impl ReaderProgress {
         }
     }
 
-    /// Handles an operator's reset forward to `offset`. The records below it that an earlier reset was to replay count as read again.
+    /// Handles an operator's reset forward to `offset`. An earlier reset no longer excuses a second read of the records below it.
     fn cancel_replay_below(&mut self, offset: i64) {
         let Some((read_to, _)) = self.before_reset.filter(|_| self.read_to < offset) else { return };
         self.records.add_all(&self.replayed.within(self.read_to..offset));
@@ -572,7 +572,7 @@ impl ClientAccounting {
         self.update_reader_waits(at, partition);
     }
 
-    /// The records below a new position have waited until now, also those that compaction excuses the reader from.
+    /// The records below a new position have waited until now, even if compaction removes them.
     fn end_wait_of_passed_records(&mut self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) {
         if let Some(of) = self.partitions.get_mut(partition)
             && let Some(ReaderProgress { waits_since: Some(since), next: Some(next), read_to, .. }) = of.readers.get(client)
