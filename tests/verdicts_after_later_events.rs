@@ -181,3 +181,13 @@ fn compaction_does_not_hide_what_a_restarted_consumer_has_passed() {
     let scenario = format!("{start} · start c · wait 5s · produce p t key=a · wait 2s · produce p t key=b · wait 9s");
     assert_verdict(&scenario, "read-within 20s", (Broken, Some(Finding::SkippedWithoutGroup)));
 }
+
+#[test]
+fn a_shorter_retention_does_not_hide_a_late_start() {
+    // Why: records that were removed within the usual time of a start were forgiven, although the group began two minutes later.
+    let scenario = "cluster brokers=3 log.retention.check.interval.ms=1000 log.initial.task.delay.ms=100 · topic t retention.ms=3000 \
+        · producer p · consumer c topics=t group=g auto.offset.reset=earliest · isolate c · produce p t count=3 · wait 2m · heal \
+        · wait 40s · produce p t · wait 2s";
+    assert_verdict(scenario, "read-all", (NotTested, Some(Finding::RemovedUnread)));
+    assert!(!run(scenario).review().has_passed());
+}

@@ -582,10 +582,15 @@ impl ClientAccounting {
         }
     }
 
-    /// With `auto.offset.reset=latest`, a late first position at `to` passes over records that were written for a running reader.
+    /// A late first position at `to` passes over records that were written for a running reader, if they have been removed meanwhile or
+    /// `auto.offset.reset` is `latest`.
     fn check_first_position(&mut self, at: Micros, client: &ReportedClient, partition: &TopicPartition, to: i64) {
         let Some(of) = self.partitions.get(partition) else { return };
         let Some(reader) = of.readers.get(client).filter(|reader| reader.next.is_none()) else { return };
+        for ((_, finding), wait) in of.removed_during_start.iter().filter(|((group, _), _)| group == client) {
+            let is_late = reader.since <= wait.to && at - wait.from > MAX_START_DURATION;
+            self.tallies.findings.add(*finding, u64::from(is_late), Some(wait.clone()));
+        }
         if let Some((offset, stored)) = of.history.first_stored_after(reader.since).filter(|(offset, _)| *offset < to) {
             self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, client, stored.at..at, None));
             self.add_start_stall(client, partition, stored.at..at);

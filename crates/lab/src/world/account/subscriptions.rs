@@ -176,7 +176,7 @@ impl ClientAccounting {
 
     /// Handles the removal of a log's records. A reader that has no position yet will begin after them.
     pub(super) fn on_records_removed(&mut self, at: Micros, partition: &TopicPartition, Range { start: from, end: to }: Range<i64>) {
-        let Some((of, stored)) = self.partitions.get(partition).and_then(|of| Some((of, of.history.stored_by(from)?))) else { return };
+        let Some((stored, of)) = self.partitions.get_mut(partition).and_then(|of| Some((of.history.stored_by(from)?, of))) else { return };
         let mut readers = self.subscriptions.readers(partition);
         let assigned = of
             .readers
@@ -189,11 +189,16 @@ impl ClientAccounting {
                 continue;
             }
             let wait = WorstCase::of_wait(partition, from, &client, stored.at.max(since)..at, None);
-            let is_late = matches!(client, ReportedClient::Group(_)) && wait.duration() > MAX_START_DURATION;
             // With `auto.offset.reset=latest`, a group does not want the records from before its start.
             let was_running = of.history.first_stored_after(since).is_some_and(|(offset, _)| offset < to);
             let finding = if was_running { Finding::RemovedUnread } else { Finding::RemovedBeforeStart };
-            self.tallies.findings.add(finding, u64::from(is_late), Some(wait.clone()));
+            match client {
+                ReportedClient::Group(_) if wait.duration() > MAX_START_DURATION => {
+                    self.tallies.findings.add(finding, 1, Some(wait.clone()))
+                }
+                ReportedClient::Group(_) => _ = of.removed_during_start.entry((client, finding)).or_insert_with(|| wait.clone()),
+                _ => {}
+            }
             self.tallies.findings.add_wait(Finding::DelayedJoin, wait);
         }
     }
