@@ -376,3 +376,12 @@ fn a_remedy_gives_more_replicas_to_the_later_topics_that_need_them() {
         assert_eq!(rollout, Some(format!("A running cluster needs a reassignment of {reassigned}.")));
     }
 }
+
+#[test]
+fn flushing_everywhere_includes_a_topic_with_its_own_interval() {
+    // Why: one remedy left out the transaction log and the other the topic, so neither helped.
+    let scenario = "cluster brokers=3 racks=a,a,a transaction.state.log.num.partitions=1\n\
+                    topic t replicas=1,2,3 min.insync.replicas=2 flush.messages=1000\nproducer p transactional.id=x\nwait 8s\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::PowerLoss], 1) }));
+    assert_eq!(remedy(&all, "log.flush.interval.messages=1 flush.messages=1").helps(), Some(true));
+}

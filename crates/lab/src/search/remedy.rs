@@ -155,7 +155,10 @@ fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedul
     let can_ask_for_more =
         |topic: &&Rc<str>| replication_factor(world, topic).is_some_and(|count| count as i32 > world.min_insync_replicas(topic));
     let min_isr = harmed.iter().copied().filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
-    let flushes = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages")) == Some("1");
+    let flush_messages = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages"));
+    // A topic's own value overrides that of the brokers.
+    let overrides_flush = user_topics(world).filter_map(flush_messages).any(|count| count != "1");
+    let flush_everywhere = format!("log.flush.interval.messages=1{}", if overrides_flush { " flush.messages=1" } else { "" });
     // A topic that a producer has created has the brokers' defaults.
     let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
     let has_few_replicas = |topic: &&Rc<str>| replication_factor(world, topic) < Some(USUAL_REPLICATION_FACTOR);
@@ -176,8 +179,8 @@ fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedul
     settings.extend(open(vec![
         (is_about_writes && producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
-        (user_topics(world).any(|topic| !flushes(topic)), "flush.messages=1".into()),
-        (!created.is_empty() || may_have_lost_coordinator_log, "log.flush.interval.messages=1".into()),
+        (user_topics(world).any(|topic| flush_messages(topic) != Some("1")), "flush.messages=1".into()),
+        (!created.is_empty() || may_have_lost_coordinator_log, flush_everywhere),
         (created.iter().any(has_few_replicas), with_enough_brokers(script, world, "default.replication.factor", USUAL_REPLICATION_FACTOR)),
         (consumer_lacks("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
         (has_transactions && consumer_lacks("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
