@@ -109,7 +109,7 @@ fn a_long_wait_for_more_bytes_is_no_all_clear() {
             search(of_node(&scenario, Promise::ReadWithin(10 * SECOND), FaultKind::Pause, "3", 1)).outcome()
         };
         for found in [20_000, 9_900].map(outcome) {
-            assert!(matches!(found, SearchOutcome::NotTested(NotTestedReason::LongFetchWait { .. })), "{consumer}: {found:?}");
+            assert!(matches!(found, SearchOutcome::NotTested(NotTestedReason::LongBatchingWait { .. })), "{consumer}: {found:?}");
         }
         assert_eq!(outcome(2_000), SearchOutcome::Kept, "{consumer}");
     }
@@ -162,4 +162,15 @@ fn a_failover_can_outlast_max_block_ms() {
     let scenario = "cluster brokers=3 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p transactional.id=x max.block.ms=10000\nwait 5s\n";
     let (promise, lasts) = (Promise::WriteWithin(60 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
     assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_commit_does_not_hide_linger_ms() {
+    // Why: the search commits at once, which flushes. In a transaction that stayed open, a record waited for 20 s without any fault.
+    let outcome = |linger_ms: u32| {
+        let scenario = format!("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p transactional.id=x linger.ms={linger_ms}\nwait 8s\n");
+        search(of_node(&scenario, Promise::WriteWithin(15 * SECOND), FaultKind::Pause, "3", 1)).outcome()
+    };
+    assert!(matches!(outcome(20_000), SearchOutcome::NotTested(NotTestedReason::LongBatchingWait { .. })));
+    assert_eq!(outcome(2_000), SearchOutcome::Kept);
 }

@@ -465,11 +465,11 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "장애가 %0의 delete.retention.ms보다 길어 복제본이 툼스톤을 놓칠 수 있음. 탐색의 레코드는 키를 삭제하지 않음",
             &[Arg::Text(topic)],
         ),
-        NotTestedReason::LongFetchWait { consumer, .. } => say(
+        NotTestedReason::LongBatchingWait { client, setting } => say(
             lang,
-            "a single record may not reach the fetch.min.bytes of %0, and its fetch.max.wait.ms plus the longest wait exceeds the promised time",
-            "레코드 하나로는 %0의 fetch.min.bytes에 못 미칠 수 있고, fetch.max.wait.ms에 최장 대기 시간을 더하면 약속한 시간을 넘음",
-            &[Arg::Text(consumer)],
+            "with other traffic, %0 may wait for more records, and its %1 plus the longest wait exceeds the promised time",
+            "트래픽이 다르면 %0|이 레코드가 더 모이기를 기다릴 수 있고, %1에 최장 대기 시간을 더하면 약속한 시간을 넘음",
+            &[Arg::Text(client), Arg::Text(setting)],
         ),
         NotTestedReason::DelayNearTimeout => say(
             lang,

@@ -226,7 +226,7 @@ impl Replica {
     }
 
     /// `min.insync.replicas`, but since Kafka 3.7 at most the number of replicas (Partition.effectiveMinIsr).
-    pub(crate) fn effective_min_isr(&self, min_insync_replicas: i32, settings: &BrokerSettings) -> usize {
+    pub fn effective_min_isr(&self, min_insync_replicas: i32, settings: &BrokerSettings) -> usize {
         let configured = usize::try_from(min_insync_replicas).unwrap_or(0);
         if settings.min_isr_gates_high_watermark { configured.min(self.replicas.len()) } else { configured }
     }

@@ -26,7 +26,7 @@ pub(super) fn find(scope: &Scope, earlier: &ClientAccounting) -> Option<NotTeste
         Promise::ReadAll | Promise::ReadWithin(_) => offset_beyond_end(world),
         _ => None,
     };
-    of_promise.or_else(|| delay_near_timeout(scope)).or_else(|| long_fetch_wait(scope))
+    of_promise.or_else(|| delay_near_timeout(scope))
 }
 
 /// Finds a slow link or disk, now or in a waiting line, that can make a timeout expire. A few records may still get through in time.
@@ -77,13 +77,27 @@ fn offset_beyond_end(world: &World) -> Option<NotTestedReason> {
     })
 }
 
-/// For `read-within`, finds the consumer whose fetch can wait longest for more bytes.
-fn long_fetch_wait(scope: &Scope) -> Option<NotTestedReason> {
-    let (world, Promise::ReadWithin(limit)) = (&scope.trial.world, &scope.promise) else { return None };
-    let plain = world.consumers().map(|(node, of)| (node, of.client.config().fetch_min_bytes, of.client.config().fetch_max_wait));
-    let shared = world.share_consumers().map(|(node, of)| (node, of.client.config().fetch_min_bytes, of.client.config().fetch_max_wait));
-    let (node, _, wait) = plain.chain(shared).filter(|(_, min_bytes, _)| *min_bytes > 1).max_by_key(|(.., wait)| *wait)?;
-    Some(NotTestedReason::LongFetchWait { consumer: world.name(*node).to_string(), margin: limit - wait })
+/// Finds the client that can wait longest for more records, although the default traffic ends that wait: it reaches `fetch.min.bytes`, and
+/// its commits cut `linger.ms` short. Also returns how much of the promised time is left after that wait.
+pub(super) fn longest_batching_wait(scope: &Scope) -> Option<(NotTestedReason, Micros)> {
+    let world = &scope.trial.world;
+    let (setting, waits) = match scope.promise {
+        Promise::ReadWithin(_) => {
+            let plain = world.consumers().map(|(node, of)| (node, of.client.config().fetch_min_bytes, of.client.config().fetch_max_wait));
+            let shared =
+                world.share_consumers().map(|(node, of)| (node, of.client.config().fetch_min_bytes, of.client.config().fetch_max_wait));
+            let waiting = plain.chain(shared).filter(|(_, min_bytes, _)| *min_bytes > 1);
+            ("fetch.max.wait.ms", Vec::from_iter(waiting.map(|(node, _, wait)| (wait, *node))))
+        }
+        Promise::WriteWithin(_) => {
+            let transactional = world.producers().filter(|(_, of)| of.client.config().transactional_id.is_some());
+            ("linger.ms", transactional.map(|(node, of)| (of.client.config().linger, *node)).collect())
+        }
+        _ => return None,
+    };
+    let (wait, node) = waits.into_iter().max()?;
+    let reason = NotTestedReason::LongBatchingWait { client: world.name(node).to_string(), setting: setting.to_owned() };
+    Some((reason, scope.promise.time_limit()? - wait))
 }
 
 /// Finds a compacted topic of the traffic in which a replica can be away for longer than a tombstone is kept.

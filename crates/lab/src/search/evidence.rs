@@ -150,11 +150,11 @@ pub enum NotTestedReason {
     NoDeletions {
         topic: String,
     },
-    /// This consumer waits for `fetch.min.bytes` for so long that any other delay of more than `margin` breaks the promise. The traffic of
-    /// the search may be enough to end that wait.
-    LongFetchWait {
-        consumer: String,
-        margin: Micros,
+    /// This setting lets this client wait for more records, and that time plus the longest wait breaks the promise. The traffic of the
+    /// search does not make the client wait.
+    LongBatchingWait {
+        client: String,
+        setting: String,
     },
     /// A link or a disk of the scenario is so slow that the traffic and its timing decide whether a timeout expires.
     DelayNearTimeout,
@@ -248,6 +248,9 @@ pub struct Evidence {
     /// What the scenario has prepared, and the default traffic bypasses.
     #[serde(default)]
     pub(super) blind_spot: Option<NotTestedReason>,
+    /// A wait that the default traffic bypasses, and how much of the promised time is left after it.
+    #[serde(default)]
+    pub(super) batching_wait: Option<(NotTestedReason, Micros)>,
     /// The largest number of records that were sent with acks=0 and not stored, in any one run.
     missing_without_ack: u64,
 }
@@ -386,13 +389,6 @@ impl Evidence {
         }
     }
 
-    fn has_blind_spot(&self) -> bool {
-        match &self.blind_spot {
-            Some(NotTestedReason::LongFetchWait { margin, .. }) => self.longest_wait > *margin,
-            other => other.is_some(),
-        }
-    }
-
     /// Why the faults of a finished search have not tested its promise, if that is so.
     pub(super) fn fault_gap(&self) -> Option<NotTestedReason> {
         if self.is_already_broken {
@@ -403,8 +399,10 @@ impl Evidence {
             Some(NotTestedReason::ElectionRace)
         } else if self.near_miss.is_some() {
             self.near_miss.clone()
-        } else if self.has_blind_spot() {
+        } else if self.blind_spot.is_some() {
             self.blind_spot.clone()
+        } else if let Some((reason, _)) = self.batching_wait.as_ref().filter(|(_, margin)| self.longest_wait > *margin) {
+            Some(reason.clone())
         } else if self.has_untried_changes {
             Some(NotTestedReason::TooManyChanges)
         } else if self.late_addition.is_some() {

@@ -184,7 +184,10 @@ impl FaultSearch {
             }
         }
         let scope = Rc::new(Scope::new(base, &question)?);
-        evidence.blind_spot = blind_spots::find(&scope, &earlier).filter(|_| question.meanwhile.is_empty());
+        if question.meanwhile.is_empty() {
+            evidence.blind_spot = blind_spots::find(&scope, &earlier);
+            evidence.batching_wait = blind_spots::longest_batching_wait(&scope);
+        }
         evidence.has_untried_changes = scope.has_untried_changes;
         let late_node = scope.late_node(&question).map(|node| NotTestedReason::LateNode(scope.trial.world.name(node).to_string()));
         let late_producer = scope.late_producer().filter(|_| question.meanwhile.is_empty());

@@ -56,7 +56,7 @@ impl Retries {
             Fact::IsrChanged { partition, to, .. } => {
                 self.can_be_refused |= world.producers().any(|(node, of)| {
                     has_few_retries(of.client.config())
-                        && (to.len() as i32) < min_isr(world, partition)
+                        && is_below_min_isr(world, partition, to.len())
                         && world.ledger.recent_sends(*node).any(|sent| sent.partition == *partition)
                 });
             }
@@ -80,8 +80,10 @@ fn has_few_retries(config: &ProducerConfig) -> bool {
     config.acks < 0 && config.client.retry_backoff.max(MILLISECOND).saturating_mul(config.retries.into()) < config.client.request_timeout
 }
 
-/// The minimum ISR is at most the number of replicas (`Partition.effectiveMinIsr`).
-fn min_isr(world: &World, partition: &TopicPartition) -> i32 {
-    let replicas = world.metadata().and_then(|image| image.partition(partition)).map_or(0, |state| state.replicas.len());
-    world.min_insync_replicas(&partition.topic).min(replicas as i32)
+/// Whether some replica would refuse writes as the leader of an ISR of this size. Brokers can differ in their minimum.
+fn is_below_min_isr(world: &World, partition: &TopicPartition, size: usize) -> bool {
+    world.brokers.values().any(|broker| {
+        let configured = world.log_config(broker, &partition.topic).min_insync_replicas;
+        broker.replicas.get(partition).is_some_and(|replica| size < replica.effective_min_isr(configured, &broker.settings))
+    })
 }
