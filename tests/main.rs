@@ -47,6 +47,7 @@ mod verdicts_of_injected_errors;
 mod verdicts_of_keys;
 mod verdicts_of_new_topics;
 mod verdicts_of_pipelines;
+mod verdicts_of_prefetch;
 mod verdicts_of_reads;
 mod verdicts_of_waits;
 mod what_if;

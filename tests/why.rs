@@ -137,7 +137,7 @@ macro_rules! kinds {
 }
 
 kinds! { Fact, FACTS, fact_name:
-    RecordSent RecordAcknowledged BatchSent BatchAcknowledged BatchAssumedStored RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset FetchConnectionClosed PartitionsRevoked PartitionsAssigned
+    RecordSent RecordAcknowledged BatchSent BatchAcknowledged BatchAssumedStored RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset FetchConnectionClosed ListedOffsetFetched PartitionsRevoked PartitionsAssigned
     PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty GroupDeleted OffsetsCommitted OffsetsRemoved RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced InternalRecordsCommitted HighWatermarkLearned BecameLeader BecameFollower LeaderReplicaDeleted RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
     SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
@@ -175,6 +175,18 @@ const SCENES: &[&str] = &[
      outside 1 connect app 1 librdkafka 2.16.0
      outside 1 request 1 Produce AgAAAYCOzhwAAQFvAEaO146TAwIAnN6PpZhjAAAAAAA
      outside 1 request 2 Produce AgAAAYCOzhwAAQFvAEaE-fFrAgCo34-lmGMAAAACAA
+     wait 1s",
+    // An application seeks to the end.
+    "cluster brokers=1 seed=1
+     topic t replicas=1
+     producer p1
+     produce p1 t count=5
+     outside 1 connect app 1 librdkafka 2.16.0
+     outside 1 request 1 Fetch AwDAhD0CgICAMoCAgAECAAABAXQABwAAAQEA
+     wait 1s
+     outside 1 request 2 ListOffsets BAIBAXQAAAE
+     wait 1s
+     outside 1 request 3 Fetch AwDAhD0CgICAMoCAgAECAAABAXQABwAKAQEA
      wait 1s",
     // Faults of an application.
     "cluster brokers=1 seed=1

@@ -180,6 +180,11 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::PositionReset { partition, offset } => {
             consumer("will read %0 from offset %1", "%0의 읽기 위치를 오프셋 %1|로 정함", &[Code(partition), Text(offset)])
         }
+        Fact::ListedOffsetFetched { partition, offset } => consumer(
+            "looks up offset %1 of %0 and fetches from there",
+            "%0의 오프셋 %1|을 조회하고 그 위치부터 가져감",
+            &[Code(partition), Text(offset)],
+        ),
         Fact::FetchConnectionClosed { partition } => consumer("closes its connection for %0", "%0|을 읽던 연결을 닫음", &[Code(partition)]),
         Fact::PartitionsRevoked { partitions, .. } => consumer("gives up %0 (revoked)", "%0 반납", &[Code(&format_list(partitions))]),
         Fact::PartitionsAssigned { generation, partitions, .. } => match partitions.is_empty() {

@@ -322,8 +322,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",
         ),
         Finding::FetchedBeforeRestart => (
-            "Group %3 restarted, rejoined or went back, and then went on after %1, which its reader had not committed. The cluster can't see whether it had processed what it had fetched until then.",
-            "그룹 %3|이 재시작하거나, 다시 참여하거나, 이전 위치로 되돌아간 다음, 커밋하지 않은 %1 뒤에서부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
+            "Group %3 restarted, rejoined, went back or looked up an offset, and then went on after %1, which its reader had not committed. The cluster can't see whether it had processed what it had fetched until then.",
+            "그룹 %3|이 재시작하거나, 다시 참여하거나, 이전 위치로 되돌아가거나, 오프셋을 조회한 다음, 커밋하지 않은 %1 뒤에서부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
         ),
         Finding::FetchedAndLost => (
             "Group %3 fetched %1 before it was lost, and has also gone back. The cluster can't see whether the application got that record.",
@@ -359,6 +359,14 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::AbortedInput => (
             "Group %3 read %1, which was aborted, and may have processed it. Set `isolation.level=read_committed`.",
             "그룹 %3|은 중단된 트랜잭션의 %1|을 읽었고, 처리했을 수 있습니다. `isolation.level=read_committed`로 설정하세요.",
+        ),
+        Finding::PossiblyDroppedInput => (
+            "Group %3 fetched %1, changed its consumer or its position, and committed past it. The number of outputs does not show that this input was processed.",
+            "그룹 %3|은 %1|을 가져간 뒤 컨슈머나 위치를 바꾸고 그다음으로 커밋했습니다. 출력 개수로는 이 입력을 처리했다고 확인할 수 없습니다.",
+        ),
+        Finding::PendingRefetch => (
+            "Group %3 fetched %1, and then rejoined or went back without committing it. It had not fetched it again when the run ended.",
+            "그룹 %3|은 %1|을 가져간 뒤 커밋하지 않은 채 다시 참여하거나 이전 위치로 되돌아갔습니다. 실행이 끝날 때까지 다시 가져가지 않았습니다.",
         ),
         Finding::PassedOpenOutput => (
             "Group %3 committed past %1 while an earlier transaction was still open. If that one holds its output and is aborted, the input has no effect.",

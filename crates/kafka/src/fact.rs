@@ -156,6 +156,9 @@ pub enum Fact {
     PositionReset { partition: TopicPartition, offset: i64 },
     /// An external consumer with `assign` closed the connection on which it had fetched a partition. The consumer may have ended.
     FetchConnectionClosed { partition: TopicPartition },
+    /// An external consumer fetches from the offset that `ListOffsets` has just returned. It has either moved its position there, or only
+    /// measured its lag.
+    ListedOffsetFetched { partition: TopicPartition, offset: i64 },
     /// Partitions were revoked from a consumer.
     PartitionsRevoked { group: Rc<str>, partitions: Vec<TopicPartition> },
     /// Partitions were assigned to a consumer.
@@ -526,6 +529,7 @@ impl Fact {
             | Fact::PositionReset { partition, .. }
             | Fact::BatchAssumedStored { partition, .. }
             | Fact::FetchConnectionClosed { partition }
+            | Fact::ListedOffsetFetched { partition, .. }
             | Fact::LogCompacted { partition, .. }
             | Fact::ReplicaFailed { partition } => (Some(FactSubject::Partition(partition)), FactKind::Cluster),
             Fact::BecameFollower { partition, .. } | Fact::LeaderReplicaDeleted { partition } => {

@@ -305,6 +305,7 @@ impl Judge<'_> {
             Finding::Unread,
             Finding::PossibleSkip,
             Finding::PossibleOmission,
+            Finding::PossiblyDroppedInput,
             Finding::PassedOpenOutput,
             Finding::PossibleRepeat,
             Finding::SeparateCommit,

@@ -168,6 +168,7 @@ impl Fact {
             | Fact::SessionsExpired
             | Fact::Disconnected
             | Fact::FetchConnectionClosed { partition: _ }
+            | Fact::ListedOffsetFetched { partition: _, offset: _ }
             | Fact::PowerLost
             | Fact::DiskLost
             | Fact::DiskSlowed { latency: _ }

@@ -124,6 +124,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         }
         Fact::OffsetsSkipped { partition, from, to, .. } => write!(f, "OffsetsSkipped {partition} from={from} to={to}"),
         Fact::PositionReset { partition, offset } => write!(f, "PositionReset {partition} offset={offset}"),
+        Fact::ListedOffsetFetched { partition, offset } => write!(f, "ListedOffsetFetched {partition} offset={offset}"),
         Fact::FetchConnectionClosed { partition } => write!(f, "FetchConnectionClosed {partition}"),
         Fact::PartitionsRevoked { group, partitions: p } => write!(f, "PartitionsRevoked group={group} partitions={}", partitions(p)),
         Fact::PartitionsAssigned { group, generation, partitions: p } => {

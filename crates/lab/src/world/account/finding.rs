@@ -131,8 +131,10 @@ pub enum Finding {
     PassedWithoutGroup,
     /// A share group acquired records that none of its members has received.
     Undelivered,
-    /// An external group began anew or went back, and then left out records that it had fetched and not committed.
+    /// An external group began anew, went back or looked up an offset, and then left out records that it had fetched and not committed.
     FetchedBeforeRestart,
+    /// An external group rejoined or went back, and had not fetched its uncommitted records again when the run ended.
+    PendingRefetch,
     /// An external group that has gone back had fetched acknowledged records that are lost.
     FetchedAndLost,
     /// A group's first position in a partition came long after records had been written for the running group, and passed over them.
@@ -153,6 +155,8 @@ pub enum Finding {
     UncertainEffect,
     /// After an abort, a pipeline neither read its input again nor had the usual number of outputs. It may filter, merge or divert records.
     PossibleOmission,
+    /// A pipeline committed past input that it may have dropped with its buffer, and its outputs do not account for that input.
+    PossiblyDroppedInput,
     /// A pipeline committed past input whose output seems to be in a transaction that is still open.
     PassedOpenOutput,
     /// A pipeline repeated outputs only after it had gone back in its input, or in transactions that committed no new offset.
@@ -212,6 +216,7 @@ impl Finding {
                 PossibleSkip
                     | Finding::RemovedUnread
                     | PossibleOmission
+                    | Finding::PossiblyDroppedInput
                     | PassedOpenOutput
                     | PossibleRepeat
                     | SeparateCommit

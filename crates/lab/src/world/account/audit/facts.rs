@@ -190,6 +190,7 @@ impl Audit {
                     self.partition(partition).on_committed_read(&[], *from..*to, when);
                 }
             }
+            Fact::ListedOffsetFetched { partition, offset } => self.partition(partition).on_lookup(node, *offset),
             Fact::PositionReset { partition, offset } => self.partition(partition).on_position(node, *offset, when),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 let decided = producer_id.and_then(|id| self.decisions.iter().rfind(|of| of.producer_id == id)).map(|of| of.facts.end);

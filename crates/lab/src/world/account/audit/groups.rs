@@ -5,7 +5,7 @@ use crate::kafka::record::OffsetRange;
 use crate::sim::NodeId;
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -56,6 +56,8 @@ pub(super) struct UngroupedReads {
     fetches: Vec<(Rc<[OffsetRange]>, FactAt)>,
     /// For each disconnect, the number of fetches before it.
     disconnects: Vec<usize>,
+    /// The offsets that the consumer has looked up and continued at, by the number of fetches before that.
+    lookups: BTreeMap<usize, i64>,
     pub(super) first_position: Option<(i64, FactAt)>,
     pub(super) position: Option<i64>,
     /// The records that the consumer has passed by moving its position forward.
@@ -93,6 +95,10 @@ impl UngroupedReads {
     pub(super) fn on_disconnected(&mut self) {
         self.disconnects.push(self.fetches.len());
         self.disconnects.dedup();
+    }
+
+    pub(super) fn on_lookup(&mut self, offset: i64) {
+        self.lookups.insert(self.fetches.len(), offset);
     }
 
     /// Handles the first position after a disconnect.
@@ -159,6 +165,8 @@ pub(super) struct GroupProgress {
     requested_reset: Option<i64>,
     /// Whether the owner has disconnected since its latest read.
     is_owner_gone: bool,
+    /// Whether the owner has not shown its position since its latest assignment.
+    awaits_position: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
     committed: Option<(i64, Option<i64>)>,
     /// The offset that the coordinator has for the partition. It can be that of a deleted topic with the same name.
@@ -232,6 +240,9 @@ impl GroupProgress {
             if reads.disconnects.contains(&count) {
                 self.on_disconnected(node);
             }
+            if let Some(offset) = reads.lookups.get(&count) {
+                self.on_lookup(node, *offset);
+            }
         }
         self.fetched_before_restart = self.fetched_before_restart.or(reads.fetched_before_restart);
     }
@@ -273,6 +284,14 @@ impl GroupProgress {
         self.confirmed_to.or(self.committed_or_start()).unwrap_or(0)
     }
 
+    /// The uncommitted records that the group has fetched, and has to fetch again because it has gone back or got a new assignment.
+    /// `next_fetch` is the owner's own position, which also shows a step back that has not led to a read.
+    pub(super) fn pending_refetch(&self, next_fetch: Option<i64>) -> RecordSet {
+        let position = if self.awaits_position { 0 } else { self.position.min(next_fetch.unwrap_or(i64::MAX)) };
+        let committed = self.committed.map_or(0, |(offset, _)| offset).max(self.first_unconfirmed());
+        self.read.within(position.max(committed)..i64::MAX)
+    }
+
     fn end_of_last_read(&self) -> i64 {
         self.last_read.map_or(0, |(_, end)| end)
     }
@@ -291,6 +310,7 @@ impl GroupProgress {
         self.members.retain(|member| *member != node);
         self.members.push(node);
         self.all_members.insert(node);
+        self.awaits_position = is_external;
         (self.was_assigned, self.is_empty, self.is_manual, self.is_owner_gone) = (true, false, false, false);
     }
 
@@ -302,6 +322,15 @@ impl GroupProgress {
             self.prefetch.on_interruption(Interruption::Dropped, from..self.position.min(self.end_of_last_read()));
             self.prefetch.on_position(offset);
             self.move_to(offset, when);
+        }
+    }
+
+    /// Handles a consumer that continues at an offset which it has looked up. After a reset to `latest` or a `seekToEnd`, that can be the
+    /// very offset at which its dropped buffer ended.
+    pub(super) fn on_lookup(&mut self, node: NodeId, offset: i64) {
+        if self.members.last() == Some(&node) {
+            self.interrupt(Interruption::LookedUp);
+            self.prefetch.on_position(offset);
         }
     }
 
@@ -317,7 +346,7 @@ impl GroupProgress {
         }
         // A first position that is out of range is replaced before anything is read.
         self.start = Some(self.start.map_or(offset, |start| if self.read.is_empty() { start.min(offset) } else { start }));
-        self.position = offset;
+        (self.position, self.awaits_position) = (offset, false);
     }
 
     /// Handles offsets without a readable record, which the consumer passes after its latest read.

@@ -114,6 +114,11 @@ impl PartitionAudit {
         }
     }
 
+    pub(super) fn on_lookup(&mut self, node: NodeId, offset: i64) {
+        self.groups.iter_mut().for_each(|(_, progress)| progress.on_lookup(node, offset));
+        self.reads_without_group.get_mut(&node).into_iter().for_each(|reads| reads.on_lookup(offset));
+    }
+
     pub(super) fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
         let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
         self.departed.remove(&node);

@@ -4,6 +4,9 @@
 use crate::world::account::history::FactAt;
 use std::ops::Range;
 
+/// A consumer that measures its lag may do so after each fetch. One such interruption is enough to raise a doubt.
+const MAX_LOOKUPS: usize = 100;
+
 /// What shows that a consumer has dropped its buffer, from the weakest sign to certainty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Interruption {
@@ -11,6 +14,8 @@ pub(super) enum Interruption {
     Disconnected,
     /// It has also been assigned the partition again, or assigns it itself. It can still be the same process.
     Rejoined,
+    /// It continues at an offset that it has looked up. It may only have measured its lag.
+    LookedUp,
     /// The owner has gone back, or its process has ended.
     Dropped,
     /// The partition has a new owner. What that one commits says nothing about the buffer of the previous one.
@@ -44,7 +49,7 @@ pub(super) struct Prefetch {
 impl Prefetch {
     /// `offsets` are those that may be in the buffer.
     pub(super) fn on_interruption(&mut self, interruption: Interruption, offsets: Range<i64>) {
-        if !offsets.is_empty() {
+        if !offsets.is_empty() && (interruption != Interruption::LookedUp || self.abandoned.len() < MAX_LOOKUPS) {
             self.abandoned.push(AbandonedReads { offsets, interruption, resumed_at: None, has_read: false, passed_in: None });
         }
     }
@@ -67,7 +72,12 @@ impl Prefetch {
             .iter_mut()
             .filter(|of| of.passed_in.is_none() && (is_transactional || of.interruption != Interruption::Reassigned))
         {
-            let is_from_buffer = of.interruption < Interruption::Dropped && Some(offset) <= of.resumed_at;
+            let is_from_buffer = match of.interruption {
+                Interruption::Disconnected | Interruption::Rejoined => Some(offset) <= of.resumed_at,
+                // The Java consumer also commits a position that it has only sought to.
+                Interruption::LookedUp => Some(offset) < of.resumed_at,
+                Interruption::Dropped | Interruption::Reassigned => false,
+            };
             if of.passed().is_empty() || is_from_buffer {
                 of.offsets.start = of.offsets.start.max(offset);
             } else if is_transactional && offset >= of.passed().end {

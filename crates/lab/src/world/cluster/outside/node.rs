@@ -133,6 +133,8 @@ pub struct OutsideRead {
     /// A fetch beyond this offset is a new position. It is the highest one that the client has asked for or received since it got its
     /// assignment or looked up its committed offset.
     furthest: i64,
+    /// The highest offset that `ListOffsets` has returned since the latest fetch.
+    listed: Option<i64>,
     /// Whether the latest fetch succeeded and reached the end of the partition.
     is_caught_up: bool,
     /// Whether the consumer has left its group since its latest fetch. It then ignores the response.
@@ -203,6 +205,9 @@ impl OutsideNode {
                     told.extend(dropped_from.map(|offset| Fact::PositionReset { partition: partition.clone(), offset }));
                     if read.next.is_none() || offset > read.furthest || starts_again || was_out_of_range {
                         told.push(Fact::PositionReset { partition: partition.clone(), offset });
+                    }
+                    if offset > 0 && read.listed == Some(offset) {
+                        told.push(Fact::ListedOffsetFetched { partition: partition.clone(), offset });
                     }
                     let furthest = read.furthest.max(offset);
                     *read = OutsideRead { next: Some(offset), connection: Some(connection), furthest, ..OutsideRead::default() };
@@ -343,6 +348,11 @@ impl OutsideNode {
             (Request::Produce { batches, .. }, Response::Produce(produced)) => self.on_produce_response(now, batches, produced),
             (Request::Produce { .. }, Response::Error(error)) => _ = self.on_request_failed(now, request, OutsideFailure::Refused(*error)),
             (Request::Fetch(_), Response::Fetch(fetched)) => self.on_fetch_response(now, fetched),
+            (_, Response::ListOffsets(all)) => {
+                for listed in all {
+                    self.reads.get_mut(&listed.partition).into_iter().for_each(|read| read.listed = read.listed.max(Some(listed.offset)));
+                }
+            }
             (
                 Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }),
                 Response::Transaction(TransactionResponse::Producer { error: ErrorCode::None, .. }),

@@ -2,8 +2,10 @@
 
 use super::{Input, Pipelines, digests, record_count};
 use crate::sim::SortedMap;
+use crate::world::account::audit::prefetch::Interruption;
 use crate::world::account::audit::transactions::{Decision, TransactionOutcome, TransactionalBatch};
 use crate::world::account::finding::{Finding, Findings};
+use crate::world::record_set::RecordSet;
 use std::collections::BTreeSet;
 
 /// What an abort has discarded, or is going to discard.
@@ -103,6 +105,32 @@ impl<'a> Pipelines<'a> {
             if let Some((_, commit)) = suspects.find(|(producer, commit)| sizes.lacks_output(*producer, commit, *producer)) {
                 input.report(findings, Finding::UncertainEffect, commit.offsets.clone(), commit);
             }
+        }
+    }
+
+    /// Finds input that was fetched before its consumer was interrupted, and that a transaction has then committed past. The application
+    /// may have processed it before the interruption or kept it in memory, so the number of outputs decides.
+    pub(super) fn find_dropped_input(&self, input: &Input, findings: &mut Findings) {
+        let mut reported = SortedMap::<Finding, RecordSet>::new();
+        for abandoned in &input.progress.prefetch.abandoned {
+            let mut commits = input.progress.transactional_commits.iter();
+            let Some(commit) = abandoned.passed_in.and_then(|when| commits.find(|commit| commit.when.fact == when.fact)) else { continue };
+            let (producer, is_dropped) = (commit.producer_id, abandoned.interruption >= Interruption::Dropped);
+            let lacks_output = self.sizes.lacks_output(producer, commit, producer);
+            let was_committed_before_fetch = abandoned.passed().start < commit.offsets.start;
+            let finding = if is_dropped && (lacks_output || was_committed_before_fetch) {
+                Finding::SkippedInput
+            } else if (is_dropped && !self.sizes.has_usual_output(producer, commit, producer))
+                || (abandoned.interruption == Interruption::LookedUp && lacks_output)
+            {
+                Finding::PossiblyDroppedInput
+            } else {
+                Finding::UncertainEffect
+            };
+            let known = reported.entry(finding).or_default();
+            let records = input.abandoned_candidates.within(abandoned.passed()).without(known);
+            records.ranges().for_each(|range| input.report(findings, finding, range.from..range.to, commit));
+            known.add_all(&records);
         }
     }
 

@@ -3,7 +3,7 @@
 use super::{Fates, IN_FLIGHT_DURATION};
 use crate::sim::Micros;
 use crate::world::account::audit::groups::{GroupProgress, Jumps, UngroupedReads};
-use crate::world::account::audit::prefetch::{AbandonedReads, Interruption};
+use crate::world::account::audit::prefetch::Interruption;
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
@@ -161,8 +161,8 @@ impl Fates<'_> {
             let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
             summary.tallies.findings.add(Finding::FetchedBeforeRestart, 1, Some(case));
         }
-        if !progress.prefetch.abandoned.is_empty() {
-            self.summarize_abandoned_reads(&client, progress, &expected, summary);
+        if has_external_member(progress, summary) {
+            self.summarize_abandoned_reads(&client, progress, summary);
         }
         summary.coverage.read_by_groups += progress.read.without(&undelivered).without(&self.aborted).without(&self.open).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
@@ -183,23 +183,30 @@ impl Fates<'_> {
         self.losses.acknowledged.intersection(&progress.read).iter().filter(|position| !is_committed(position)).map(Into::into).collect()
     }
 
-    /// Finds the `expected` records that only a consumer which has since ended or gone back has fetched. It may have processed them, but
-    /// not in a committed transaction.
-    fn summarize_abandoned_reads(&self, group: &ReportedClient, progress: &GroupProgress, expected: &RecordSet, summary: &mut Summary) {
-        let has_external_member = has_external_member(progress, summary);
-        let mut report = |finding, counts: &dyn Fn(&AbandonedReads) -> bool| {
-            let abandoned = || progress.prefetch.abandoned.iter().filter(|of| counts(of));
-            let mut records = RecordSet::default();
-            abandoned().for_each(|of| records.add_all(&expected.within(of.passed()).intersection(&progress.read)));
-            let records = self.not_compacted(summary.world, records);
-            let shown = if finding == Finding::FetchedBeforeRestart { records.last() } else { records.lowest() };
-            let passed_in = |offset| abandoned().find(|of| of.passed().contains(&offset))?.passed_in;
-            let case = shown.map(|shown| WorstCase::of_record(&self.partition, shown.offset, passed_in(shown.offset), summary.now));
-            summary.tallies.findings.add(finding, records.len(), case.map(|case| WorstCase { client: Some(group.clone()), ..case }));
-        };
-        report(Finding::SkippedInput, &|of| of.passed_in.is_some() && of.interruption >= Interruption::Dropped);
-        report(Finding::UncertainEffect, &|of| of.passed_in.is_some() && of.interruption < Interruption::Dropped);
-        report(Finding::FetchedBeforeRestart, &|of| has_external_member && of.interruption >= Interruption::Rejoined);
+    /// Finds the records that an external consumer has fetched before it ended or moved, and that its group has not fetched again.
+    fn summarize_abandoned_reads(&self, group: &ReportedClient, progress: &GroupProgress, summary: &mut Summary) {
+        let fetched = self.abandoned_candidates(progress, summary);
+        let mut passed = RecordSet::default();
+        for of in progress.prefetch.abandoned.iter().filter(|of| of.interruption >= Interruption::Rejoined) {
+            passed.add_all(&fetched.within(of.passed()));
+        }
+        let owner = progress.members.last().filter(|_| self.deleted_at.is_none()).and_then(|owner| summary.world.outside_client(*owner));
+        let pending = progress.pending_refetch(owner.and_then(|owner| owner.reads.get(&self.partition)?.next));
+        let pending = self.not_compacted(summary.world, pending.intersection(&self.stored).without(&self.open));
+        let findings =
+            [(Finding::FetchedBeforeRestart, passed.len(), passed.last()), (Finding::PendingRefetch, pending.len(), pending.lowest())];
+        for (finding, count, shown) in findings {
+            let case = shown.map(|shown| WorstCase::of_record(&self.partition, shown.offset, None, summary.now));
+            summary.tallies.findings.add(finding, count, case.map(|case| WorstCase { client: Some(group.clone()), ..case }));
+        }
+    }
+
+    /// The records that a group has fetched, and has missed if it has abandoned them.
+    pub(super) fn abandoned_candidates(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+        if progress.prefetch.abandoned.is_empty() {
+            return RecordSet::default();
+        }
+        self.not_compacted(summary.world, self.stored.without(&self.open).intersection(&progress.read))
     }
 
     /// The records that a group with `assign` has read, and also an external consumer whose group is unknown and may be the same.
