@@ -423,3 +423,9 @@ fn a_record_that_dies_with_its_producer_during_an_outage_has_no_outcome() {
         "cluster brokers=3 · topic t replicas=1,2,3 · producer p · produce p t · kill 1 · send p t · wait 500ms · kill p · wait 60s";
     assert_verdict(scenario, "write-within 30s", (NotTested, Some(Finding::PendingWrites)));
 }
+
+#[test]
+fn an_earlier_response_does_not_hide_a_leader_that_cannot_be_reached() {
+    // Why: the promise was kept whenever the producer had happened to bootstrap from the broker that led later.
+    assert_verdict(include_str!("runs/cut-from-bootstrap-broker.txt"), "write-within 3s", (NotTested, Some(Finding::DelayedStart)));
+}

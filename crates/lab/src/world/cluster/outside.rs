@@ -48,6 +48,7 @@ impl Cluster {
                 self.defer(client, DeferredInput::Outside(self.origin, input.clone()))
             }
             (Outside::Request { call, request, .. }, Some((client, broker))) => {
+                self.outside_mut(client).into_iter().for_each(|node| node.setup.forget_contact_before(request, broker));
                 self.attempt_contact(client, broker);
                 let told = self.outside_mut(client).map(|node| node.on_request(now, connection, request)).unwrap_or_default();
                 told.into_iter().for_each(|fact| self.add_fact(client, fact));

@@ -87,6 +87,14 @@ impl Setup {
         self.satisfied.contains(&Prerequisite::Leader(broker))
     }
 
+    /// A producer that opens a connection or refreshes its metadata may hold records back until it gets a response, even if the broker has
+    /// answered before. A consumer's delay shows in its reads.
+    pub(super) fn forget_contact_before(&mut self, request: &Request, broker: NodeId) {
+        if self.is_producer && matches!(request.api(), Api::ApiVersions | Api::Metadata) {
+            self.satisfied.retain(|of| ![Prerequisite::Contact, Prerequisite::Leader(broker)].contains(of));
+        }
+    }
+
     /// Handles a connection to a broker, or a request to it.
     pub(super) fn on_contact_attempt(&mut self, now: Micros, broker: NodeId, is_leader: bool) {
         self.begin_attempt(now, Prerequisite::Contact);
