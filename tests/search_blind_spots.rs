@@ -174,3 +174,15 @@ fn a_commit_does_not_hide_linger_ms() {
     assert!(matches!(outcome(20_000), SearchOutcome::NotTested(NotTestedReason::LongBatchingWait { .. })));
     assert_eq!(outcome(2_000), SearchOutcome::Kept);
 }
+
+#[test]
+fn two_outages_that_almost_reach_the_limit_are_no_all_clear() {
+    // Why: the longest wait was 15.9 s, and with another time between the same two crashes it was 16.9 s.
+    let scenario = "cluster brokers=3 broker.session.timeout.ms=8000\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 5s\n";
+    let outcome = |seconds: i64| {
+        let (promise, lasts) = (Promise::OnlineWithin(seconds * SECOND), vec![FaultDuration::For(SECOND)]);
+        search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 2) }).outcome()
+    };
+    assert!(matches!(outcome(16), SearchOutcome::NotTested(NotTestedReason::CloseToLimit { .. })));
+    assert_eq!(outcome(20), SearchOutcome::Kept);
+}

@@ -377,8 +377,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::FlushedByChance { fault, partition } => say(
             lang,
-            "with “%0”, all in-sync replicas of %1 had lost power, which happened to do no harm. With flush.messages above 1, other traffic can lose a record",
-            "‘%0’ 때 %1의 ISR 복제본이 모두 꺼졌지만 우연히 피해가 없었음. flush.messages가 1보다 크면 다른 트래픽에서는 레코드가 유실될 수 있음",
+            "with “%0”, all in-sync replicas of %1 had lost power, which happened to do no harm. Without flush.messages=1, other traffic can lose a record",
+            "‘%0’ 때 %1의 ISR 복제본이 모두 꺼졌지만 우연히 피해가 없었음. flush.messages=1이 아니면 다른 트래픽에서는 레코드가 유실될 수 있음",
             &[Arg::Text(fault), Arg::Text(partition)],
         ),
         NotTestedReason::RetentionExceeded { faults, setting } => say(
@@ -386,6 +386,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0, a consumer fell behind, and %1 was exceeded. Only the time of Kafka’s periodic check decides whether that does harm",
             "%0 컨슈머가 뒤처진 사이 %1 한도를 넘음. 피해가 생길지는 Kafka의 주기적 검사 시점에 달려 있음",
             &[Arg::Text(&cause(faults)), Arg::Text(setting)],
+        ),
+        NotTestedReason::CloseToLimit { faults } => say(
+            lang,
+            "%0, the longest wait was within 10 percent of the promised time. With another time between these faults, it may be longer",
+            "%0 최장 대기 시간이 약속한 시간의 90퍼센트를 넘었음. 장애 사이의 간격이 다르면 더 길어질 수 있음",
+            &[Arg::Text(&cause(faults))],
         ),
         NotTestedReason::TransactionTooLong { faults } => say(
             lang,

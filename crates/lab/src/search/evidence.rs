@@ -16,6 +16,9 @@ use crate::world::promise::{Outcome, PromiseVerdict};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
+/// The time between two faults is only sampled. With a better one, their outages were seen to add up to 6% more.
+const CLOSE_TO_LIMIT_PERCENT: Micros = 90;
+
 /// The result of a search, or of one of its runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SearchOutcome {
@@ -94,6 +97,10 @@ pub enum NotTestedReason {
     RetentionExceeded {
         faults: Vec<String>,
         setting: String,
+    },
+    /// These faults together caused a wait that almost broke the promise. With another time between them, it may be longer.
+    CloseToLimit {
+        faults: Vec<String>,
     },
     /// With these faults, a transaction outlived its timeout, but no periodic check fell into that time.
     TransactionTooLong {
@@ -318,7 +325,8 @@ impl Evidence {
         // Of a line whose trigger has fired and whose command Kafka has refused, the run knows only that command.
         self.idle_lines.retain(|line| idle_lines(&run.world).iter().any(|idle| line.ends_with(idle)));
         self.has_election_race |= run.has_election_race();
-        self.near_miss = self.near_miss.take().or_else(|| self.near_miss_in(run, &verdict.promise));
+        self.near_miss =
+            self.near_miss.take().or_else(|| self.near_miss_in(run, &verdict.promise)).or_else(|| close_to_limit(run, verdict));
         match SearchOutcome::of(verdict) {
             SearchOutcome::Kept => self.kept_runs += 1,
             SearchOutcome::NotTested(_) => self.open_runs += 1,
@@ -480,6 +488,11 @@ fn overrun_in(run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
         }
         (None, _) => None,
     }
+}
+
+fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTestedReason> {
+    let is_close = verdict.longest_wait() > verdict.promise.time_limit()? / 100 * CLOSE_TO_LIMIT_PERCENT;
+    (is_close && run.injections.len() > 1).then(|| NotTestedReason::CloseToLimit { faults: fault_names(run) })
 }
 
 fn fault_names(run: &SearchRun) -> Vec<String> {

@@ -82,7 +82,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
     let harmed: Vec<&Rc<str>> = user_topics(world).filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
     let is_too_slow = promise.time_limit().is_some() && !has_skip;
-    let settings = if is_too_slow { faster_settings(world, promise) } else { safer_settings(&script, world, scope, found, &harmed) };
+    let settings = if is_too_slow { faster_settings(world, promise, found) } else { safer_settings(&script, world, scope, found, &harmed) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
     let hits_server = found.injections.is_empty() || failed().any(|node| !world.clients.contains_key(node));
@@ -195,9 +195,10 @@ fn supports_elr(command: &Command) -> bool {
 }
 
 /// The settings that end an outage sooner. Those that do so at the risk of losing records, such as unclean elections, are left out.
-fn faster_settings(world: &World, promise: &Promise) -> Vec<String> {
-    // A timeout that leaves as much time again for the recovery.
-    let target = (promise.time_limit().unwrap_or_default() / 2).max(MIN_TIMEOUT);
+fn faster_settings(world: &World, promise: &Promise, found: &Schedule) -> Vec<String> {
+    // The timeout can expire once for each fault, and the recovery may take as long again.
+    let parts = found.injections.len().max(1) as Micros + 1;
+    let target = (promise.time_limit().unwrap_or_default() / parts).max(MIN_TIMEOUT);
     let (ms, heartbeat_ms) = (target / MILLISECOND, target / MILLISECOND / HEARTBEATS_PER_SESSION);
     let mut settings = Vec::new();
     match world.zookeeper {
