@@ -186,3 +186,18 @@ fn two_outages_that_almost_reach_the_limit_are_no_all_clear() {
     assert!(matches!(outcome(16), SearchOutcome::NotTested(NotTestedReason::CloseToLimit { .. })));
     assert_eq!(outcome(20), SearchOutcome::Kept);
 }
+
+#[test]
+fn a_session_that_one_request_can_outlast_is_no_all_clear() {
+    // Why: the search found nothing, but at 5 of 120 sampled times, an isolated coordinator made the group read records again.
+    let outcome = |session_ms: u32| {
+        let scenario = format!(
+            "cluster brokers=3 seed=3 offsets.topic.num.partitions=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\n\
+             consumer c topics=t group=g auto.offset.reset=earliest session.timeout.ms={session_ms}\nwait 13s\n"
+        );
+        let lasts = vec![FaultDuration::For(150 * SECOND)];
+        search(SearchSpec { promise: Promise::ReadOnce, lasts, ..spec(&scenario, &[FaultKind::Isolate], 1) }).outcome()
+    };
+    assert!(matches!(outcome(11_000), SearchOutcome::NotTested(NotTestedReason::SessionAtRisk { .. })));
+    assert_eq!(outcome(45_000), SearchOutcome::Kept);
+}

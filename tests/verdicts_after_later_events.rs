@@ -191,3 +191,13 @@ fn a_shorter_retention_does_not_hide_a_late_start() {
     assert_verdict(scenario, "read-all", (NotTested, Some(Finding::RemovedUnread)));
     assert!(!run(scenario).review().has_passed());
 }
+
+#[test]
+fn a_reset_that_moves_nothing_excuses_no_second_read() {
+    // Why: the uncommitted records would have been read again without it too.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p \
+        · consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false · wait 8s · produce p t value=a · wait 1s \
+        · commit c · produce p t value=b count=3 · wait 1s · close c · describe group g · reset g t-0@1 · describe group g · start c \
+        · wait 20s";
+    assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice)));
+}

@@ -435,6 +435,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 한 그룹의 두 컨슈머가 같은 파티션을 맡을 수 있음. 타이밍이 다르면 둘 다 같은 레코드를 읽을 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::SessionAtRisk { faults } => say(
+            lang,
+            "after “%0”, a consumer’s request timed out. Its session.timeout.ms is not above its request.timeout.ms, so with other timing it may lose its session and read records again",
+            "‘%0’ 뒤에 컨슈머의 요청이 타임아웃됨. session.timeout.ms가 request.timeout.ms 이하여서, 타이밍이 다르면 세션을 잃고 레코드를 다시 읽을 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::BelowMinIsr { faults } => say(
             lang,
             "after “%0”, a partition was below its min.insync.replicas. With other traffic, a producer may run out of retries",

@@ -84,6 +84,10 @@ pub enum NotTestedReason {
     TwoOwners {
         faults: Vec<String>,
     },
+    /// After these faults, a member's request timed out. With other timing, its session may expire before it commits.
+    SessionAtRisk {
+        faults: Vec<String>,
+    },
     /// These faults lost an acknowledged record. No group skipped it only because it had been read just before.
     LostAfterRead {
         faults: Vec<String>,
@@ -341,6 +345,7 @@ impl Evidence {
         match promise {
             Promise::ReadOnce if has_reset => Some(NotTestedReason::ResetToEarliest { faults }),
             Promise::ReadOnce if run.may_have_two_owners() => Some(NotTestedReason::TwoOwners { faults }),
+            Promise::ReadOnce if run.can_lose_session => Some(NotTestedReason::SessionAtRisk { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if has_reset => Some(NotTestedReason::ResetToLatest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })

@@ -13,7 +13,7 @@ use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::{CallPart, RequestFault};
-use crate::kafka::protocol::Request;
+use crate::kafka::protocol::{CallError, Request};
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
@@ -94,6 +94,8 @@ pub(super) struct SearchRun {
     pub(super) risky_resets: u32,
     /// Whether a partition was assigned to a consumer while another one of its group still had it.
     has_had_two_owners: bool,
+    /// Whether a broker has left a group member without a response, and one such wait can outlast the member's session.
+    pub(super) can_lose_session: bool,
     pub(super) retries: Retries,
     pub(super) shortened_logs: ShortenedLogs,
     /// All faults so far, in the order of their injection.
@@ -154,6 +156,7 @@ impl SearchRun {
             },
             risky_resets: 0,
             has_had_two_owners: false,
+            can_lose_session: false,
             retries: Retries::default(),
             shortened_logs: ShortenedLogs::default(),
             injections: Vec::new(),
@@ -226,6 +229,7 @@ impl SearchRun {
         for entry in &facts {
             self.risky_resets += u32::from(self.is_risky_reset(entry));
             self.has_had_two_owners |= self.is_second_owner(&entry.fact);
+            self.can_lose_session |= self.is_session_at_risk(entry);
             self.retries.on_fact(&self.world, entry);
             self.shortened_logs.on_fact(entry);
             match &entry.fact {
@@ -252,6 +256,14 @@ impl SearchRun {
         let members = || self.world.consumers().filter(|(member, of)| of.group.as_ref() == Some(group) && self.world.is_up(**member));
         let owners = |partition| members().filter(|(_, of)| of.client.positions().any(|(owned, _)| owned == partition)).count();
         partitions.iter().any(|partition| owners(partition) > 1)
+    }
+
+    /// A member that looks for its coordinator may ask the silent broker (`NetworkClient.leastLoadedNode`), and then wait for as long as
+    /// `request.timeout.ms`.
+    fn is_session_at_risk(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
+        let config = || self.world.consumer(*node).filter(|consumer| consumer.group.is_some()).map(|consumer| consumer.client.config());
+        matches!(fact, Fact::ConnectionLost { why: CallError::TimedOut, .. })
+            && config().is_some_and(|config| config.session_timeout <= config.client.request_timeout)
     }
 
     fn is_risky_reset(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {

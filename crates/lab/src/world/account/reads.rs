@@ -226,7 +226,7 @@ impl ClientAccounting {
             let may_be_reset = (is_memberless || reader.released_at.is_some()) && !is_transactional;
             let is_reset = reader.requested_reset.take_if(|requested| requested == offset).is_some() && may_be_reset;
             reader.committed = reader.committed.max(*offset);
-            if is_reset && before.is_some_and(|before| before < *offset) {
+            if is_reset && before.is_some_and(|before| before <= *offset) {
                 reader.cancel_replay_below(*offset);
             } else if is_reset {
                 self.reset_group(at, group, partition, *offset);
