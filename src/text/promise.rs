@@ -361,8 +361,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|은 중단된 트랜잭션의 %1|을 읽었고, 처리했을 수 있습니다. `isolation.level=read_committed`로 설정하세요.",
         ),
         Finding::PossiblyDroppedInput => (
-            "Group %3 fetched %1, changed its consumer or its position, and committed past it. The number of outputs does not show that this input was processed.",
-            "그룹 %3|은 %1|을 가져간 뒤 컨슈머나 위치를 바꾸고 그다음으로 커밋했습니다. 출력 개수로는 이 입력을 처리했다고 확인할 수 없습니다.",
+            "Group %3 fetched %1, may have dropped it with its buffer, and committed past it. The number of outputs does not show that this input was processed.",
+            "그룹 %3|은 %1|을 가져간 뒤 버퍼와 함께 버렸을 수 있는데도 그다음으로 커밋했습니다. 출력 개수로는 이 입력을 처리했다고 확인할 수 없습니다.",
         ),
         Finding::PendingRefetch => (
             "Group %3 fetched %1, and then rejoined or went back without committing it. It had not fetched it again when the run ended.",

@@ -16,7 +16,7 @@ use crate::world::promise::{Outcome, PromiseVerdict};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The time between two faults is only sampled. With a better one, their outages were seen to add up to 6% more.
+/// The search only samples the time between two faults. In one case, a time that it had not tried made the outage 6% longer.
 const CLOSE_TO_LIMIT_PERCENT: Micros = 90;
 
 /// The result of a search, or of one of its runs.

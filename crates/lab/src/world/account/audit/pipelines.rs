@@ -34,8 +34,8 @@ pub(super) struct Input<'a> {
     has_unattributed_reads: bool,
     /// The records that the group has read and the log has lost. Other records can have their offsets now.
     lost_reads: RecordSet,
-    /// The records that the group has fetched, and has missed if it has abandoned them.
-    abandoned_candidates: RecordSet,
+    /// The stored records that the group fetched before an interruption, and then passed without another fetch.
+    abandoned_records: RecordSet,
     records: Rc<InputRecords>,
     /// The ids of the producers that have committed its offsets.
     pub(super) producers: BTreeSet<i64>,
@@ -50,7 +50,7 @@ impl<'a> Input<'a> {
         progress: &'a GroupProgress,
         has_unattributed_reads: bool,
         lost_reads: RecordSet,
-        abandoned_candidates: RecordSet,
+        abandoned_records: RecordSet,
         records: Rc<InputRecords>,
     ) -> Input<'a> {
         let producers: BTreeSet<i64> = progress.transactional_commits.iter().map(|commit| commit.producer_id).collect();
@@ -60,7 +60,7 @@ impl<'a> Input<'a> {
         let transactional = progress.transactional_commits.iter().filter(|commit| !commit.offsets.is_empty());
         let mut advances: Vec<_> = plain.chain(transactional.map(|commit| (commit.producer_id, commit))).collect();
         advances.sort_by_cached_key(|(_, commit)| commit.when.fact);
-        Input { partition, group, progress, has_unattributed_reads, lost_reads, abandoned_candidates, records, producers, advances }
+        Input { partition, group, progress, has_unattributed_reads, lost_reads, abandoned_records, records, producers, advances }
     }
 
     fn has_key(&self, key: u64) -> bool {

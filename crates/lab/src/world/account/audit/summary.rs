@@ -97,8 +97,8 @@ impl Audit {
                 for (group, progress) in groups {
                     let has_unattributed_reads = !fates.unattributed_reads(progress, summary).is_empty();
                     let lost_reads = progress.read.intersection(&fates.losses.gone);
-                    let (partition, candidates) = (fates.partition.clone(), fates.abandoned_candidates(progress, summary));
-                    inputs.push(Input::new(partition, group, progress, has_unattributed_reads, lost_reads, candidates, records.clone()));
+                    let (partition, abandoned) = (fates.partition.clone(), fates.abandoned_records(progress, summary));
+                    inputs.push(Input::new(partition, group, progress, has_unattributed_reads, lost_reads, abandoned, records.clone()));
                 }
                 let lost: RecordSet = fates.losses.acknowledged.ranges().chain(fates.compaction.lost.ranges()).collect();
                 if !lost.is_empty() {

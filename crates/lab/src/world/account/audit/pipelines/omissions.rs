@@ -128,7 +128,7 @@ impl<'a> Pipelines<'a> {
                 Finding::UncertainEffect
             };
             let known = reported.entry(finding).or_default();
-            let records = input.abandoned_candidates.within(abandoned.passed()).without(known);
+            let records = input.abandoned_records.within(abandoned.passed()).without(known);
             records.ranges().for_each(|range| input.report(findings, finding, range.from..range.to, commit));
             known.add_all(&records);
         }

@@ -185,14 +185,14 @@ impl Fates<'_> {
 
     /// Finds the records that an external consumer has fetched before it ended or moved, and that its group has not fetched again.
     fn summarize_abandoned_reads(&self, group: &ReportedClient, progress: &GroupProgress, summary: &mut Summary) {
-        let fetched = self.abandoned_candidates(progress, summary);
+        let fetched = self.abandoned_records(progress, summary);
         let mut passed = RecordSet::default();
         for of in progress.prefetch.abandoned.iter().filter(|of| of.interruption >= Interruption::Rejoined) {
             passed.add_all(&fetched.within(of.passed()));
         }
         let owner = progress.members.last().filter(|_| self.deleted_at.is_none()).and_then(|owner| summary.world.outside_client(*owner));
         let pending = progress.pending_refetch(owner.and_then(|owner| owner.reads.get(&self.partition)?.next));
-        let pending = self.not_compacted(summary.world, pending.intersection(&self.stored).without(&self.open));
+        let pending = self.expected_among(&pending, summary);
         let findings =
             [(Finding::FetchedBeforeRestart, passed.len(), passed.last()), (Finding::PendingRefetch, pending.len(), pending.lowest())];
         for (finding, count, shown) in findings {
@@ -201,12 +201,16 @@ impl Fates<'_> {
         }
     }
 
-    /// The records that a group has fetched, and has missed if it has abandoned them.
-    pub(super) fn abandoned_candidates(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
-        if progress.prefetch.abandoned.is_empty() {
-            return RecordSet::default();
-        }
-        self.not_compacted(summary.world, self.stored.without(&self.open).intersection(&progress.read))
+    /// The stored records that the group fetched before an interruption, and then passed without another fetch.
+    pub(super) fn abandoned_records(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+        let mut passed = RecordSet::default();
+        progress.prefetch.abandoned.iter().for_each(|of| passed.add_all(&progress.read.within(of.passed())));
+        self.expected_among(&passed, summary)
+    }
+
+    /// Those of `records` that a group is expected to read: they are stored, not compacted, and not in an open transaction.
+    fn expected_among(&self, records: &RecordSet, summary: &Summary) -> RecordSet {
+        self.not_compacted(summary.world, records.intersection(&self.stored).without(&self.open))
     }
 
     /// The records that a group with `assign` has read, and also an external consumer whose group is unknown and may be the same.
