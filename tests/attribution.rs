@@ -560,7 +560,7 @@ fn a_jump_over_records_that_were_only_fetched_ahead_gets_no_all_clear() {
     // a consumer with `assign` for one that had only reconnected.
     let (reset, restart) = (include_str!("runs/reset-after-prefetch.txt"), include_str!("runs/assign-restart-at-end.txt"));
     for recording in [reset, restart, include_str!("runs/commit-end-at-start.txt"), include_str!("runs/assign-restart-shared-id.txt")] {
-        assert_verdict(recording, "read-all", (NotTested, Some(Finding::FetchedBeforeRestart)));
+        assert_verdict(recording, "read-all", (NotTested, Some(Finding::PossiblyDropped)));
     }
 }
 
@@ -711,7 +711,7 @@ fn a_second_consumer_with_the_same_client_id_does_not_pass_for_a_seek() {
 fn a_producer_with_the_same_client_id_does_not_hide_the_restart_of_a_consumer() {
     // Why: the end of the consumer was noticed only if it had a fetch in flight.
     assert_verdict(include_str!("runs/restart-beside-producer.txt"), "read-once", (NotTested, Some(Finding::SeekOrOtherConsumer)));
-    assert_verdict(include_str!("runs/skip-beside-producer.txt"), "read-all", (NotTested, Some(Finding::FetchedBeforeRestart)));
+    assert_verdict(include_str!("runs/skip-beside-producer.txt"), "read-all", (NotTested, Some(Finding::PossiblyDropped)));
 }
 
 #[test]

@@ -201,3 +201,13 @@ fn a_reset_that_moves_nothing_excuses_no_second_read() {
         · wait 20s";
     assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice)));
 }
+
+#[test]
+fn removed_records_count_for_a_group_that_never_begins() {
+    // Why: the run failed if the group began late, but passed if it never began.
+    let start = "cluster brokers=3 · topic t · producer p · consumer c topics=t group=g auto.offset.reset=earliest · isolate c \
+        · produce p t count=2 · wait 1s · delete-records t-0 2";
+    for (end, passes) in [("wait 1m", false), ("wait 1m · close c", false), ("wait 1s", true)] {
+        assert_eq!(run(&format!("{start} · {end}")).review().has_passed(), passes, "{end}");
+    }
+}

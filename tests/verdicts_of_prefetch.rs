@@ -10,11 +10,12 @@ fn a_reset_to_the_end_of_the_last_fetch_is_no_all_clear() {
     for recording in [
         include_str!("runs/latest-after-rebalance.txt"),
         include_str!("runs/seek-to-end.txt"),
+        include_str!("runs/seek-after-two-lookups.txt"),
         include_str!("runs/latest-after-second-assign.txt"),
         include_str!("runs/latest-after-close.txt"),
     ] {
         for promise in ["read-all", "read-within 30s"] {
-            assert_verdict(recording, promise, (NotTested, Some(Finding::FetchedBeforeRestart)));
+            assert_verdict(recording, promise, (NotTested, Some(Finding::PossiblyDropped)));
         }
     }
 }

@@ -321,7 +321,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The run ended with %0 record|s still unread. Group %3 had not reached %1.",
             "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",
         ),
-        Finding::FetchedBeforeRestart => (
+        Finding::PossiblyDropped => (
             "Group %3 restarted, rejoined, went back or looked up an offset, and then went on after %1, which its reader had not committed. The cluster can't see whether it had processed what it had fetched until then.",
             "그룹 %3|이 재시작하거나, 다시 참여하거나, 이전 위치로 되돌아가거나, 오프셋을 조회한 다음, 커밋하지 않은 %1 뒤에서부터 읽었습니다. 그때까지 가져간 레코드를 처리했는지 클러스터는 알 수 없습니다.",
         ),

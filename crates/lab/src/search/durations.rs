@@ -2,15 +2,16 @@
 //! the next.
 
 use super::fault::FaultDuration;
-use crate::kafka::clients::consumer::OffsetReset;
+use crate::kafka::clients::consumer::{ConsumerConfig, OffsetReset};
 use crate::kafka::metadata::ConfigResource;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
+use std::rc::Rc;
 
 /// A longer timeout, such as `delivery.timeout.ms=2147483647`, is meant never to expire, and no run waits for it.
 pub(super) const MAX_TIMEOUT: Micros = 30 * 60 * SECOND;
-/// The timeouts that a group can set for itself.
-const GROUP_TIMEOUTS: [&str; 3] = ["consumer.session.timeout.ms", "share.session.timeout.ms", "share.record.lock.duration.ms"];
+/// The timeouts that a share group can set for itself.
+const SHARE_GROUP_TIMEOUTS: [&str; 2] = ["share.session.timeout.ms", "share.record.lock.duration.ms"];
 /// The longest time by which a duration exceeds the timeout that it was chosen for.
 const MAX_MARGIN: Micros = 30 * SECOND;
 /// The longest time by which a late write follows a timeout.
@@ -84,20 +85,34 @@ fn all_idle_timeouts(world: &World) -> Vec<Micros> {
             all.push(config.client.request_timeout);
             all.extend(config.transactional_id.as_ref().map(|_| config.transaction_timeout + settings.transactions.abort_interval));
         }
-        for config in world.consumers().map(|(_, consumer)| consumer.client.config()) {
-            let of_broker = settings.groups.consumer.as_ref().filter(|_| config.uses_consumer_protocol);
-            let session = of_broker.map_or(config.session_timeout, |group| Micros::from(group.session_timeout_ms) * MILLISECOND);
-            all.extend([config.client.request_timeout, session]);
-        }
         if world.share_consumers().next().is_some() {
             all.extend([settings.share.group.session_timeout, settings.share.record_lock_duration]);
         }
     }
+    for (_, consumer) in world.consumers() {
+        let config = consumer.client.config();
+        all.push(config.client.request_timeout);
+        all.extend(session_timeouts(world, config, consumer.group.as_ref()));
+    }
     for group in world.clients.values().filter_map(|client| client.group()) {
-        let own = |name| world.metadata()?.config(&ConfigResource::Group(group.clone()), name)?.parse::<i32>().ok();
-        all.extend(GROUP_TIMEOUTS.into_iter().filter_map(own).map(|ms| Micros::from(ms) * MILLISECOND));
+        all.extend(SHARE_GROUP_TIMEOUTS.into_iter().filter_map(|name| group_timeout(world, group, name)));
     }
     all
+}
+
+/// The session timeouts that a consumer can have. With KIP-848, its group or its coordinator decides.
+pub(super) fn session_timeouts(world: &World, config: &ConsumerConfig, group: Option<&Rc<str>>) -> Vec<Micros> {
+    if !config.uses_consumer_protocol {
+        return vec![config.session_timeout];
+    }
+    let of_brokers = world.brokers.values().filter_map(|broker| broker.settings.groups.consumer.as_ref());
+    let of_group = group.and_then(|group| group_timeout(world, group, "consumer.session.timeout.ms"));
+    of_brokers.map(|of| Micros::from(of.session_timeout_ms) * MILLISECOND).chain(of_group).collect()
+}
+
+fn group_timeout(world: &World, group: &Rc<str>, name: &str) -> Option<Micros> {
+    let ms: i32 = world.metadata()?.config(&ConfigResource::Group(group.clone()), name)?.parse().ok()?;
+    Some(Micros::from(ms) * MILLISECOND)
 }
 
 /// A duration, in whole seconds, that outlasts `timeout` and leaves the cluster time to react.

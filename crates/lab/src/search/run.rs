@@ -261,9 +261,13 @@ impl SearchRun {
     /// A member that looks for its coordinator may ask the silent broker (`NetworkClient.leastLoadedNode`), and then wait for as long as
     /// `request.timeout.ms`.
     fn is_session_at_risk(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
-        let config = || self.world.consumer(*node).filter(|consumer| consumer.group.is_some()).map(|consumer| consumer.client.config());
         matches!(fact, Fact::ConnectionLost { why: CallError::TimedOut, .. })
-            && config().is_some_and(|config| config.session_timeout <= config.client.request_timeout)
+            && self.world.consumer(*node).filter(|consumer| consumer.group.is_some()).is_some_and(|member| {
+                let config = member.client.config();
+                durations::session_timeouts(&self.world, config, member.group.as_ref())
+                    .iter()
+                    .any(|session| *session <= config.client.request_timeout)
+            })
     }
 
     fn is_risky_reset(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {

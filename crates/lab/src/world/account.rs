@@ -63,7 +63,7 @@ struct PartitionAccount {
     abandoned: Vec<WorstCase>,
     /// The waits of simulated consumers that were closed, redefined or unsubscribed, or lost their topic, before they had a position here.
     unstarted: Vec<WorstCase>,
-    /// The first records that were removed while a group had no position and was not late yet. They count if its position comes late.
+    /// The first records that were removed while a group had no position and was not late yet. They count once it is late.
     removed_during_start: SortedMap<(ReportedClient, Finding), WorstCase>,
     /// The simulated consumers that have assigned the partition without a group, each with the log end offset at the time
     /// when it stopped wanting the partition.

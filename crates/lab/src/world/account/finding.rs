@@ -132,7 +132,7 @@ pub enum Finding {
     /// A share group acquired records that none of its members has received.
     Undelivered,
     /// An external group began anew, went back or looked up an offset, and then left out records that it had fetched and not committed.
-    FetchedBeforeRestart,
+    PossiblyDropped,
     /// An external group rejoined or went back, and had not fetched its uncommitted records again when the run ended.
     PendingRefetch,
     /// An external group that has gone back had fetched acknowledged records that are lost.

@@ -173,6 +173,17 @@ impl ClientAccounting {
                     tallies.add_never_started(client, partition, now);
                 }
             }
+            for ((group, finding), wait) in &of.removed_during_start {
+                let reader = of.readers.get(group);
+                let is_waiting = self.subscriptions.wants(group, partition) || reader.is_some_and(|reader| reader.owner.is_some());
+                let until = ended_at.filter(|_| self.has_external_member(group)).map_or(now, |at| at.min(now));
+                let given_up_at = of.unstarted.iter().filter(|ended| ended.client == wait.client).map(|ended| ended.to);
+                let is_late = given_up_at.chain(is_waiting.then_some(until)).any(|at| at - wait.from > MAX_START_DURATION);
+                // `check_first_position` has judged a group that has a position.
+                if is_late && reader.is_none_or(|reader| reader.next.is_none()) {
+                    tallies.findings.add(*finding, 1, Some(wait.clone()));
+                }
+            }
             for wait in &of.abandoned {
                 let committed = of.history.first_outside(wait.offset, &uncommitted);
                 if let Some(offset) = first_unaborted(wait.offset).filter(|offset| Some(*offset) != committed) {

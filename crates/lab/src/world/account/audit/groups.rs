@@ -5,7 +5,7 @@ use crate::kafka::record::OffsetRange;
 use crate::sim::NodeId;
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -49,15 +49,21 @@ impl Jumps {
     }
 }
 
+/// A fetch by a consumer outside of all groups, and what that consumer did before its next one.
+#[derive(Clone, Debug)]
+struct UngroupedFetch {
+    ranges: Rc<[OffsetRange]>,
+    when: FactAt,
+    has_disconnected: bool,
+    /// The offset that the consumer has looked up and continued at.
+    lookup: Option<i64>,
+}
+
 /// What a consumer outside of all groups has read.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UngroupedReads {
     pub(super) records: RecordSet,
-    fetches: Vec<(Rc<[OffsetRange]>, FactAt)>,
-    /// For each disconnect, the number of fetches before it.
-    disconnects: Vec<usize>,
-    /// The offsets that the consumer has looked up and continued at, by the number of fetches before that.
-    lookups: BTreeMap<usize, i64>,
+    fetches: Vec<UngroupedFetch>,
     pub(super) first_position: Option<(i64, FactAt)>,
     pub(super) position: Option<i64>,
     /// The records that the consumer has passed by moving its position forward.
@@ -79,7 +85,7 @@ impl UngroupedReads {
             self.on_position(first.from, when, appended);
         }
         ranges.iter().for_each(|range| self.records.add(*range));
-        self.fetches.push((ranges.clone(), when));
+        self.fetches.push(UngroupedFetch { ranges: ranges.clone(), when, has_disconnected: false, lookup: None });
         self.position = ranges.last().map(|last| last.to).or(self.position);
     }
 
@@ -93,12 +99,15 @@ impl UngroupedReads {
     }
 
     pub(super) fn on_disconnected(&mut self) {
-        self.disconnects.push(self.fetches.len());
-        self.disconnects.dedup();
+        if let Some(latest) = self.fetches.last_mut() {
+            latest.has_disconnected = true;
+        }
     }
 
     pub(super) fn on_lookup(&mut self, offset: i64) {
-        self.lookups.insert(self.fetches.len(), offset);
+        if let Some(latest) = self.fetches.last_mut() {
+            latest.lookup = Some(offset);
+        }
     }
 
     /// Handles the first position after a disconnect.
@@ -115,7 +124,7 @@ impl UngroupedReads {
 
     /// The records that were read before the fact with this number.
     pub(super) fn before(&self, fact: u64) -> RecordSet {
-        self.fetches.iter().take_while(|(_, when)| when.fact < fact).flat_map(|(ranges, _)| ranges.iter().copied()).collect()
+        self.fetches.iter().take_while(|fetch| fetch.when.fact < fact).flat_map(|fetch| fetch.ranges.iter().copied()).collect()
     }
 }
 
@@ -235,13 +244,13 @@ impl GroupProgress {
             self.move_to(offset, when);
         }
         // The offsets of a transaction count only once its markers are written. The consumer may have closed or restarted by then.
-        for (count, (ranges, when)) in (1..).zip(&reads.fetches) {
-            self.on_read(node, ranges, *when);
-            if reads.disconnects.contains(&count) {
+        for fetch in &reads.fetches {
+            self.on_read(node, &fetch.ranges, fetch.when);
+            if fetch.has_disconnected {
                 self.on_disconnected(node);
             }
-            if let Some(offset) = reads.lookups.get(&count) {
-                self.on_lookup(node, *offset);
+            if let Some(offset) = fetch.lookup {
+                self.on_lookup(node, offset);
             }
         }
         self.fetched_before_restart = self.fetched_before_restart.or(reads.fetched_before_restart);

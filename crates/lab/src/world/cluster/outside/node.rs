@@ -20,6 +20,8 @@ use std::rc::Rc;
 const MAX_TRACKED_PARTITIONS: usize = 1_000;
 /// How many failed batches are kept per partition to recognize retries.
 const MAX_FAILED_BATCHES: usize = 16;
+/// How many results of `ListOffsets` are kept per partition. A paused consumer can measure its lag for ever.
+const MAX_LISTED_OFFSETS: usize = 100;
 
 /// A consumer without a group that does not fetch a partition for this long has stopped reading it.
 const MAX_FETCH_INTERVAL: Micros = 5 * SECOND;
@@ -133,8 +135,8 @@ pub struct OutsideRead {
     /// A fetch beyond this offset is a new position. It is the highest one that the client has asked for or received since it got its
     /// assignment or looked up its committed offset.
     furthest: i64,
-    /// The highest offset that `ListOffsets` has returned since the latest fetch.
-    listed: Option<i64>,
+    /// The offsets that `ListOffsets` has returned since the latest fetch.
+    listed: Vec<i64>,
     /// Whether the latest fetch succeeded and reached the end of the partition.
     is_caught_up: bool,
     /// Whether the consumer has left its group since its latest fetch. It then ignores the response.
@@ -206,7 +208,7 @@ impl OutsideNode {
                     if read.next.is_none() || offset > read.furthest || starts_again || was_out_of_range {
                         told.push(Fact::PositionReset { partition: partition.clone(), offset });
                     }
-                    if offset > 0 && read.listed == Some(offset) {
+                    if offset > 0 && read.listed.contains(&offset) {
                         told.push(Fact::ListedOffsetFetched { partition: partition.clone(), offset });
                     }
                     let furthest = read.furthest.max(offset);
@@ -350,7 +352,12 @@ impl OutsideNode {
             (Request::Fetch(_), Response::Fetch(fetched)) => self.on_fetch_response(now, fetched),
             (_, Response::ListOffsets(all)) => {
                 for listed in all {
-                    self.reads.get_mut(&listed.partition).into_iter().for_each(|read| read.listed = read.listed.max(Some(listed.offset)));
+                    if let Some(read) = self.reads.get_mut(&listed.partition)
+                        && read.listed.len() < MAX_LISTED_OFFSETS
+                        && !read.listed.contains(&listed.offset)
+                    {
+                        read.listed.push(listed.offset);
+                    }
                 }
             }
             (

@@ -159,7 +159,7 @@ impl Fates<'_> {
         }
         if let Some(offset) = progress.fetched_before_restart {
             let case = WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, offset, None, now) };
-            summary.tallies.findings.add(Finding::FetchedBeforeRestart, 1, Some(case));
+            summary.tallies.findings.add(Finding::PossiblyDropped, 1, Some(case));
         }
         if has_external_member(progress, summary) {
             self.summarize_abandoned_reads(&client, progress, summary);
@@ -194,7 +194,7 @@ impl Fates<'_> {
         let pending = progress.pending_refetch(owner.and_then(|owner| owner.reads.get(&self.partition)?.next));
         let pending = self.expected_among(&pending, summary);
         let findings =
-            [(Finding::FetchedBeforeRestart, passed.len(), passed.last()), (Finding::PendingRefetch, pending.len(), pending.lowest())];
+            [(Finding::PossiblyDropped, passed.len(), passed.last()), (Finding::PendingRefetch, pending.len(), pending.lowest())];
         for (finding, count, shown) in findings {
             let case = shown.map(|shown| WorstCase::of_record(&self.partition, shown.offset, None, summary.now));
             summary.tallies.findings.add(finding, count, case.map(|case| WorstCase { client: Some(group.clone()), ..case }));
