@@ -136,7 +136,7 @@ fn an_abort_is_not_blamed_on_one_input_if_another_is_read_again() {
 fn a_commit_without_its_refused_records_gets_no_all_clear() {
     // Why: the offsets were in order, although 18 of 20 inputs had no output.
     let recording = include_str!("runs/refused-outputs.txt");
-    assert_eq!(assert_verdict(recording, "effect-once", (NotTested, Some(Finding::MissingOutput))), 18);
+    assert_eq!(assert_verdict(recording, "effect-once", (NotTested, Some(Finding::MissingFromCommit))), 18);
     assert!(!run(recording).review().has_passed());
 }
 

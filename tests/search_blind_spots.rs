@@ -148,7 +148,8 @@ fn two_owners_of_a_partition_are_no_all_clear() {
     // Why: the search found nothing, but at 24 of 100 sampled times, the old and the new owner read the same records.
     let consumer = "topics=t group=g request.timeout.ms=5000";
     let scenario = format!(
-        "cluster brokers=3 racks=a,a,b offsets.topic.num.partitions=2\ntopic t replicas=1\nproducer p acks=1 linger.ms=500\n\
+        "cluster brokers=3 racks=a,a,b offsets.topic.num.partitions=2\ntopic t replicas=1 flush.messages=1\n\
+         producer p acks=1 linger.ms=500\n\
          consumer c {consumer}\nconsumer d {consumer}\nwait 12s\n"
     );
     let lasts = vec![FaultDuration::For(50 * SECOND)];
@@ -200,4 +201,50 @@ fn a_session_that_one_request_can_outlast_is_no_all_clear() {
     };
     assert!(matches!(outcome(11_000), SearchOutcome::NotTested(NotTestedReason::SessionAtRisk { .. })));
     assert_eq!(outcome(45_000), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_flush_timer_that_fires_before_the_read_is_no_all_clear() {
+    // Why: a second later, the same records were read before their flush, and then lost.
+    let scenario = "cluster brokers=3 racks=a,a,a log.flush.scheduler.interval.ms=100\n\
+        topic t replicas=1,2,3 min.insync.replicas=2 flush.ms=100\nproducer p\nconsumer c topics=t group=g fetch.min.bytes=10000\n\
+        wait 40s\n";
+    let (promise, lasts) = (Promise::NothingReadLost, vec![FaultDuration::For(SECOND)]);
+    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) }).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::FlushedByChance { .. })), "{outcome:?}");
+}
+
+#[test]
+fn a_record_that_is_lost_after_its_read_can_be_read_again() {
+    // Why: in a request for two partitions, a record was read before its ack, lost, retried and read again.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 racks=a,a,a\n\
+        topic t replicas=1,2/1,3\nproducer p\nconsumer c topics=t group=g\nwait 12s\n";
+    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::For(SECOND)]);
+    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) }).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::RetryAfterRead { .. })), "{outcome:?}");
+}
+
+#[test]
+fn a_former_coordinator_can_refuse_a_commit_when_it_returns() {
+    // Why: the search wrote only during a fault or long after it. A transaction 0.3 s after the heal failed.
+    let scenario = "cluster brokers=3 seed=52 offsets.topic.num.partitions=2 transaction.state.log.num.partitions=2 \
+        auto.leader.rebalance.enable=false replica.lag.time.max.ms=10000 replica.high.watermark.checkpoint.interval.ms=60000\n\
+        topic t replicas=3,1,2/3,2,1/1,3,2 min.insync.replicas=2\nproducer p transactional.id=x delivery.timeout.ms=600000\n\
+        wait 12s\nbegin p\nproduce p t partition=0 key=k0 value=old0\nproduce p t partition=1 key=k1 value=old1\n\
+        produce p t partition=2 key=k2 value=old2\ncommit p\nwait 7s\n";
+    let (promise, lasts) = (Promise::WriteWithin(100 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
+    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Isolate], 1) }).outcome();
+    assert_eq!(outcome, SearchOutcome::Broken);
+}
+
+#[test]
+fn the_session_of_a_kip_848_member_is_that_of_its_broker() {
+    // Why: the search looked at the client's setting, and gave an all-clear. With five other seeds, it found a second read.
+    let scenario = "cluster brokers=3 seed=5 offsets.topic.num.partitions=3 group.consumer.session.timeout.ms=30000 \
+        group.consumer.min.session.timeout.ms=6000\n\
+        topic t replicas=1,2,3 min.insync.replicas=2\nproducer p\n\
+        consumer c topics=t group=g auto.offset.reset=earliest group.protocol=consumer\nwait 13s\n";
+    let (promise, lasts) = (Promise::ReadOnce, vec![FaultDuration::For(150 * SECOND)]);
+    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Isolate], 1) }).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::SessionAtRisk { .. })), "{outcome:?}");
 }

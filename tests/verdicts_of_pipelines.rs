@@ -164,3 +164,17 @@ fn skipped_input_has_no_effect_until_a_transaction_commits_it() {
         · wait 1s · seek c t-0 1 · wait 1s";
     assert_eq!(assert_verdict(scenario, "effect-once", (Broken, Some(Finding::SkippedInput))), 1);
 }
+
+#[test]
+fn half_of_a_committed_transaction_fails_the_run() {
+    // Why: the debit was stored and the credit was not, but the check ran only for producers that commit offsets.
+    let recording = include_str!("runs/half-transaction.txt");
+    assert_eq!(assert_verdict(recording, "nothing-lost", (NotTested, Some(Finding::MissingFromCommit))), 1);
+    assert!(!run(recording).review().has_passed());
+}
+
+#[test]
+fn one_output_can_replace_several_aborted_ones_with_its_key() {
+    // Why: the committed total was right, and `effect-once` was broken.
+    assert_verdict(include_str!("runs/summary-after-abort.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}

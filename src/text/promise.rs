@@ -208,9 +208,9 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The leader of a deleted topic acknowledged %1. The new topic with that name may hold another record there.",
             "삭제된 토픽의 리더가 %1에 ack를 보냈습니다. 이름이 같은 새 토픽의 그 위치에는 다른 레코드가 있을 수 있습니다.",
         ),
-        Finding::MissingOutput => (
-            "%0 record|s of committed transactions never reached the log, first in %1. Their input may have had no effect.",
-            "커밋된 트랜잭션의 레코드 %0개가 로그에 저장되지 않았습니다. 첫 위치는 %1입니다. 해당 입력이 반영되지 않았을 수 있습니다.",
+        Finding::MissingFromCommit => (
+            "%0 record|s of committed transactions never reached the log, first in %1. Unless the application has handled that failure, the transaction is incomplete.",
+            "커밋된 트랜잭션의 레코드 %0개가 로그에 저장되지 않았습니다. 첫 위치는 %1입니다. 애플리케이션이 그 실패를 처리하지 않았다면 트랜잭션의 일부가 빠진 것입니다.",
         ),
         Finding::UncertainLoss => (
             "%1 was acknowledged and is gone, but an equal record is stored. Unless both are the same record, it is lost. Give each record a unique value.",

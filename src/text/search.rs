@@ -375,6 +375,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 ack를 받은 레코드가 유실됨. 이미 읽은 뒤였지만, 더 느린 컨슈머라면 읽지 못함",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::RetryAfterRead { faults } => say(
+            lang,
+            "“%0” lost a record that had been read. If that happens before the ack, the producer may retry, and the group reads the record again",
+            "‘%0’ 뒤에 이미 읽은 레코드가 유실됨. ack 전에 이런 일이 생기면 프로듀서가 재시도해서 그룹이 그 레코드를 다시 읽을 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::FlushedByChance { fault, partition } => say(
             lang,
             "with “%0”, all in-sync replicas of %1 had lost power, which happened to do no harm. Without flush.messages=1, other traffic can lose a record",

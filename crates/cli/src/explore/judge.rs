@@ -309,7 +309,7 @@ impl Judge<'_> {
             Finding::PassedOpenOutput,
             Finding::PossibleRepeat,
             Finding::SeparateCommit,
-            Finding::MissingOutput,
+            Finding::MissingFromCommit,
             Finding::UncertainEffect,
         ];
         let unpromised = kinds.into_iter().filter(|kind| broken.iter().all(|verdict| verdict.finding != Some(*kind)));

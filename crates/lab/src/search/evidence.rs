@@ -92,6 +92,10 @@ pub enum NotTestedReason {
     LostAfterRead {
         faults: Vec<String>,
     },
+    /// These faults lost a record that had been read. If its ack had been slower, a retry would have let the group read it again.
+    RetryAfterRead {
+        faults: Vec<String>,
+    },
     /// With this fault, all in-sync replicas of a partition that does not flush every record have lost power. That did no harm by chance.
     FlushedByChance {
         fault: String,
@@ -346,6 +350,7 @@ impl Evidence {
             Promise::ReadOnce if has_reset => Some(NotTestedReason::ResetToEarliest { faults }),
             Promise::ReadOnce if run.may_have_two_owners() => Some(NotTestedReason::TwoOwners { faults }),
             Promise::ReadOnce if run.can_lose_session => Some(NotTestedReason::SessionAtRisk { faults }),
+            Promise::ReadOnce if count_lost_after_read(run) > self.initial_losses => Some(NotTestedReason::RetryAfterRead { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if has_reset => Some(NotTestedReason::ResetToLatest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })

@@ -1,6 +1,7 @@
 //! Power losses that destroy only a part of what was not flushed. That can be worse than losing all of it: an old committed offset can
 //! survive a newer one, and an aborted record its marker.
 
+use super::durations::MAX_TIMEOUT;
 use super::fault::CandidateFault;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
@@ -90,15 +91,17 @@ impl ShortenedLogs {
     fn is_at_risk(&self, world: &World, partition: &TopicPartition, log: &Log, promise: &Promise) -> bool {
         let Some(state) = world.metadata().and_then(|image| image.partition(partition)) else { return false };
         let (is_about_acks, is_internal) = (*promise == Promise::NothingLost, is_internal(&partition.topic));
+        let forbids_loss = matches!(promise, Promise::NothingLost | Promise::NothingReadLost);
         let matters = match is_internal {
             true => log.end_offset() > 0 && (promise.needs_readers() || (is_about_acks && *partition.topic == *TRANSACTION_TOPIC)),
             false => world.ledger.acknowledged_count(partition) > 0 && (is_about_acks || promise.needs_readers()),
         };
         let is_exposed = |id: &i32| {
             let Some(broker) = world.brokers.get(id).filter(|_| self.nodes.contains(&NodeId(*id))) else { return false };
-            // Without `flush.messages`, the run itself shows what the loss of the latest records does to readers and coordinators.
-            let is_limited = world.log_config(broker, &partition.topic).flush.messages < i64::MAX;
-            world.flushes_late(broker, &partition.topic) && (is_limited || (is_about_acks && !is_internal))
+            // If nothing flushes the log, the run itself shows what the loss of the latest records does to readers and coordinators.
+            let config = world.log_config(broker, &partition.topic);
+            let is_limited = config.flush.messages < i64::MAX || config.flush_interval <= MAX_TIMEOUT;
+            world.flushes_late(broker, &partition.topic) && (is_limited || (forbids_loss && !is_internal))
         };
         let mut complete = state.isr.iter().chain(&state.elr).peekable();
         matters && complete.peek().is_some() && complete.all(is_exposed)

@@ -7,7 +7,7 @@ use super::power_loss::PartialLoss;
 use super::run::SearchRun;
 use super::schedule::Schedule;
 use super::scope::Scope;
-use super::traffic::{after, is_repeatable, repeated, send_of, transactional_producers, user_topics};
+use super::traffic::{LateWrite, after, is_repeatable, repeated, send_of, transactional_producers, user_topics};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -26,6 +26,8 @@ const MIN_CONNECT_TIMEOUT: Micros = 8 * SECOND;
 const JITTER_TRIALS: u64 = 2;
 /// How much of a request's timeout has passed at the last write before it.
 const LAST_MOMENT_PERCENT: Micros = 99;
+/// The times after the end of a fault at which its broker may still have outdated metadata.
+const RECOVERY_WRITE_DELAYS: [Micros; 2] = [MILLISECOND, 300 * MILLISECOND];
 /// Controllers with empty disks win about one election in twenty against the one that still has the metadata.
 const ELECTION_TRIALS: usize = 200;
 const ELECTION_TRIAL_INTERVAL: Micros = 10 * MILLISECOND;
@@ -42,6 +44,8 @@ pub(super) struct VariantTrials {
     failed_leaders: BTreeSet<u64>,
     /// The hashes of the faults that have been tried with a write just before a request's timeout.
     last_moment_writes: BTreeSet<u64>,
+    /// The hashes of the faults that have been tried with transactions just after their end.
+    recovery_writes: BTreeSet<u64>,
 }
 
 /// Whether a run that did not break its promise can have [variants](VariantTrials::variants).
@@ -132,7 +136,9 @@ impl VariantTrials {
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
         let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
         let more_sends = ack_wait.map(|wait| self.with_write_before_timeout(scope, run, schedule, wait)).unwrap_or_default();
-        let more_commits = Vec::from_iter(with_final_transactions(scope, run, schedule));
+        let more_commits = Vec::from_iter(
+            with_final_transactions(scope, run, schedule).into_iter().chain(self.with_transactions_at_recovery(scope, schedule)),
+        );
         [other_connect_timeouts(schedule, wait), later, fewer_sends, more_sends, more_commits, self.partial_losses(scope, run, schedule)]
             .concat()
     }
@@ -158,6 +164,24 @@ impl VariantTrials {
             variant
         };
         untried.map(variant).collect()
+    }
+
+    /// Returns variants of a single fault in which transactional producers are idle until it ends. Their former coordinator may not know
+    /// yet that it was replaced, and then refuses the commit with INVALID_TXN_STATE (`TransactionCoordinator.endTransaction`).
+    fn with_transactions_at_recovery(&mut self, scope: &Scope, schedule: &Schedule) -> Vec<Schedule> {
+        let [injection] = &schedule.injections[..] else { return Vec::new() };
+        let Some(lasts) = injection.lasts.finite().filter(|_| injection.late_write.is_some()) else { return Vec::new() };
+        if transactional_producers(&scope.trial.world).is_empty()
+            || !self.recovery_writes.insert(hash((injection.fault.to_string(), lasts)))
+        {
+            return Vec::new();
+        }
+        let variant = |delay| {
+            let mut variant = schedule.clone();
+            variant.injections[0].late_write = Some(LateWrite::After(lasts + delay));
+            variant
+        };
+        RECOVERY_WRITE_DELAYS.map(variant).to_vec()
     }
 
     /// Returns variants of a single fault without the sends to other leaders. Those give the producer a working connection for its

@@ -168,7 +168,7 @@ impl Promise {
             Promise::EffectOnce => (
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput, F::AbortedOutputCommitted],
                 &[
-                    F::MissingOutput,
+                    F::MissingFromCommit,
                     F::UncertainLoss,
                     F::Unreplicated,
                     F::DeletedUnreplicated,

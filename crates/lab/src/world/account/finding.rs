@@ -163,8 +163,8 @@ pub enum Finding {
     PossibleRepeat,
     /// A pipeline that commits its offsets and its outputs in different transactions aborted output or read input again.
     SeparateCommit,
-    /// A pipeline committed transactions although some of their records were never stored. It may have written others in their place.
-    MissingOutput,
+    /// A producer committed transactions although some of their records were never stored. It may have written others in their place.
+    MissingFromCommit,
     /// A pipeline read aborted records, and a transaction committed past them.
     AbortedInput,
     /// A pipeline committed offsets outside of its transactions.
@@ -189,7 +189,8 @@ pub enum Finding {
 
 impl Finding {
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
-    pub(crate) const LOSS_DOUBTS: [Finding; 8] = [
+    pub(crate) const LOSS_DOUBTS: [Finding; 9] = [
+        Finding::MissingFromCommit,
         Finding::UncertainLoss,
         Finding::Unreplicated,
         Finding::DeletedUnreplicated,
@@ -207,9 +208,7 @@ impl Finding {
     /// Whether this doubt rests on a sign of harm: an acknowledged record may be lost, or may not have taken effect exactly once,
     /// or an aborted record is readable.
     pub(crate) fn suggests_harm(self) -> bool {
-        use Finding::{
-            AbortUndone, AbortedInput, MissingOutput, PassedOpenOutput, PossibleOmission, PossibleRepeat, PossibleSkip, SeparateCommit,
-        };
+        use Finding::{AbortUndone, AbortedInput, PassedOpenOutput, PossibleOmission, PossibleRepeat, PossibleSkip, SeparateCommit};
         Finding::LOSS_DOUBTS.contains(&self)
             || matches!(
                 self,
@@ -220,7 +219,6 @@ impl Finding {
                     | PassedOpenOutput
                     | PossibleRepeat
                     | SeparateCommit
-                    | MissingOutput
                     | AbortedInput
                     | AbortUndone
             )

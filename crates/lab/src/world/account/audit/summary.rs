@@ -53,7 +53,7 @@ impl Audit {
     /// Adds the findings about all records to a report.
     pub(in crate::world::account) fn summarize(&self, summary: &mut Summary) {
         let existing = self.topics.iter().map(|(name, topic)| (name, None, topic));
-        let (mut inputs, mut lost_outputs, mut refused_outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let (mut inputs, mut lost_outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new());
         for (name, deleted_at, topic) in self.deleted.iter().map(|(name, at, topic)| (name, Some(*at), topic)).chain(existing) {
             let fates = topic.partitions.iter().map(|(index, audit)| (*index, Fates::new(summary, name, *index, audit, deleted_at)));
             let mut fates: SortedMap<i32, Fates> = fates.collect();
@@ -72,11 +72,10 @@ impl Audit {
             }
             topic.summarize_records(name, &fates, summary);
             let counts = |copy: &StoredCopy| is_stored(copy, &fates);
-            refused_outputs.extend(
-                topic.records.missing_from_commits(&counts).map(|attempt| {
-                    WorstCase::of_record(&TopicPartition::new(name, attempt.partition), -1, Some(attempt.when), summary.now)
-                }),
-            );
+            for attempt in topic.records.missing_from_commits(&counts) {
+                let case = WorstCase::of_record(&TopicPartition::new(name, attempt.partition), -1, Some(attempt.when), summary.now);
+                summary.tallies.findings.add(Finding::MissingFromCommit, 1, Some(case));
+            }
             let records = Rc::new(InputRecords {
                 keys: topic.records.key_digests(),
                 has_repeated_key: topic.records.has_repeated_key(&counts),
@@ -113,7 +112,6 @@ impl Audit {
         }
         if inputs.iter().any(|input| !input.progress.transactional_commits.is_empty()) {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
-            refused_outputs.into_iter().for_each(|case| summary.tallies.findings.add(Finding::MissingOutput, 1, Some(case)));
             let mut outputs = Vec::new();
             for (partition, audit, gone, revived) in &losses {
                 for (batch, outcome) in audit.outcomes(gone) {

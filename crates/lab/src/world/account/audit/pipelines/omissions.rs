@@ -65,8 +65,10 @@ impl<'a> Pipelines<'a> {
                 let is_certain = |batch: &'a TransactionalBatch| {
                     // The retry may be split into several transactions, and some of them may have no output.
                     let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
-                    let is_smaller = later.map(record_count).sum::<u64>() < record_count(batch);
-                    !own.has_other_topic && (!batch.is_external || has_lost_key(batch) || is_smaller)
+                    let is_smaller = later.clone().map(record_count).sum::<u64>() < record_count(batch);
+                    let later_keys = || later.clone().flat_map(digests).map(|digest| digest.key);
+                    let is_summarized = || digests(batch).all(|aborted| later_keys().any(|key| key == aborted.key));
+                    !own.has_other_topic && (!batch.is_external || has_lost_key(batch) || (is_smaller && !is_summarized()))
                 };
                 // The aborted transaction may have processed only another partition, which the group then read again.
                 let next_abort =
