@@ -248,3 +248,12 @@ fn the_session_of_a_kip_848_member_is_that_of_its_broker() {
     let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Isolate], 1) }).outcome();
     assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::SessionAtRisk { .. })), "{outcome:?}");
 }
+
+#[test]
+fn a_write_to_the_former_leader_does_not_hide_a_former_coordinator() {
+    // Why: the first transaction after the heal waited for its leader. In any other partition, its commit was refused.
+    let scenario = "cluster brokers=4 seed=54 transaction.state.log.num.partitions=2 profile=2.3-zk replica.fetch.backoff.ms=8000\n\
+        topic t replicas=2,4/4,3/3,2/1,2\nproducer p transactional.id=x request.timeout.ms=5000\nwait 12s\nslow 1 2 latency=200ms\n";
+    let outcome = search(of_node(scenario, Promise::WriteWithin(60 * SECOND), FaultKind::Isolate, "1", 150)).outcome();
+    assert_eq!(outcome, SearchOutcome::Broken);
+}

@@ -4,7 +4,7 @@
 use super::fault::{FaultDuration, FaultKind};
 use super::hash::hash;
 use super::power_loss::PartialLoss;
-use super::run::SearchRun;
+use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::scope::Scope;
 use super::traffic::{LateWrite, after, is_repeatable, repeated, send_of, transactional_producers, user_topics};
@@ -176,23 +176,23 @@ impl VariantTrials {
         {
             return Vec::new();
         }
-        let variant = |delay| {
+        let variants = |delay| {
             let mut variant = schedule.clone();
             variant.injections[0].late_write = Some(LateWrite::After(lasts + delay));
-            variant
+            // A write to the former leader can hold the commit back until that broker has caught up.
+            let mut to_others = variant.clone();
+            to_others.meanwhile.retain(|command| goes_to_failed_leader(scope, injection, command) != Some(true));
+            let differs = to_others.meanwhile.len() < variant.meanwhile.len();
+            [variant].into_iter().chain(differs.then_some(to_others))
         };
-        RECOVERY_WRITE_DELAYS.map(variant).to_vec()
+        RECOVERY_WRITE_DELAYS.into_iter().flat_map(variants).collect()
     }
 
     /// Returns variants of a single fault without the sends to other leaders. Those give the producer a working connection for its
     /// metadata requests. Without one, it can keep asking the failed broker (`NetworkClient.leastLoadedNode`).
     fn with_failed_leaders_only(&mut self, scope: &Scope, schedule: &Schedule) -> Vec<Schedule> {
         let [injection] = &schedule.injections[..] else { return Vec::new() };
-        let goes_to_failed = |command: &Command| {
-            let (_, send) = send_of(command)?;
-            let leader = scope.base.world.leader(&TopicPartition::new(&send.topic, send.partition?))?;
-            Some(injection.fault.nodes.contains(&NodeId(leader)))
-        };
+        let goes_to_failed = |command: &Command| goes_to_failed_leader(scope, injection, command);
         let has = |wanted| schedule.meanwhile.iter().any(|command| goes_to_failed(command) == Some(wanted));
         if !has(true)
             || !has(false)
@@ -253,6 +253,13 @@ impl VariantTrials {
         });
         variants.collect()
     }
+}
+
+/// Whether the fault strikes the leader to which `command` sends. Returns `None` unless that is a `send` to a certain partition.
+fn goes_to_failed_leader(scope: &Scope, injection: &Injection, command: &Command) -> Option<bool> {
+    let (_, send) = send_of(command)?;
+    let leader = scope.base.world.leader(&TopicPartition::new(&send.topic, send.partition?))?;
+    Some(injection.fault.nodes.contains(&NodeId(leader)))
 }
 
 /// Whether a fault of ZooKeeper outlasts the brokers' sessions. The outage that follows varies widely with the random numbers, so one
