@@ -257,3 +257,11 @@ fn a_write_to_the_former_leader_does_not_hide_a_former_coordinator() {
     let outcome = search(of_node(scenario, Promise::WriteWithin(60 * SECOND), FaultKind::Isolate, "1", 150)).outcome();
     assert_eq!(outcome, SearchOutcome::Broken);
 }
+
+#[test]
+fn a_stale_replica_can_be_the_first_to_return_to_the_controller() {
+    // Why: the search found no loss, although chance decides which broker returns first and wins the unclean election.
+    let scenario = "cluster brokers=3 seed=5\ntopic o replicas=1,2,3 unclean.leader.election.enable=true\nproducer p\nwait 5s\n\
+        cut 1 2\nproduce p o value=a\nwait 3s\n";
+    assert_ne!(search(of_node(scenario, Promise::NothingLost, FaultKind::Isolate, "3001", 50)).outcome(), SearchOutcome::Kept);
+}

@@ -381,6 +381,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 이미 읽은 레코드가 유실됨. ack 전에 이런 일이 생기면 프로듀서가 재시도해서 그룹이 그 레코드를 다시 읽을 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::UncleanRace { faults } => say(
+            lang,
+            "after “%0”, a partition had no leader, and a replica lacked an acknowledged record. With other timing, it may win an unclean election",
+            "‘%0’ 뒤에 파티션에 리더가 없었고, ack를 받은 레코드가 없는 복제본이 있었음. 타이밍이 다르면 그 복제본이 리더로 선출될 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::FlushedByChance { fault, partition } => say(
             lang,
             "with “%0”, all in-sync replicas of %1 had lost power, which happened to do no harm. Without flush.messages=1, other traffic can lose a record",

@@ -72,6 +72,10 @@ pub enum NotTestedReason {
     },
     /// Most controllers lost their disks together. Whether the metadata survives is then a matter of chance.
     ElectionRace,
+    /// After these faults, a replica that lacked an acknowledged record could have won an unclean election.
+    UncleanRace {
+        faults: Vec<String>,
+    },
     /// After these faults, a consumer moved its position to the end of a log. It skipped nothing only because no record was written then.
     ResetToLatest {
         faults: Vec<String>,
@@ -363,6 +367,9 @@ impl Evidence {
             // After a fault that lasts for good, no later record may succeed either.
             Promise::KeyOrder if run.retries.has_failure && (run.active.is_empty() || run.retries.has_ack_after_failure) => {
                 Some(NotTestedReason::FailedRecord { faults })
+            }
+            _ if run.has_unclean_race && (*promise == Promise::NothingLost || promise.needs_readers()) => {
+                Some(NotTestedReason::UncleanRace { faults })
             }
             _ => match &run.shortened_logs.at_risk {
                 Some((fault, partition)) => {

@@ -32,6 +32,7 @@ mod scope;
 pub mod traffic;
 pub mod trials;
 mod trouble;
+mod unclean_race;
 mod variants;
 pub mod what_if;
 

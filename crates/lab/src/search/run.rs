@@ -96,6 +96,8 @@ pub(super) struct SearchRun {
     has_had_two_owners: bool,
     /// Whether a broker has left a group member without a response, and one such wait can outlast the member's session.
     pub(super) can_lose_session: bool,
+    /// Whether a replica that lacks an acknowledged record could have won an unclean election.
+    pub(super) has_unclean_race: bool,
     pub(super) retries: Retries,
     pub(super) shortened_logs: ShortenedLogs,
     /// All faults so far, in the order of their injection.
@@ -157,6 +159,7 @@ impl SearchRun {
             risky_resets: 0,
             has_had_two_owners: false,
             can_lose_session: false,
+            has_unclean_race: false,
             retries: Retries::default(),
             shortened_logs: ShortenedLogs::default(),
             injections: Vec::new(),
@@ -230,6 +233,7 @@ impl SearchRun {
             self.risky_resets += u32::from(self.is_risky_reset(entry));
             self.has_had_two_owners |= self.is_second_owner(&entry.fact);
             self.can_lose_session |= self.is_session_at_risk(entry);
+            self.has_unclean_race |= super::unclean_race::begins_with(&self.world, &entry.fact);
             self.retries.on_fact(&self.world, entry);
             self.shortened_logs.on_fact(entry);
             match &entry.fact {
