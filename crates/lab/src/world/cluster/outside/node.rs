@@ -353,9 +353,10 @@ impl OutsideNode {
             (_, Response::ListOffsets(all)) => {
                 for listed in all {
                     if let Some(read) = self.reads.get_mut(&listed.partition)
-                        && read.listed.len() < MAX_LISTED_OFFSETS
                         && !read.listed.contains(&listed.offset)
                     {
+                        // The latest result is always kept, because a `seekToEnd` continues there.
+                        read.listed.truncate(MAX_LISTED_OFFSETS - 1);
                         read.listed.push(listed.offset);
                     }
                 }
