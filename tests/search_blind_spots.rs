@@ -263,5 +263,19 @@ fn a_stale_replica_can_be_the_first_to_return_to_the_controller() {
     // Why: the search found no loss, although chance decides which broker returns first and wins the unclean election.
     let scenario = "cluster brokers=3 seed=5\ntopic o replicas=1,2,3 unclean.leader.election.enable=true\nproducer p\nwait 5s\n\
         cut 1 2\nproduce p o value=a\nwait 3s\n";
-    assert_ne!(search(of_node(scenario, Promise::NothingLost, FaultKind::Isolate, "3001", 50)).outcome(), SearchOutcome::Kept);
+    for (version, node) in [("seed=5", "3001"), ("seed=1 profile=3.9-zk", "zk")] {
+        let spec = of_node(&scenario.replace("seed=5", version), Promise::NothingLost, FaultKind::Isolate, node, 50);
+        assert_eq!(search(spec).outcome(), SearchOutcome::Broken, "{version}");
+    }
+}
+
+#[test]
+fn a_group_that_has_not_noticed_a_new_partition_has_a_rebalance_ahead() {
+    // Why: the search gave an all-clear. Five minutes later, the group read a record again without any fault.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1\ntopic o replicas=1,2,3\ntopic n replicas=1,2,3\nproducer p\n\
+        consumer c topics=o,n group=g auto.offset.reset=earliest enable.auto.commit=false\nwait 8s\nproduce p o value=1\n";
+    let outcome = |change| search(of_node(&format!("{scenario}{change}"), Promise::ReadOnce, FaultKind::Pause, "2", 1)).outcome();
+    assert_eq!(outcome(""), SearchOutcome::Kept);
+    let reason = NotTestedReason::PendingRebalance { group: "g".into(), partition: "n-1".into() };
+    assert_eq!(outcome("partitions n 2\n"), SearchOutcome::NotTested(reason));
 }

@@ -429,3 +429,10 @@ fn an_earlier_response_does_not_hide_a_leader_that_cannot_be_reached() {
     // Why: the promise was kept whenever the producer had happened to bootstrap from the broker that led later.
     assert_verdict(include_str!("runs/cut-from-bootstrap-broker.txt"), "write-within 3s", (NotTested, Some(Finding::DelayedStart)));
 }
+
+#[test]
+fn a_paused_client_does_not_keep_a_partition_online() {
+    // Why: the only working client was cut off for 100 s, and the promise was kept.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · produce p t · producer q · pause q · cut 1 p · wait 100s";
+    assert_verdict(scenario, "online-within 30s", (Broken, Some(Finding::Offline)));
+}

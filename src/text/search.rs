@@ -471,6 +471,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0|이 아는 %1의 파티션 수가 실제와 다름. 탐색의 레코드는 파티션을 지정하므로 그 영향이 드러나지 않음",
             &[Arg::Text(producer), Arg::Text(topic)],
         ),
+        NotTestedReason::PendingRebalance { group, partition } => say(
+            lang,
+            "no member of group %0 has %1 yet, so a rebalance is still to come. Wait for it in the scenario",
+            "그룹 %0에 %1|을 맡은 멤버가 아직 없어 리밸런스가 남아 있음. 시나리오에서 리밸런스를 기다려야 함",
+            &[Arg::Text(group), Arg::Text(partition)],
+        ),
         NotTestedReason::KeysMoved { topic } => say(
             lang,
             "%0 has got more partitions, and earlier records are still unread. The next record of one of their keys can overtake them",

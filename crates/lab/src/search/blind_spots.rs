@@ -9,6 +9,7 @@ use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
 use crate::world::account::ClientAccounting;
 use crate::world::command::{Command, Promise};
+use std::collections::BTreeSet;
 
 /// Under steady traffic, a follower counts as caught up only as of its previous fetch (`Replica.updateFetchStateOrThrow`), so its lag can
 /// reach two round trips.
@@ -56,6 +57,20 @@ fn stale_metadata(world: &World, is_wrong: fn(i32, i32) -> bool) -> Option<NotTe
         let topic =
             user_topics(world).find(|topic| known(topic).is_some_and(|known| is_wrong(known, world.partitions(topic).len() as i32)))?;
         Some(NotTestedReason::StaleMetadata { producer: of.name.to_string(), topic: topic.to_string() })
+    })
+}
+
+/// Finds a partition that a group has yet to notice, if its rebalance can break the promise. A run waits for that only if the partition
+/// has records.
+pub(super) fn pending_rebalance(scope: &Scope) -> Option<NotTestedReason> {
+    let world = (scope.promise == Promise::ReadOnce).then_some(&scope.trial.world)?;
+    let members = || world.consumers().map(|(_, of)| of).filter(|of| of.client.membership().is_some());
+    members().filter_map(|member| member.group.as_ref()).find_map(|group| {
+        let positions = members().filter(|member| member.group.as_ref() == Some(group)).flat_map(|member| member.client.positions());
+        let owned = BTreeSet::from_iter(positions.map(|(partition, _)| partition));
+        let topics = BTreeSet::from_iter(owned.iter().map(|partition| &partition.topic));
+        let partition = topics.into_iter().flat_map(|topic| world.partitions(topic)).find(|partition| !owned.contains(partition))?;
+        Some(NotTestedReason::PendingRebalance { group: group.to_string(), partition: partition.to_string() })
     })
 }
 

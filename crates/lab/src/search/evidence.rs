@@ -156,6 +156,11 @@ pub enum NotTestedReason {
         producer: String,
         topic: String,
     },
+    /// This group has not noticed this new partition by the end of the run without faults, so its rebalance is still to come.
+    PendingRebalance {
+        group: String,
+        partition: String,
+    },
     /// This topic has grown, and earlier records with keys are still unread. The traffic of the search has other keys.
     KeysMoved {
         topic: String,
@@ -368,9 +373,7 @@ impl Evidence {
             Promise::KeyOrder if run.retries.has_failure && (run.active.is_empty() || run.retries.has_ack_after_failure) => {
                 Some(NotTestedReason::FailedRecord { faults })
             }
-            _ if run.has_unclean_race && (*promise == Promise::NothingLost || promise.needs_readers()) => {
-                Some(NotTestedReason::UncleanRace { faults })
-            }
+            _ if run.has_unclean_race => Some(NotTestedReason::UncleanRace { faults }),
             _ => match &run.shortened_logs.at_risk {
                 Some((fault, partition)) => {
                     Some(NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: partition.to_string() })

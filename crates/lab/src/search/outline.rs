@@ -100,8 +100,9 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     // A run that has raised a doubt must not be skipped in favour of one that has not.
     let retries = [run.retries.can_reorder, run.retries.can_duplicate, run.retries.has_failure];
     matches!(scope.promise, Promise::KeyOrder | Promise::StoredOnce).then_some(retries).hash(&mut state);
-    matches!(scope.promise, Promise::WriteWithin(_)).then_some(run.retries.is_near_limit).hash(&mut state);
-    (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input()).hash(&mut state);
+    matches!(scope.promise, Promise::WriteWithin(_)).then_some([run.retries.is_near_limit, run.retries.can_be_refused]).hash(&mut state);
+    (scope.promise == Promise::ReadOnce).then(|| [run.may_have_two_owners(), run.can_lose_session]).hash(&mut state);
+    (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race).hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting.
     if scope.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));

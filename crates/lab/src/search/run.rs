@@ -7,7 +7,7 @@ use super::power_loss::{PartialLoss, ShortenedLogs};
 use super::retries::Retries;
 use super::traffic::LateWrite;
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
-use super::{durations, traffic};
+use super::{durations, traffic, unclean_race};
 use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::producer::TransactionStatus;
@@ -96,7 +96,7 @@ pub(super) struct SearchRun {
     has_had_two_owners: bool,
     /// Whether a broker has left a group member without a response, and one such wait can outlast the member's session.
     pub(super) can_lose_session: bool,
-    /// Whether a replica that lacks an acknowledged record could have won an unclean election.
+    /// Whether a replica that lacks an acknowledged record could have won an unclean election, and the promise depends on that.
     pub(super) has_unclean_race: bool,
     pub(super) retries: Retries,
     pub(super) shortened_logs: ShortenedLogs,
@@ -233,7 +233,7 @@ impl SearchRun {
             self.risky_resets += u32::from(self.is_risky_reset(entry));
             self.has_had_two_owners |= self.is_second_owner(&entry.fact);
             self.can_lose_session |= self.is_session_at_risk(entry);
-            self.has_unclean_race |= super::unclean_race::begins_with(&self.world, &entry.fact);
+            self.has_unclean_race |= unclean_race::can_break(&self.promise) && unclean_race::shows_in(&self.world, &entry.fact);
             self.retries.on_fact(&self.world, entry);
             self.shortened_logs.on_fact(entry);
             match &entry.fact {

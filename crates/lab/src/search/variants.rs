@@ -51,7 +51,7 @@ pub(super) struct VariantTrials {
 /// Whether a run that did not break its promise can have [variants](VariantTrials::variants).
 pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) -> bool {
     (verdict.outcome == Outcome::Kept && run.has_election_race())
-        || (verdict.longest_wait() > 0 && !run.injections.is_empty())
+        || ((run.has_unclean_race || verdict.longest_wait() > 0) && !run.injections.is_empty())
         || !run.shortened_logs.of_leaders.is_empty()
         || may_commit_aborted_records(run, &verdict.promise)
         || ack_wait(run, &verdict.promise).is_some_and(|wait| {
@@ -132,7 +132,8 @@ impl VariantTrials {
             .is_some_and(is_near)
             .then_some(wait)
             .max(near_timeout)
-            .max(wait_near_blocking_limit(run, &scope.promise));
+            .max(wait_near_blocking_limit(run, &scope.promise))
+            .max(run.has_unclean_race.then(|| run.world.session_timeout()));
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
         let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
         let more_sends = ack_wait.map(|wait| self.with_write_before_timeout(scope, run, schedule, wait)).unwrap_or_default();

@@ -70,10 +70,12 @@ impl Reachability {
     }
 
     /// Whether a broker responds to any client. If no client is running, the other brokers stand in for clients, unless they
-    /// are isolated together with it.
+    /// are isolated together with it. Paused ones count only if there are no others.
     fn is_reachable(&self, broker: NodeId) -> bool {
         let first = if self.running.last() >= Some(&NodeId(FIRST_CLIENT)) { FIRST_CLIENT } else { 0 };
-        let mut peers = self.running.range(NodeId(first)..).filter(|peer| **peer != broker).peekable();
+        let others = || self.running.range(NodeId(first)..).filter(|peer| **peer != broker);
+        let are_all_paused = others().all(|peer| self.paused.contains(peer));
+        let mut peers = others().filter(|peer| are_all_paused || !self.paused.contains(peer)).peekable();
         let is_unresponsive = self.paused.contains(&broker) || (first == 0 && self.isolated.contains(&broker));
         !is_unresponsive && (peers.peek().is_none() || !peers.all(|peer| self.is_cut(broker, *peer)))
     }
