@@ -279,3 +279,14 @@ fn a_group_that_has_not_noticed_a_new_partition_has_a_rebalance_ahead() {
     let reason = NotTestedReason::PendingRebalance { group: "g".into(), partition: "n-1".into() };
     assert_eq!(outcome("partitions n 2\n"), SearchOutcome::NotTested(reason));
 }
+
+#[test]
+fn a_fault_just_below_the_session_timeout_is_tried_between_other_heartbeats() {
+    // Why: the search found no loss. At almost half of all times, only the session of the stale replica survives.
+    let scenario = "cluster brokers=3 seed=1\nstop 2\nwait 700ms\nstart 2\nwait 3s\n\
+        topic o replicas=1,2,3 unclean.leader.election.enable=true\nproducer p\nwait 5s\ncut 1 2\nproduce p o value=a\nwait 3s\n";
+    let mut spec = of_node(scenario, Promise::NothingLost, FaultKind::Isolate, "3001", 8);
+    assert_eq!(search(spec.clone()).outcome(), SearchOutcome::Broken);
+    spec.lasts.push(FaultDuration::For(4 * SECOND));
+    assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
+}

@@ -407,7 +407,7 @@ impl FaultSearch {
         self.report.evidence.on_verdict(run, &verdict);
         let broken = match verdict.outcome {
             Outcome::Broken => Some(schedule(self)),
-            _ if self.best.is_none() && variants::may_depend_on_chance(run, &verdict) => {
+            _ if self.best.is_none() && variants::may_depend_on_chance(&self.scope, run, &verdict) => {
                 let schedule = schedule(self);
                 let variants = self.variant_trials.variants(&self.scope, run, &verdict, &schedule);
                 variants.into_iter().find_map(|variant| self.judge_variant(variant))

@@ -103,6 +103,8 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     matches!(scope.promise, Promise::WriteWithin(_)).then_some([run.retries.is_near_limit, run.retries.can_be_refused]).hash(&mut state);
     (scope.promise == Promise::ReadOnce).then(|| [run.may_have_two_owners(), run.can_lose_session]).hash(&mut state);
     (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race).hash(&mut state);
+    // Nor must one that is repeated at other times.
+    scope.borderline_duration_in(run).hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting.
     if scope.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));

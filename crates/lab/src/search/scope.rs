@@ -32,6 +32,8 @@ pub(super) struct Scope {
     pub(super) traffic: Vec<Command>,
     /// How long a fault can last, in ascending order.
     pub(super) durations: Vec<FaultDuration>,
+    /// The user's own durations that are [near a timeout](durations::is_borderline).
+    borderline_durations: Vec<Micros>,
     /// The timeouts of the cluster and its clients, in ascending order.
     pub(super) timeouts: Vec<Micros>,
     /// Whether further records leave the meaning of the promise unchanged.
@@ -142,8 +144,9 @@ impl Scope {
         let with_promise: BTreeSet<Micros> = timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
         let default_durations = durations::default_durations(&Vec::from_iter(with_promise));
         // The user may have chosen a duration to outlast a retention time, so no shorter one can stand for it.
-        let own = spec.lasts.iter().filter(|lasts| !default_durations.contains(lasts));
-        with_traffic.min_fault_age = own.filter_map(|lasts| lasts.finite()).max().unwrap_or(0);
+        let own = spec.lasts.iter().filter(|lasts| !default_durations.contains(lasts)).filter_map(|lasts| lasts.finite());
+        with_traffic.min_fault_age = own.clone().max().unwrap_or(0);
+        let borderline_durations = own.filter(|lasts| timeouts.iter().any(|timeout| durations::is_borderline(*lasts, *timeout))).collect();
         let mut lasts = spec.lasts.clone();
         if lasts.is_empty() {
             let must_end = !faults.is_empty() && !faults.iter().any(|fault| fault.can_be_permanent(world));
@@ -166,6 +169,7 @@ impl Scope {
             faults: faults.into_iter().map(Rc::new).collect(),
             traffic,
             durations: lasts,
+            borderline_durations,
             timeouts,
             late_writes,
             streams,
@@ -241,6 +245,11 @@ impl Scope {
     /// The next longer duration of a fault that has lasted `lasts`, or `None` if the fault must end.
     pub(super) fn longer(&self, fault: &CandidateFault, lasts: FaultDuration) -> Option<FaultDuration> {
         self.durations.iter().copied().find(|longer| *longer > lasts && self.can_last(fault, *longer))
+    }
+
+    /// The longest duration of a fault in `run` with which it may make a timeout expire at one time, and not at another.
+    pub(super) fn borderline_duration_in(&self, run: &SearchRun) -> Option<Micros> {
+        run.injections.iter().filter_map(|of| of.lasts.finite()).filter(|lasts| self.borderline_durations.contains(lasts)).max()
     }
 
     pub(super) fn shortest_duration(&self) -> FaultDuration {

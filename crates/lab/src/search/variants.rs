@@ -36,6 +36,8 @@ const ELECTION_TRIAL_INTERVAL: Micros = 10 * MILLISECOND;
 pub(super) struct VariantTrials {
     /// For each sequence of faults and their durations, the longest wait with which it has been repeated.
     repeated: BTreeMap<Vec<(String, FaultDuration)>, Micros>,
+    /// The hashes of the faults that have been repeated because of a [race](race_duration).
+    races: BTreeSet<u64>,
     /// The sequences of faults whose elections have been repeated.
     elections: BTreeSet<Vec<String>>,
     /// The hashes of the faults and logs that have been tried with partial losses.
@@ -49,14 +51,21 @@ pub(super) struct VariantTrials {
 }
 
 /// Whether a run that did not break its promise can have [variants](VariantTrials::variants).
-pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) -> bool {
+pub(super) fn may_depend_on_chance(scope: &Scope, run: &SearchRun, verdict: &PromiseVerdict) -> bool {
     (verdict.outcome == Outcome::Kept && run.has_election_race())
-        || ((run.has_unclean_race || verdict.longest_wait() > 0) && !run.injections.is_empty())
+        || race_duration(scope, run).is_some()
+        || (verdict.longest_wait() > 0 && !run.injections.is_empty())
         || !run.shortened_logs.of_leaders.is_empty()
         || may_commit_aborted_records(run, &verdict.promise)
         || ack_wait(run, &verdict.promise).is_some_and(|wait| {
             wait >= MIN_CONNECT_TIMEOUT || is_near_timeout(&run.world, wait) || !expired_request_timeouts(&run.world, wait).is_empty()
         })
+}
+
+/// How long a race lasts that the nodes' timers decide: that of replicas for an unclean election, or that of a fault's end with a timeout.
+fn race_duration(scope: &Scope, run: &SearchRun) -> Option<Micros> {
+    let of_election = (run.has_unclean_race && !run.injections.is_empty()).then(|| run.world.session_timeout());
+    scope.borderline_duration_in(run).max(of_election)
 }
 
 /// Whether a run for `no-aborted-read` ends with records that have no marker in their leader's log. The next marker of their producer then
@@ -132,9 +141,9 @@ impl VariantTrials {
             .is_some_and(is_near)
             .then_some(wait)
             .max(near_timeout)
-            .max(wait_near_blocking_limit(run, &scope.promise))
-            .max(run.has_unclean_race.then(|| run.world.session_timeout()));
+            .max(wait_near_blocking_limit(run, &scope.promise));
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
+        let later = if later.is_empty() { self.other_races(scope, run, schedule) } else { later };
         let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
         let more_sends = ack_wait.map(|wait| self.with_write_before_timeout(scope, run, schedule, wait)).unwrap_or_default();
         let more_commits = Vec::from_iter(
@@ -234,8 +243,16 @@ impl VariantTrials {
             return Vec::new();
         }
         *known = wait;
-        // A client's timeout for connecting has jitter, and so it may try the failed broker once more before that is fenced.
-        (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, ..reseeded(schedule, 0, count as u64) }).collect()
+        postponed(schedule, step)
+    }
+
+    /// Returns the schedule at later times and with other random numbers, if `run` is the first with these faults that has a race.
+    fn other_races(&mut self, scope: &Scope, run: &SearchRun, schedule: &Schedule) -> Vec<Schedule> {
+        let is_single = schedule.injections.len() == 1;
+        let faults = schedule.injections.iter().map(|of| (of.fault.to_string(), of.lasts, of.late_write.filter(|_| is_single)));
+        let untried = race_duration(scope, run).filter(|_| self.races.insert(hash((Vec::from_iter(faults), run.has_unclean_race))));
+        // With a round step, all variants would meet the heartbeats in the same few phases.
+        untried.map(|duration| postponed(schedule, check_period(&run.world, duration) / (TIMES_PER_PERIOD - 1))).unwrap_or_default()
     }
 
     /// Returns variants in which the controllers may elect another leader. Their faults come later, and last each of the scope's durations
@@ -254,6 +271,12 @@ impl VariantTrials {
         });
         variants.collect()
     }
+}
+
+/// Returns the schedule at later times that are `step` apart.
+fn postponed(schedule: &Schedule, step: Micros) -> Vec<Schedule> {
+    // A client's timeout for connecting has jitter, and so it may try the failed broker once more before that is fenced.
+    (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, ..reseeded(schedule, 0, count as u64) }).collect()
 }
 
 /// Whether the fault strikes the leader to which `command` sends. Returns `None` unless that is a `send` to a certain partition.
