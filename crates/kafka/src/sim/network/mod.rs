@@ -85,6 +85,8 @@ pub enum NetworkEvent {
     Dial(u64),
     /// A held-back request on this connection is delivered to the server.
     Serve(u64),
+    /// A request that waits for this connection to open may have expired.
+    UnsentDeadline(u64),
 }
 
 /// A request, reply or connection event that the network delivers to a node.
@@ -191,6 +193,12 @@ impl<Q, A> Network<Q, A> {
         self.connections.values().any(|c| c.client == client && c.client_open && c.state != ConnectionPhase::Open)
     }
 
+    /// The servers that have not answered `client`'s attempt to connect yet, each with the start of that attempt.
+    pub fn connection_attempts(&self, client: NodeId) -> impl Iterator<Item = (NodeId, Micros)> {
+        let opening = self.connections.values().filter(move |c| c.client == client && c.client_open && c.state == ConnectionPhase::Opening);
+        opening.map(|c| (c.server, c.setup.0))
+    }
+
     /// Finds a server that lost power while `client` had a request in flight to it. Returns the server and the time at which that request
     /// times out.
     pub fn unresponsive_server(&self, client: NodeId) -> Option<(NodeId, Micros)> {
@@ -223,7 +231,7 @@ impl<Q, A> Network<Q, A> {
     pub fn owner(&self, event: NetworkEvent) -> Option<NodeId> {
         match event {
             NetworkEvent::Arrive(_) | NetworkEvent::Serve(_) => None,
-            NetworkEvent::Deadline(id) | NetworkEvent::SetupTimeout(id) | NetworkEvent::Dial(id) => {
+            NetworkEvent::Deadline(id) | NetworkEvent::SetupTimeout(id) | NetworkEvent::Dial(id) | NetworkEvent::UnsentDeadline(id) => {
                 self.connections.get(&id).map(|c| c.client)
             }
         }
@@ -476,7 +484,7 @@ impl<Q, A> Network<Q, A> {
             request,
             timeout: timeout.unwrap_or(0),
             expects_response: timeout.is_some(),
-            deadline: 0,
+            deadline: NO_TIMEOUT,
             origin: self.wire.origin,
         };
         let Some(c) = self.connections.get_mut(&id) else { return };
@@ -486,6 +494,16 @@ impl<Q, A> Network<Q, A> {
             self.wire.transmit(now, rng, c, entry, &mut self.deliveries);
         } else {
             c.queued.push_back(entry);
+        }
+    }
+
+    /// Lets the timeout of the latest call run already while it waits for its connection (`InterBrokerSendThread.failExpiredRequests`).
+    /// The attempt to connect goes on after the call has failed.
+    pub fn time_unsent_call(&mut self, now: Micros, from: NodeId, to: NodeId, number: u64) {
+        let Some(c) = self.by_peer.get(&(from, to, number)).and_then(|id| self.connections.get_mut(id)) else { return };
+        if let Some(call) = c.queued.back_mut() {
+            call.deadline = now.saturating_add(call.timeout);
+            self.wire.schedule.push((call.deadline, NetworkEvent::UnsentDeadline(c.id)));
         }
     }
 
@@ -611,6 +629,14 @@ impl<Q, A> Network<Q, A> {
                 }
             }
             NetworkEvent::Serve(id) => self.deliveries.extend(self.connections.get(&id).and_then(Connection::request)),
+            NetworkEvent::UnsentDeadline(id) => {
+                let Some(c) = self.connections.get_mut(&id) else { return };
+                let expired = c.queued.iter().position(|call| call.deadline <= now);
+                if let Some(OutboundCall { call, request, origin, .. }) = expired.and_then(|at| c.queued.remove(at)) {
+                    let ((to, from, number), result) = (c.key(), Err(NetworkFailure::TimedOut));
+                    self.deliveries.push_back((origin, NetworkDelivery::Reply { to, from, number, call, request, result }));
+                }
+            }
             NetworkEvent::SetupTimeout(id) => {
                 let Some(c) = self.connections.get(&id).filter(|c| c.is_setup_overdue(now)) else { return };
                 // A client that is connecting sleeps for the whole of this timeout (`ClusterConnectionStates.connectionDelay`).

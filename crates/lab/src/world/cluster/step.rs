@@ -224,6 +224,10 @@ impl Cluster {
         match effect {
             Effect::Call { call, to, channel, request, timeout } => {
                 self.network.call(now, rng, node, to, channel_number(channel), call.0, request, Some(timeout));
+                // Servers reach controllers through an `InterBrokerSendThread`, and so they don't wait long for one that is silent.
+                if self.controllers.contains_key(&to.0) && !self.clients.contains_key(&node) {
+                    self.network.time_unsent_call(now, node, to, channel_number(channel));
+                }
             }
             Effect::SendOneWay { call, to, channel, request } => {
                 self.network.call(now, rng, node, to, channel_number(channel), call.0, request, None);
