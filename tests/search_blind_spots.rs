@@ -152,8 +152,12 @@ fn two_owners_of_a_partition_are_no_all_clear() {
          producer p acks=1 linger.ms=500\n\
          consumer c {consumer}\nconsumer d {consumer}\nwait 12s\n"
     );
-    let lasts = vec![FaultDuration::For(50 * SECOND)];
-    let outcome = search(SearchSpec { promise: Promise::ReadOnce, lasts, ..spec(&scenario, &[FaultKind::PowerLoss], 1) }).outcome();
+    let outcome = |seconds: i64| {
+        let lasts = vec![FaultDuration::For(seconds * SECOND)];
+        search(SearchSpec { promise: Promise::ReadOnce, lasts, ..spec(&scenario, &[FaultKind::PowerLoss], 1) }).outcome()
+    };
+    assert_eq!(outcome(50), SearchOutcome::Broken);
+    let outcome = outcome(150);
     assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::TwoOwners { .. })), "{outcome:?}");
 }
 
@@ -289,4 +293,32 @@ fn a_fault_just_below_the_session_timeout_is_tried_between_other_heartbeats() {
     assert_eq!(search(spec.clone()).outcome(), SearchOutcome::Broken);
     spec.lasts.push(FaultDuration::For(4 * SECOND));
     assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn the_only_complete_replica_can_be_late_for_the_returning_controllers() {
+    // Why: the search found no loss. But if broker 3 is still connecting when its session ends, a replica that has lost power leads.
+    let scenario = "cluster brokers=3 racks=a,a,b controllers=3 controller-racks=a,a,b\n\
+        topic t replicas=1,2,3 min.insync.replicas=2 unclean.leader.election.enable=true\nproducer p\nwait 12s\n";
+    assert_ne!(search(spec(scenario, &[FaultKind::PowerLoss], 1)).outcome(), SearchOutcome::Kept);
+    let three_sites = scenario.replace("a,a,b", "a,b,c");
+    assert_eq!(search(spec(&three_sites, &[FaultKind::PowerLoss], 1)).outcome(), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_broker_can_be_late_for_a_controller_that_had_lost_power() {
+    // Why: the search gave an all-clear. In a few runs of a hundred, the broker is still connecting when its new session ends.
+    let scenario = "cluster brokers=3\ntopic t replicas=1\nproducer p\nwait 12s\n";
+    let spec = SearchSpec { lasts: Vec::new(), ..of_node(scenario, Promise::OnlineWithin(2 * SECOND), FaultKind::PowerLoss, "3001", 1) };
+    assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_session_can_expire_after_a_fault_that_is_shorter_than_its_timeout() {
+    // Why: the search gave an all-clear. But the session counts from the last heartbeat, and lasts until TCP gets the next one through.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\n\
+        consumer c topics=t group=g auto.offset.reset=earliest\nwait 10s\n";
+    for (kind, seconds) in [(FaultKind::Pause, 43), (FaultKind::Isolate, 40)] {
+        assert_eq!(search(of_node(scenario, Promise::ReadOnce, kind, "c", seconds)).outcome(), SearchOutcome::Broken, "{kind:?}");
+    }
 }

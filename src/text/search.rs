@@ -383,8 +383,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::UncleanRace { faults } => say(
             lang,
-            "after “%0”, a partition had no leader, and a replica lacked an acknowledged record. With other timing, it may win an unclean election",
-            "‘%0’ 뒤에 파티션에 리더가 없었고, ack를 받은 레코드가 없는 복제본이 있었음. 타이밍이 다르면 그 복제본이 리더로 선출될 수 있음",
+            "after “%0”, brokers raced back to the controller, and a replica lacked an acknowledged record. With other timing, it may become the leader",
+            "‘%0’ 뒤에 브로커들이 컨트롤러에 다시 연결하려고 경쟁했고, ack를 받은 레코드가 없는 복제본이 있었음. 타이밍이 다르면 그 복제본이 리더로 선출될 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
         NotTestedReason::FlushedByChance { fault, partition } => say(

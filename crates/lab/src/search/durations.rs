@@ -131,9 +131,3 @@ pub(super) fn default_durations(timeouts: &[Micros]) -> Vec<FaultDuration> {
     }
     durations.into_iter().map(FaultDuration::For).chain([FaultDuration::Forever]).collect()
 }
-
-/// Whether the time of a fault that `lasts` so long can decide if `timeout` expires. A timeout counts from the last heartbeat before the
-/// fault, TCP's retransmissions can double the length of a cut, and the expiry is checked only periodically.
-pub(super) fn is_borderline(lasts: Micros, timeout: Micros) -> bool {
-    (timeout / 2..outlasting(timeout)).contains(&lasts)
-}

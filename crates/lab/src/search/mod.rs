@@ -29,6 +29,7 @@ pub mod rollout;
 mod run;
 pub mod schedule;
 mod scope;
+mod timeout_races;
 pub mod traffic;
 pub mod trials;
 mod trouble;
@@ -407,7 +408,7 @@ impl FaultSearch {
         self.report.evidence.on_verdict(run, &verdict);
         let broken = match verdict.outcome {
             Outcome::Broken => Some(schedule(self)),
-            _ if self.best.is_none() && variants::may_depend_on_chance(&self.scope, run, &verdict) => {
+            _ if self.best.is_none() && variants::may_depend_on_chance(run, &verdict) => {
                 let schedule = schedule(self);
                 let variants = self.variant_trials.variants(&self.scope, run, &verdict, &schedule);
                 variants.into_iter().find_map(|variant| self.judge_variant(variant))

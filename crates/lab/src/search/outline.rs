@@ -104,7 +104,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     (scope.promise == Promise::ReadOnce).then(|| [run.may_have_two_owners(), run.can_lose_session]).hash(&mut state);
     (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race).hash(&mut state);
     // Nor must one that is repeated at other times.
-    scope.borderline_duration_in(run).hash(&mut state);
+    run.timeout_race().map(|_| BTreeSet::from_iter(run.injections.iter().map(|injection| injection.lasts))).hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting.
     if scope.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));

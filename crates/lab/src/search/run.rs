@@ -5,6 +5,7 @@ use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::partitions::log_size;
 use super::power_loss::{PartialLoss, ShortenedLogs};
 use super::retries::Retries;
+use super::timeout_races::TimeoutRaces;
 use super::traffic::LateWrite;
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use super::{durations, traffic, unclean_race};
@@ -98,6 +99,7 @@ pub(super) struct SearchRun {
     pub(super) can_lose_session: bool,
     /// Whether a replica that lacks an acknowledged record could have won an unclean election, and the promise depends on that.
     pub(super) has_unclean_race: bool,
+    pub(super) timeout_races: TimeoutRaces,
     pub(super) retries: Retries,
     pub(super) shortened_logs: ShortenedLogs,
     /// All faults so far, in the order of their injection.
@@ -160,6 +162,7 @@ impl SearchRun {
             has_had_two_owners: false,
             can_lose_session: false,
             has_unclean_race: false,
+            timeout_races: TimeoutRaces::default(),
             retries: Retries::default(),
             shortened_logs: ShortenedLogs::default(),
             injections: Vec::new(),
@@ -318,6 +321,7 @@ impl SearchRun {
         if fault.begin.iter().filter(|one| self.apply(one).is_ok()).count() == 0 {
             return false;
         }
+        self.timeout_races.on_fault(&self.world, fault);
         self.active.extend((!fault.is_recovery()).then_some(self.injections.len()));
         let lasts = if fault.is_recovery() { FaultDuration::Forever } else { lasts };
         self.injections.push(Injection { late_write, ..Injection::new(when, fault.clone(), lasts) });
@@ -504,7 +508,7 @@ impl SearchRun {
             return false;
         }
         let since_calm = self.world.now - self.calm_at;
-        if since_calm < self.min_duration || !self.active.is_empty() {
+        if since_calm < self.min_duration.max(self.timeout_race().unwrap_or(0)) || !self.active.is_empty() {
             self.awaits_members |= since_calm >= self.recovery_timeout && self.has_removed_members();
             return since_calm >= self.recovery_timeout + if self.awaits_members { GROUP_RECOVERY_DURATION } else { 0 };
         }
@@ -559,6 +563,11 @@ impl SearchRun {
     /// of a stream add nothing.
     pub(super) fn is_eventful(&self) -> bool {
         !self.is_settling || self.changed_at == self.world.now
+    }
+
+    /// How long after the end of this run's faults chance can still decide whether a timeout expires.
+    pub(super) fn timeout_race(&self) -> Option<Micros> {
+        self.timeout_races.open_for(&self.world, &self.injections)
     }
 
     /// Whether the search has wiped disks at once that [cause an election race](causes_election_race).

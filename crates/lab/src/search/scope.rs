@@ -4,6 +4,7 @@ use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass, No
 use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
 use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
+use super::timeout_races::TimeoutRaces;
 use super::traffic::{LateWrite, Traffic};
 use super::what_if::LARGE_CLUSTER_BROKERS;
 use super::{SearchError, durations, traffic};
@@ -32,8 +33,6 @@ pub(super) struct Scope {
     pub(super) traffic: Vec<Command>,
     /// How long a fault can last, in ascending order.
     pub(super) durations: Vec<FaultDuration>,
-    /// The user's own durations that are [near a timeout](durations::is_borderline).
-    borderline_durations: Vec<Micros>,
     /// The timeouts of the cluster and its clients, in ascending order.
     pub(super) timeouts: Vec<Micros>,
     /// Whether further records leave the meaning of the promise unchanged.
@@ -146,7 +145,9 @@ impl Scope {
         // The user may have chosen a duration to outlast a retention time, so no shorter one can stand for it.
         let own = spec.lasts.iter().filter(|lasts| !default_durations.contains(lasts)).filter_map(|lasts| lasts.finite());
         with_traffic.min_fault_age = own.clone().max().unwrap_or(0);
-        let borderline_durations = own.filter(|lasts| timeouts.iter().any(|timeout| durations::is_borderline(*lasts, *timeout))).collect();
+        // A longer duration shows what a default one can do at its worst time.
+        let chosen = own.chain(spec.lasts.iter().filter_map(|lasts| lasts.finite()).max());
+        with_traffic.timeout_races = TimeoutRaces::new(chosen, &timeouts);
         let mut lasts = spec.lasts.clone();
         if lasts.is_empty() {
             let must_end = !faults.is_empty() && !faults.iter().any(|fault| fault.can_be_permanent(world));
@@ -161,7 +162,7 @@ impl Scope {
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
-        base.min_fault_age = with_traffic.min_fault_age;
+        (base.min_fault_age, base.timeout_races) = (with_traffic.min_fault_age, with_traffic.timeout_races.clone());
         [&mut base, &mut with_traffic].into_iter().for_each(|run| run.await_consumers_of(&trial));
         Ok(Scope {
             allows_repetition,
@@ -169,7 +170,6 @@ impl Scope {
             faults: faults.into_iter().map(Rc::new).collect(),
             traffic,
             durations: lasts,
-            borderline_durations,
             timeouts,
             late_writes,
             streams,
@@ -245,11 +245,6 @@ impl Scope {
     /// The next longer duration of a fault that has lasted `lasts`, or `None` if the fault must end.
     pub(super) fn longer(&self, fault: &CandidateFault, lasts: FaultDuration) -> Option<FaultDuration> {
         self.durations.iter().copied().find(|longer| *longer > lasts && self.can_last(fault, *longer))
-    }
-
-    /// The longest duration of a fault in `run` with which it may make a timeout expire at one time, and not at another.
-    pub(super) fn borderline_duration_in(&self, run: &SearchRun) -> Option<Micros> {
-        run.injections.iter().filter_map(|of| of.lasts.finite()).filter(|lasts| self.borderline_durations.contains(lasts)).max()
     }
 
     pub(super) fn shortest_duration(&self) -> FaultDuration {

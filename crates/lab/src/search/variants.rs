@@ -28,6 +28,8 @@ const JITTER_TRIALS: u64 = 2;
 const LAST_MOMENT_PERCENT: Micros = 99;
 /// The times after the end of a fault at which its broker may still have outdated metadata.
 const RECOVERY_WRITE_DELAYS: [Micros; 2] = [MILLISECOND, 300 * MILLISECOND];
+/// With Kafka's defaults, a broker misses the session of a controller that had lost power in about one run in fifteen.
+const RECONNECT_TRIALS: Micros = 150;
 /// Controllers with empty disks win about one election in twenty against the one that still has the metadata.
 const ELECTION_TRIALS: usize = 200;
 const ELECTION_TRIAL_INTERVAL: Micros = 10 * MILLISECOND;
@@ -51,9 +53,9 @@ pub(super) struct VariantTrials {
 }
 
 /// Whether a run that did not break its promise can have [variants](VariantTrials::variants).
-pub(super) fn may_depend_on_chance(scope: &Scope, run: &SearchRun, verdict: &PromiseVerdict) -> bool {
+pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) -> bool {
     (verdict.outcome == Outcome::Kept && run.has_election_race())
-        || race_duration(scope, run).is_some()
+        || race_duration(run).is_some()
         || (verdict.longest_wait() > 0 && !run.injections.is_empty())
         || !run.shortened_logs.of_leaders.is_empty()
         || may_commit_aborted_records(run, &verdict.promise)
@@ -62,10 +64,10 @@ pub(super) fn may_depend_on_chance(scope: &Scope, run: &SearchRun, verdict: &Pro
         })
 }
 
-/// How long a race lasts that the nodes' timers decide: that of replicas for an unclean election, or that of a fault's end with a timeout.
-fn race_duration(scope: &Scope, run: &SearchRun) -> Option<Micros> {
-    let of_election = (run.has_unclean_race && !run.injections.is_empty()).then(|| run.world.session_timeout());
-    scope.borderline_duration_in(run).max(of_election)
+/// How long a race lasts that the nodes' timers decide: that of brokers back to the controller, or that of a fault's end with a timeout.
+fn race_duration(run: &SearchRun) -> Option<Micros> {
+    let of_return = (run.has_unclean_race && !run.injections.is_empty()).then(|| run.world.session_timeout());
+    run.timeout_race().max(of_return)
 }
 
 /// Whether a run for `no-aborted-read` ends with records that have no marker in their leader's log. The next marker of their producer then
@@ -143,7 +145,7 @@ impl VariantTrials {
             .max(near_timeout)
             .max(wait_near_blocking_limit(run, &scope.promise));
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
-        let later = if later.is_empty() { self.other_races(scope, run, schedule) } else { later };
+        let later = [later, self.other_races(run, schedule)].concat();
         let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };
         let more_sends = ack_wait.map(|wait| self.with_write_before_timeout(scope, run, schedule, wait)).unwrap_or_default();
         let more_commits = Vec::from_iter(
@@ -243,16 +245,19 @@ impl VariantTrials {
             return Vec::new();
         }
         *known = wait;
-        postponed(schedule, step)
+        postponed(schedule, TIMES_PER_PERIOD, step)
     }
 
     /// Returns the schedule at later times and with other random numbers, if `run` is the first with these faults that has a race.
-    fn other_races(&mut self, scope: &Scope, run: &SearchRun, schedule: &Schedule) -> Vec<Schedule> {
+    fn other_races(&mut self, run: &SearchRun, schedule: &Schedule) -> Vec<Schedule> {
         let is_single = schedule.injections.len() == 1;
         let faults = schedule.injections.iter().map(|of| (of.fault.to_string(), of.lasts, of.late_write.filter(|_| is_single)));
-        let untried = race_duration(scope, run).filter(|_| self.races.insert(hash((Vec::from_iter(faults), run.has_unclean_race))));
+        let key = hash((Vec::from_iter(faults), run.has_unclean_race));
+        let Some(duration) = race_duration(run).filter(|_| self.races.insert(key)) else { return Vec::new() };
+        let is_rare = is_single && run.timeout_races.has_silent_quorum;
+        let times = if is_rare { RECONNECT_TRIALS } else { TIMES_PER_PERIOD };
         // With a round step, all variants would meet the heartbeats in the same few phases.
-        untried.map(|duration| postponed(schedule, check_period(&run.world, duration) / (TIMES_PER_PERIOD - 1))).unwrap_or_default()
+        postponed(schedule, times, check_period(&run.world, duration) / (times - 1))
     }
 
     /// Returns variants in which the controllers may elect another leader. Their faults come later, and last each of the scope's durations
@@ -273,10 +278,10 @@ impl VariantTrials {
     }
 }
 
-/// Returns the schedule at later times that are `step` apart.
-fn postponed(schedule: &Schedule, step: Micros) -> Vec<Schedule> {
+/// Returns the schedule at later times that are `step` apart. `times` includes the original one.
+fn postponed(schedule: &Schedule, times: Micros, step: Micros) -> Vec<Schedule> {
     // A client's timeout for connecting has jitter, and so it may try the failed broker once more before that is fenced.
-    (1..TIMES_PER_PERIOD).map(|count| Schedule { delay: count * step, ..reseeded(schedule, 0, count as u64) }).collect()
+    (1..times).map(|count| Schedule { delay: count * step, ..reseeded(schedule, 0, count as u64) }).collect()
 }
 
 /// Whether the fault strikes the leader to which `command` sends. Returns `None` unless that is a `send` to a certain partition.
