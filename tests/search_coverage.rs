@@ -37,15 +37,22 @@ fn pick<T: Clone>(rng: &mut Rng, choices: &[T]) -> T {
     choices[rng.below(choices.len() as u64) as usize].clone()
 }
 
-fn random_scope(rng: &mut Rng) -> SearchSpec {
-    let brokers = pick(rng, &[2, 2, 3, 3, 4]);
-    let is_zookeeper = rng.ratio(1, 5);
-    let version = match is_zookeeper {
-        true => "profile=3.9-zk zookeeper.session.timeout.ms=3000".to_owned(),
-        false => format!("broker.session.timeout.ms=3000 {}", pick(rng, &["", "", "elr=off", "truncate=hw elr=off", "controllers=1"])),
+fn random_cluster(rng: &mut Rng, brokers: usize) -> String {
+    let combined = if brokers < 3 { "combined=1" } else { "combined=1,2,3" };
+    let kraft = ["", "", "elr=off", "truncate=hw elr=off", "controllers=3", "profile=3.4-kraft", combined];
+    let version = match rng.ratio(1, 5) {
+        true => format!("profile={} zookeeper.session.timeout.ms=3000", pick(rng, &["3.9-zk", "3.9-zk", "2.3-zk"])),
+        false => format!("broker.session.timeout.ms=3000 {}", pick(rng, &kraft)),
     };
-    let racks = pick(rng, &["", "", "racks=a,b", "racks=a,a,b"]);
-    let count = 1 + pick(rng, &[0, 1, 1, 1, 2, 2]).min(brokers - 1);
+    let sites = if version.contains("controllers=3") { "racks=a,a,b controller-racks=a,a,b" } else { "racks=a,a,b" };
+    let racks = pick(rng, &["", "", "racks=a,b", sites]);
+    // Brokers that have started together send their heartbeats together.
+    let restart = if rng.ratio(1, 2) { format!("stop 2\nwait {}ms\nstart 2\nwait 3s\n", 1 + rng.below(2_000)) } else { String::new() };
+    format!("cluster brokers={brokers} seed={} {racks} {version} {BROKER_TIMEOUTS} {RACK_AWARE_FETCHING}\n{restart}", rng.below(1_000))
+}
+
+fn random_topic(rng: &mut Rng, brokers: usize) -> String {
+    let count = 1 + pick(rng, &[0, 1, 1, 2, 2, 2]).min(brokers - 1);
     let mut replicas = || {
         let mut ids: Vec<usize> = (1..=brokers).collect();
         Vec::from_iter((0..count).map(|_| ids.remove(rng.below(ids.len() as u64) as usize).to_string())).join(",")
@@ -53,42 +60,73 @@ fn random_scope(rng: &mut Rng) -> SearchSpec {
     let partitions = [replicas(), replicas(), replicas()];
     let placement = partitions[..pick(rng, &[1, 1, 1, 2, 3])].join("/");
     let (min_isr, unclean) = (1 + rng.below(count.min(2) as u64), rng.ratio(1, 3));
+    let flush = pick(rng, &["", "", "", "", "flush.messages=1", "flush.messages=2"]);
+    format!("topic t replicas={placement} min.insync.replicas={min_isr} unclean.leader.election.enable={unclean} {flush}\n")
+}
+
+fn random_group(rng: &mut Rng) -> String {
+    let reset = pick(rng, &["", "auto.offset.reset=earliest", "auto.offset.reset=earliest"]);
+    let other = pick(rng, &["", "process=300ms", "client.rack=a", "isolation.level=read_committed"]);
+    let member = |number| format!("consumer c{number} topics=t group=g {reset} {other} {CONSUMER_TIMEOUTS}\n");
+    (0..pick(rng, &[1, 1, 2])).map(member).collect()
+}
+
+/// The last lines of a scenario, which leave a fault or a change behind. `write` gives a replica a record to miss.
+fn random_trouble(rng: &mut Rng, brokers: usize, write: &str) -> String {
+    let a = 1 + rng.below(brokers as u64);
+    let b = 1 + (a + rng.below(brokers as u64 - 1)) % brokers as u64;
+    let choices = [
+        format!("after 2s stop {a}\nafter 12s start {a}\n"),
+        format!("after 1s cut {a} {b}\n"),
+        format!("kill {a}\nafter 8s start {a}\n"),
+        format!("cut {a} {b}\n{write}wait 1s\n"),
+        format!("cut {a} {b}\n{write}wait 8s\nheal\n"),
+        format!("stop {a}\n{write}"),
+        format!("stop {a}\n{write}start {a}\n"),
+        format!("pause {a}\n{write}after 2s resume {a}\n"),
+        format!("slow {a} {b} latency=150ms\n{write}"),
+        format!("reassign t-0 {a},{b}\n"),
+    ];
+    pick(rng, &choices)
+}
+
+fn random_scope(rng: &mut Rng) -> SearchSpec {
+    let brokers = pick(rng, &[2, 3, 3, 3, 4]);
+    let (cluster, topic) = (random_cluster(rng, brokers), random_topic(rng, brokers));
     let transactional = "transactional.id=t transaction.timeout.ms=10000";
-    let producer = pick(rng, &["", "", "linger.ms=0", "acks=1", "acks=1 linger.ms=0", "enable.idempotence=false", transactional]);
-    let promise =
-        pick(rng, &["nothing-lost", "nothing-lost", "nothing-lost", "nothing-lost", "stored-once", "key-order", "nothing-read-lost"]);
+    let producer =
+        pick(rng, &["", "", "linger.ms=0", "acks=1", "acks=1 linger.ms=0", "enable.idempotence=false", "retries=5", transactional]);
+    let promise = pick(rng, &["nothing-lost", "nothing-lost", "nothing-lost", "stored-once", "key-order", "nothing-read-lost"]);
     let others = ["read-once", "read-all", "read-all", "read-within 25s", "online-within 12s", "write-within 12s"];
-    let promise = if rng.ratio(1, 4) { pick(rng, &others) } else { promise };
-    let reader = pick(rng, &["", "auto.offset.reset=earliest", "process=300ms", "client.rack=a"]);
-    let consumer =
-        if promise.contains("read") { format!("consumer c topics=t group=g {reader} {CONSUMER_TIMEOUTS}\n") } else { String::new() };
-    let change = if promise.contains("read") { pick(rng, &["", "", "", "partitions t 3\n"]) } else { "" };
-    let earlier = if producer != transactional && rng.ratio(1, 2) { "produce p t value=earlier\n" } else { "" };
+    let promise = if rng.ratio(1, 3) { pick(rng, &others) } else { promise };
+    let group = if promise.contains("read") { random_group(rng) } else { String::new() };
+    let change = if promise.contains("read") { pick(rng, &["", "", "", "partitions t 4\n"]) } else { "" };
+    let write = if producer == transactional { "" } else { "produce p t partition=0 value=earlier\n" };
+    let earlier = pick(rng, &["", write]);
     let has_stream = producer != transactional && rng.ratio(1, 8);
     let stream = if has_stream { "rate p t 2/s key=a,b,c\n" } else { "" };
-    let ids = [1, 2].map(|_| 1 + rng.below(brokers as u64));
-    let left_behind = match (rng.below(16), ids) {
-        (0, [a, _]) => format!("after 2s stop {a}\nafter 12s start {a}\n"),
-        (1, [a, b]) if a != b => format!("after 1s cut {a} {b}\n"),
-        (2, [a, _]) => format!("kill {a}\nafter 8s start {a}\n"),
-        _ => String::new(),
-    };
+    let left_behind = if rng.ratio(1, 2) { random_trouble(rng, brokers, write) } else { String::new() };
     let scenario = format!(
-        "cluster brokers={brokers} seed={} {racks} {version} {BROKER_TIMEOUTS} {RACK_AWARE_FETCHING}\n\
-         topic t replicas={placement} min.insync.replicas={min_isr} unclean.leader.election.enable={unclean}\n\
-         producer p {producer} {PRODUCER_TIMEOUTS}\n{consumer}wait 2s\n{earlier}{stream}{change}wait {}ms\n{left_behind}",
-        rng.below(1_000),
+        "{cluster}{topic}producer p {producer} {PRODUCER_TIMEOUTS}\n{group}wait 2s\n{earlier}{stream}{change}wait {}ms\n{left_behind}",
         1 + rng.below(3_000)
     );
     let kinds: Vec<FaultKind> = (0..1 + rng.below(3)).map(|_| pick(rng, &FaultKind::ALL).1).collect();
-    let nodes = pick(rng, &["brokers", "brokers", "brokers", "brokers,clients", "brokers,controllers"]);
+    let nodes = pick(rng, &["brokers", "brokers", "brokers,clients", "brokers,controllers", "controllers"]);
     let spared = (0..rng.below(3)).map(|_| format!("{} {}", pick(rng, &kinds).name(), 1 + rng.below(brokers as u64))).collect();
-    let lasts = if rng.ratio(1, 3) { vec![FaultDuration::For(pick(rng, &[2, 5, 12, 20]) * SECOND)] } else { Vec::new() };
+    let lasts = if rng.ratio(1, 3) {
+        vec![FaultDuration::For(pick(rng, &[2_000, 2_700, 3_000, 5_000, 12_000, 20_000]) * MILLISECOND)]
+    } else {
+        Vec::new()
+    };
     let has_coordinator = producer == transactional || promise.contains("read");
-    let is_slow = has_stream || !left_behind.is_empty() || (has_coordinator && placement.contains('/'));
+    let is_slow = has_stream || !left_behind.is_empty() || (has_coordinator && topic.contains('/')) || group.lines().count() > 1;
     SearchSpec {
         promise: kafka_playground::search::parse_promise(&format!("promise {promise}")).expect("a promise"),
-        faults: if is_slow || (nodes.contains("controllers") && kinds.len() > 1) { 1 } else { pick(rng, &[1, 2, 2]) },
+        faults: if is_slow || (nodes.contains("controllers") && (kinds.len() > 1 || cluster.contains("controllers=3"))) {
+            1
+        } else {
+            pick(rng, &[1, 2, 2])
+        },
         nodes: nodes.split(',').map(|name| NodeSelector::from(name.to_owned())).collect(),
         kinds,
         spared,
@@ -112,7 +150,8 @@ fn faults_in_scope(spec: &SearchSpec, world: &World) -> Vec<Fault> {
     let name = |node: &NodeId| world.node_name(*node).to_string();
     let is_broker = |node: &NodeId| world.brokers.contains_key(&node.0);
     let mut groups: Vec<Vec<NodeId>> = nodes.iter().map(|node| vec![*node]).collect();
-    groups.extend(world.racks().iter().map(|rack| world.rack_nodes(rack)).filter(|rack| rack.len() > 1));
+    let can_fail = |rack: &Vec<NodeId>| rack.len() > 1 && rack.iter().filter(|node| is_broker(node)).all(|node| nodes.contains(node));
+    groups.extend(world.racks().iter().map(|rack| world.rack_nodes(rack)).filter(can_fail));
     let mut faults = Vec::new();
     for kind in spec.kinds.iter().map(|kind| kind.name()) {
         let mut add = |begin, end, can_be_permanent| faults.push(Fault { begin, end, can_be_permanent });
@@ -224,7 +263,9 @@ fn random_schedules_never_beat_the_search() {
     let (mut kept, mut confirmed, mut misses) = (0, 0, Vec::new());
     for seed in first.. {
         let mut rng = Rng::stream(seed as u64, "coverage");
-        let mut search = FaultSearch::new(random_scope(&mut rng), Shard::ALL).unwrap_or_else(|error| panic!("scope {seed}: {error}"));
+        let spec = random_scope(&mut rng);
+        println!("scope {seed}: {spec:?}");
+        let mut search = FaultSearch::new(spec, Shard::ALL).unwrap_or_else(|error| panic!("scope {seed}: {error}"));
         while search.level().tally.broken == 0 && search.advance(100_000) {}
         // This also checks that a found schedule replays.
         search.finish();
