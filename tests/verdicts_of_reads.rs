@@ -547,3 +547,9 @@ fn a_reset_forward_excuses_no_reread() {
         · produce p t value=b count=4 · wait 1s · kill c · wait 50s · reset g t-0@2 · start c · wait 6s";
     assert_eq!(assert_verdict(scenario, "read-once", (Broken, Some(Finding::ReadTwice))), 3);
 }
+
+#[test]
+fn a_consumer_that_has_fetched_the_offsets_of_a_group_may_read_for_it() {
+    // Why: it read the same records as a member and never committed, and the promise was kept.
+    assert_verdict(include_str!("runs/assign-beside-member.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
+}

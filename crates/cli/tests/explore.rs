@@ -24,13 +24,13 @@ fn folder(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("explore").join(name);
     _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).unwrap();
-    for client in ["app", "seed"] {
+    for (client, acks) in [("app", -1), ("seed", -1), ("careless", 0)] {
         let record = Record { id: None, key: None, value: Some(client.into()), timestamp_ms: 1_750_000_000_000, coordinator: None };
         let (first, rest) = RecordBatch::new([record]).to_bytes(0).unwrap();
         let partition_data = vec![PartitionProduceData { index: 0, records: Some([&first[..], &rest[..]].concat().into()) }];
         let topic_data = vec![TopicProduceData { name: "orders".into(), partition_data, ..Default::default() }];
         let header = RequestHeader { api: ApiKey::Produce, version: 9, correlation_id: 7, client_id: Some(client.into()) };
-        let bytes = Request::from(ProduceRequest { acks: -1, timeout_ms: 5_000, topic_data, ..Default::default() }).encode(&header);
+        let bytes = Request::from(ProduceRequest { acks, timeout_ms: 5_000, topic_data, ..Default::default() }).encode(&header);
         fs::write(folder.join(format!("{client}.request")), String::from_iter(bytes.iter().map(|byte| format!("\\x{byte:02x}")))).unwrap();
     }
     fs::write(folder.join("write"), WRITE).unwrap();
@@ -234,4 +234,12 @@ fn a_run_that_loses_a_record_of_the_test_has_not_passed() {
     fs::write(folder.join("own/wipe.txt"), format!("# The only disk is lost.\n{trigger} lose-disk 1\n")).unwrap();
     let (_, said) = run(&folder, "explore,cluster.txt,--client,app,--catalogue,own,--faults,1", "sh write seed; sh write app; true");
     assert!(said.lines().any(|line| line.contains("harmed the test's own clients") && line.contains("wipe")), "{said}");
+}
+
+#[test]
+fn a_run_that_loses_a_record_without_an_ack_has_not_passed() {
+    // Why: with acks=0 and a test that checks nothing, the summary said that a lost write had done no harm.
+    let script = r#"bash -c 'exec 3<>/dev/tcp/${BOOTSTRAP_SERVERS/:/\/}; printf "$(<careless.request)" >&3; sleep 1'"#;
+    let (code, said) = run(&folder("acks-0"), "explore,cluster.txt,--jobs,4,--faults,1", script);
+    assert!(code == Some(2) && said.lines().any(|line| line.contains("Not tested") && line.contains("lost-write")), "{said}");
 }

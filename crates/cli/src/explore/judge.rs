@@ -55,7 +55,7 @@ impl Verdict {
     }
 }
 
-/// A promise that was not tested, so that `serve` would fail the run whatever the test says.
+/// A promise that was not tested, so that `serve` would fail the run whatever the test says, or that missing records with acks=0 escape.
 #[derive(Clone)]
 pub(super) struct Doubt {
     pub(super) promise: String,
@@ -103,7 +103,10 @@ impl Judge<'_> {
         if let Some((line, error)) = test.review.unapplied.iter().find(|(line, _)| is_required(line)).filter(|_| broken.is_empty()) {
             return Verdict::NotStruck(describe_unapplied(Lang::En, line, error.as_ref()).text());
         }
-        let doubt = test.review.verdicts.iter().find(|of| of.outcome == Outcome::NotTested && test.review.fails_run(of)).map(|of| Doubt {
+        // Missing records with acks=0 break no promise, but such a run must not count as harmless.
+        let is_in_doubt =
+            |of: &&PromiseVerdict| (of.outcome == Outcome::NotTested && test.review.fails_run(of)) || of.missing_without_ack > 0;
+        let doubt = test.review.verdicts.iter().find(is_in_doubt).map(|of| Doubt {
             promise: of.promise.to_string(),
             output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None)),
         });

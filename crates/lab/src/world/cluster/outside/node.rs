@@ -43,6 +43,8 @@ pub struct OutsideNode {
     pub reads: SortedMap<TopicPartition, OutsideRead>,
     /// The group that the client consumes for.
     pub group: Option<Rc<str>>,
+    /// The group whose committed offsets the client has fetched last. A consumer with `assign` may be reading for it.
+    pub(crate) looked_up_group: Option<Rc<str>>,
     /// The assigned partitions of each group member that uses this client id. There can be several members, because several programs can
     /// use the same client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
@@ -156,6 +158,7 @@ impl OutsideNode {
             last_ack: None,
             reads: SortedMap::new(),
             group: None,
+            looked_up_group: None,
             members: SortedMap::new(),
             failed: before.map(|before| before.failed.clone()).unwrap_or_default(),
             transactions: before.map(|before| before.transactions.clone()).unwrap_or_default(),
@@ -512,6 +515,7 @@ impl OutsideNode {
                     }
                 }
             }
+            (GroupRequest::OffsetFetch { group, .. }, _) => self.looked_up_group = Some(group.clone()),
             // The group has removed this member. If the client rejoins, it gets a new member id.
             (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })
             | (GroupRequest::SyncGroup { member_id, .. }, GroupResponse::SyncGroup { error: ErrorCode::UnknownMemberId, .. }) => {

@@ -91,7 +91,7 @@ impl Fates<'_> {
         }
         let undelivered = progress.is_share_group.then(|| self.summarize_undelivered(&client, &progress.read, summary));
         let undelivered = undelivered.flatten().unwrap_or_default();
-        let unattributed = self.unattributed_reads(progress, summary);
+        let unattributed = self.unattributed_reads(group, progress, summary);
         summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
         let left_over = self.left_by_unknown_reader(&client, progress, summary);
         let account = summary.partition_account(partition, self.deleted_at);
@@ -213,10 +213,13 @@ impl Fates<'_> {
         self.not_compacted(summary.world, records.intersection(&self.stored).without(&self.open))
     }
 
-    /// The records that a group with `assign` has read, and also an external consumer whose group is unknown and may be the same.
-    pub(super) fn unattributed_reads(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+    /// The records that a group has read, and also an external consumer whose group is unknown and may be the same: the group uses
+    /// `assign`, or that consumer has fetched its offsets.
+    pub(super) fn unattributed_reads(&self, group: &Rc<str>, progress: &GroupProgress, summary: &Summary) -> RecordSet {
         let mut records = RecordSet::default();
-        for reads in self.reads_of_unknown_groups(summary).filter(|_| progress.is_manual) {
+        let has_looked_up = |node| summary.world.outside_client(node).is_some_and(|of| of.looked_up_group.as_ref() == Some(group));
+        let may_belong = |node| has_looked_up(node) || (progress.is_manual && summary.is_external(node));
+        for (_, reads) in self.audit.reads_without_group.iter().filter(|(node, _)| may_belong(**node)) {
             records.add_all(&reads.records.intersection(&progress.read));
         }
         records
