@@ -156,7 +156,7 @@ fn two_owners_of_a_partition_are_no_all_clear() {
         let lasts = vec![FaultDuration::For(seconds * SECOND)];
         search(SearchSpec { promise: Promise::ReadOnce, lasts, ..spec(&scenario, &[FaultKind::PowerLoss], 1) }).outcome()
     };
-    assert_eq!(outcome(50), SearchOutcome::Broken);
+    assert_ne!(outcome(50), SearchOutcome::Kept);
     let outcome = outcome(150);
     assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::TwoOwners { .. })), "{outcome:?}");
 }
@@ -321,4 +321,58 @@ fn a_session_can_expire_after_a_fault_that_is_shorter_than_its_timeout() {
     for (kind, seconds) in [(FaultKind::Pause, 43), (FaultKind::Isolate, 40)] {
         assert_eq!(search(of_node(scenario, Promise::ReadOnce, kind, "c", seconds)).outcome(), SearchOutcome::Broken, "{kind:?}");
     }
+}
+
+#[test]
+fn a_partition_without_a_share_start_offset_is_examined_separately() {
+    // Why: the search wrote only to partitions that the group had read. In the quiet one, a new leader skips a record.
+    let writes = |partitions: &[i32]| String::from_iter(partitions.iter().map(|index| format!("produce p t partition={index}\n")));
+    let scenario = format!(
+        "cluster brokers=3\ntopic t replicas={} min.insync.replicas=2\nproducer p\n{}share c topics=t group=g\nwait 20s\n{}wait 10s\n",
+        ["1,2,3"; 6].join("/"),
+        writes(&[0, 1, 2, 3, 4, 5]),
+        writes(&[0, 2, 3, 4, 5])
+    );
+    assert_eq!(search(of_node(&scenario, Promise::ReadAll, FaultKind::Stop, "1", 15)).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_fault_outlasts_the_reset_span_of_a_share_group() {
+    // Why: the longest fault took 150 s, and the group skips records only after five minutes.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nconfig group=g share.auto.offset.reset=by_duration:PT5M\nproducer p\n\
+        share c topics=t group=g\nwait 20s\n";
+    let report = search(SearchSpec { promise: Promise::ReadAll, lasts: Vec::new(), ..spec(scenario, &[FaultKind::Kill], 0) });
+    assert!(report.durations.contains(&FaultDuration::For(330 * SECOND)), "{:?}", report.durations);
+}
+
+#[test]
+fn a_record_can_fail_although_its_delivery_never_times_out() {
+    // Why: no fault lasted for the 200 s after which a record fails and leaves a gap, so the search gave an all-clear.
+    for (topic, producer) in [("message.timestamp.before.max.ms=200000", ""), ("", "retries=200")] {
+        let scenario = format!(
+            "cluster brokers=3\ntopic t replicas=1,2 min.insync.replicas=2 {topic}\nproducer p delivery.timeout.ms=2147483647 {producer}\n\
+             produce p t key=a value=0\nwait 5s\n"
+        );
+        let spec = SearchSpec { lasts: Vec::new(), ..of_node(&scenario, Promise::KeyOrder, FaultKind::Stop, "1", 1) };
+        assert_eq!(search(spec).outcome(), SearchOutcome::Broken, "{topic}{producer}");
+    }
+}
+
+#[test]
+fn a_wait_just_below_the_retention_time_is_no_all_clear() {
+    // Why: at a third of all times between two heartbeats, the wait was longer, and the records were deleted unread.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=3 log.retention.check.interval.ms=1000\n\
+        topic t replicas=1,2,3 min.insync.replicas=2 retention.ms=44000\nproducer p\n\
+        consumer c topics=t group=g auto.offset.reset=earliest\nproduce p t key=a value=0\nwait 5s\n";
+    assert_ne!(search(of_node(scenario, Promise::ReadAll, FaultKind::Kill, "c", 15)).outcome(), SearchOutcome::Kept);
+}
+
+#[test]
+fn traffic_that_commits_the_open_transaction_of_the_scenario_tests_nothing() {
+    // Why: the search reported a longest wait of 553 ms for a scenario whose record waits 50 s without any fault.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer x transactional.id=x\n\
+        consumer c topics=t group=g isolation.level=read_committed auto.offset.reset=earliest\nwait 10s\n\
+        begin x\nproduce x t value=open\nafter 50s commit x\n";
+    let outcome = search(of_node(scenario, Promise::ReadWithin(45 * SECOND), FaultKind::Stop, "2", 1)).outcome();
+    assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::OpenTransaction { producer: "x".into() }));
 }

@@ -551,5 +551,5 @@ fn a_reset_forward_excuses_no_reread() {
 #[test]
 fn a_consumer_that_has_fetched_the_offsets_of_a_group_may_read_for_it() {
     // Why: it read the same records as a member and never committed, and the promise was kept.
-    assert_verdict(include_str!("runs/assign-beside-member.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
+    assert_verdict(include_str!("runs/assign-reads-for-members-group.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
 }

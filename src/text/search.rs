@@ -395,8 +395,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::RetentionExceeded { faults, setting } => say(
             lang,
-            "%0, a consumer fell behind, and %1 was exceeded. Only the time of Kafka’s periodic check decides whether that does harm",
-            "%0 컨슈머가 뒤처진 사이 %1 한도를 넘음. 피해가 생길지는 Kafka의 주기적 검사 시점에 달려 있음",
+            "%0, a consumer fell behind, and came close to %1 or exceeded it. Timing decides whether that does harm",
+            "%0 컨슈머가 뒤처진 사이 %1 한도에 가까워졌거나 넘음. 피해가 생길지는 타이밍에 달려 있음",
             &[Arg::Text(&cause(faults)), Arg::Text(setting)],
         ),
         NotTestedReason::CloseToLimit { faults } => say(
@@ -476,6 +476,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "no member of group %0 has %1 yet, so a rebalance is still to come. Wait for it in the scenario",
             "그룹 %0에 %1|을 맡은 멤버가 아직 없어 리밸런스가 남아 있음. 시나리오에서 리밸런스를 기다려야 함",
             &[Arg::Text(group), Arg::Text(partition)],
+        ),
+        NotTestedReason::OpenTransaction { producer } => say(
+            lang,
+            "the scenario leaves a transaction of %0 open, but the search's traffic commits it at once",
+            "시나리오가 %0의 트랜잭션을 열어 두지만, 탐색의 트래픽이 바로 커밋함",
+            &[Arg::Text(producer)],
         ),
         NotTestedReason::KeysMoved { topic } => say(
             lang,

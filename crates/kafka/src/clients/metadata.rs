@@ -17,7 +17,7 @@ pub struct ClientConfig {
     /// `retry.backoff.ms`.
     pub retry_backoff: Micros,
     /// `retry.backoff.max.ms`.
-    pub(crate) retry_backoff_max: Micros,
+    pub retry_backoff_max: Micros,
     /// `reconnect.backoff.ms`.
     pub(crate) reconnect_backoff: Micros,
     /// `reconnect.backoff.max.ms`.

@@ -3,7 +3,8 @@
 
 use super::evidence::NotTestedReason;
 use super::scope::Scope;
-use super::traffic::{user_topics, writes};
+use super::traffic::{send_of, user_topics, writes};
+use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::record::Topic;
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
@@ -27,7 +28,18 @@ pub(super) fn find(scope: &Scope, earlier: &ClientAccounting) -> Option<NotTeste
         Promise::ReadAll | Promise::ReadWithin(_) => offset_beyond_end(world),
         _ => None,
     };
-    of_promise.or_else(|| delay_near_timeout(scope))
+    of_promise.or_else(|| delay_near_timeout(scope)).or_else(|| open_transaction(scope))
+}
+
+/// Finds a transaction that the scenario has left open, if it matters when that ends. The traffic joins it, and commits it at once.
+fn open_transaction(scope: &Scope) -> Option<NotTestedReason> {
+    let world = &scope.base.world;
+    let matters = scope.promise.time_limit().is_some() || world.deferred_lines().next().is_some();
+    let (_, producer) = world.producers().filter(|_| matters).find(|(_, of)| {
+        of.client.transaction_manager().is_some_and(|manager| manager.status == TransactionStatus::InTransaction)
+            && scope.traffic.iter().filter_map(send_of).any(|(sender, _)| *sender == of.name)
+    })?;
+    Some(NotTestedReason::OpenTransaction { producer: producer.name.to_string() })
 }
 
 /// Finds a slow link or disk, now or in a waiting line, that can make a timeout expire. A few records may still get through in time.

@@ -2,7 +2,9 @@
 //! the next.
 
 use super::fault::FaultDuration;
+use super::partitions::user_topics;
 use crate::kafka::clients::consumer::{ConsumerConfig, OffsetReset};
+use crate::kafka::config::parse_duration;
 use crate::kafka::metadata::ConfigResource;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
@@ -48,16 +50,30 @@ pub(super) fn delivery_margin(world: &World) -> Micros {
     delivery_timeouts(world).max().unwrap_or_default() * 3 / 4 / MILLISECOND * MILLISECOND
 }
 
+/// The times after which a record fails. If `delivery.timeout.ms` never expires, a producer can still run out of retries, and a broker can
+/// refuse an old timestamp.
 fn delivery_timeouts(world: &World) -> impl Iterator<Item = Micros> {
-    world.producers().map(|(_, producer)| producer.client.config().delivery_timeout).filter(|timeout| *timeout <= MAX_TIMEOUT)
+    world.producers().map(|(_, producer)| producer.client.config()).flat_map(|config| {
+        if config.delivery_timeout <= MAX_TIMEOUT {
+            return vec![config.delivery_timeout];
+        }
+        let logs = world.brokers.values().flat_map(|broker| user_topics(world).map(|topic| world.log_config(broker, topic)));
+        let ages = logs.map(|log| log.timestamp_before_max_ms.saturating_mul(MILLISECOND));
+        let retries = config.client.retry_backoff_max.saturating_mul(config.retries.into());
+        ages.chain([retries]).filter(|limit| (config.client.request_timeout..=MAX_TIMEOUT).contains(limit)).collect()
+    })
 }
 
-/// How far back consumers with `auto.offset.reset=by_duration` begin. Without a commit, one that is away for longer skips records.
+/// How far back consumers and share groups with `by_duration` begin. Without a commit, one that is away for longer skips records.
 fn reset_spans(world: &World) -> impl Iterator<Item = Micros> {
-    world.consumers().filter_map(|(_, consumer)| match consumer.client.config().auto_offset_reset {
+    let of_consumers = world.consumers().filter_map(|(_, consumer)| match consumer.client.config().auto_offset_reset {
         OffsetReset::ByDuration(span) => Some(span),
         _ => None,
-    })
+    });
+    of_consumers.chain(world.share_consumers().filter_map(|(_, share)| {
+        let reset = world.metadata()?.config(&ConfigResource::Group(share.group.clone()), "share.auto.offset.reset")?;
+        reset.strip_prefix("by_duration:").map(parse_duration)
+    }))
 }
 
 fn just_over(timeout: Micros) -> Micros {

@@ -105,7 +105,7 @@ pub enum NotTestedReason {
         fault: String,
         partition: String,
     },
-    /// With these faults, records waited for a reader for longer than this setting allows, but no periodic check fell into that time.
+    /// With these faults, records waited for a reader for almost as long as this setting allows, or longer.
     RetentionExceeded {
         faults: Vec<String>,
         setting: String,
@@ -160,6 +160,10 @@ pub enum NotTestedReason {
     PendingRebalance {
         group: String,
         partition: String,
+    },
+    /// The traffic of the search commits the transaction that this producer has open at the end of the scenario.
+    OpenTransaction {
+        producer: String,
     },
     /// This topic has grown, and earlier records with keys are still unread. The traffic of the search has other keys.
     KeysMoved {

@@ -108,6 +108,8 @@ pub(super) struct PartitionClass {
     /// For each share group: the position, in the list of replicas, of the broker that keeps its state of the partition, and the faults
     /// that affect this state.
     share_states: Vec<(Option<usize>, BTreeSet<Exposure>)>,
+    /// For each share group, whether it has stored a start offset. Until then, a new leader applies `share.auto.offset.reset` again.
+    has_share_start: Vec<bool>,
     /// The position, in the list of replicas, of a producer's transaction coordinator. Only `class_for` sets it.
     transaction_coordinator: Option<usize>,
     /// Whether a leader accepts any sequence number from the producer, because it has none of its records. Only `class_for` sets it.
@@ -324,6 +326,7 @@ impl<'a> Classifier<'a> {
             share_states: share_states
                 .map(|of| (leading_replica(self.world, &of, &state.replicas), self.exposures(replicas_of(self.world, &of))))
                 .collect(),
+            has_share_start: self.share_groups.iter().map(|group| has_share_start(self.world, group, partition)).collect(),
             transaction_coordinator: None,
             is_new_to_producer: false,
             has_current_leader: None,
@@ -510,6 +513,11 @@ fn leading_replica(world: &World, other: &TopicPartition, replicas: &[i32]) -> O
 fn share_state_partition(world: &World, group: &Rc<str>, partition: &TopicPartition) -> Option<TopicPartition> {
     let index = world.brokers.values().find_map(|broker| broker.share.coordinator.partition_with(group, partition))?;
     Some(TopicPartition::new(&"__share_group_state".into(), index))
+}
+
+fn has_share_start(world: &World, group: &str, partition: &TopicPartition) -> bool {
+    let mut states = world.brokers.values().flat_map(|broker| broker.share.coordinator.states(group));
+    states.any(|(key, state)| key.partition == *partition && state.start_offset >= 0)
 }
 
 /// Iterates over the non-internal topics.

@@ -33,6 +33,8 @@ use std::rc::Rc;
 const MIN_RECOVERY_TIMEOUT: Micros = 30 * SECOND;
 /// An ack within this time shows that the faults did not affect the record. A stream that sends at least this often would soon be affected.
 const PROMPT_DURATION: Micros = SECOND;
+/// At another time between two heartbeats or periodic checks, a fault can make a reader wait this much longer.
+const MAX_WAIT_MARGIN: Micros = 15 * SECOND;
 
 /// A fault with its injection time and duration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -597,17 +599,18 @@ impl SearchRun {
         })
     }
 
-    /// The name of a retention setting that a reader's wait has exceeded, if its expiry would break the promise. Brokers check retention
-    /// only every few minutes, so the run may have fallen between two checks.
+    /// The name of a retention setting that a reader's wait has come close to, if its expiry would break the promise. Brokers check
+    /// retention only every few minutes, so the run may have fallen between two checks.
     pub(super) fn exceeded_retention(&self) -> Option<&'static str> {
         let (world, risky_reset) = (&self.world, self.risky_reset?);
         let can_reset = world.consumers().any(|(_, of)| of.group.is_some() && of.client.config().auto_offset_reset == risky_reset);
         self.report().partitions.iter().find_map(|(partition, tally)| {
-            let wait_ms = tally.unread.as_ref()?.duration() / MILLISECOND;
+            let wait = tally.unread.as_ref()?.duration();
+            let margin = if self.injections.is_empty() { 0 } else { (wait / 2).min(MAX_WAIT_MARGIN) };
+            let wait_ms = (wait + margin) / MILLISECOND;
             let deletes = |broker: &Broker| {
                 let (log, config) = (broker.log(partition)?, world.log_config(broker, &partition.topic));
-                let is_too_large =
-                    wait_ms * MILLISECOND > PROMPT_DURATION && config.retention_bytes() >= 0 && config.retention_bytes() < log_size(log);
+                let is_too_large = wait > PROMPT_DURATION && config.retention_bytes() >= 0 && config.retention_bytes() < log_size(log);
                 config.retention_ms().filter(|ms| *ms < wait_ms).map(|_| "retention.ms").or(is_too_large.then_some("retention.bytes"))
             };
             let forgets = |broker: &Broker| broker.settings.groups.offsets_retention_minutes * 60_000 < wait_ms;

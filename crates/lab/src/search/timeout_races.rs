@@ -4,9 +4,12 @@
 use super::durations::outlasting;
 use super::fault::{CandidateFault, FaultKind};
 use super::run::Injection;
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use std::rc::Rc;
+
+/// A fault that outlasts a timeout by this much makes it expire, whenever the periodic check comes.
+const MAX_CHECK_DELAY: Micros = 4 * SECOND;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct TimeoutRaces {
@@ -21,7 +24,7 @@ impl TimeoutRaces {
     /// Keeps the `durations` that are near one of the `timeouts`. A timeout counts from the last heartbeat before the fault, TCP's
     /// retransmissions can almost double the length of a cut, and the expiry is checked only periodically.
     pub(super) fn new(durations: impl Iterator<Item = Micros>, timeouts: &[Micros]) -> TimeoutRaces {
-        let is_near = |lasts: &Micros| timeouts.iter().any(|timeout| timeout / 2 < *lasts && *lasts < outlasting(*timeout));
+        let is_near = |lasts: &Micros| timeouts.iter().any(|timeout| timeout / 2 < *lasts && *lasts < timeout + MAX_CHECK_DELAY);
         TimeoutRaces { durations: durations.filter(is_near).collect(), has_silent_quorum: false }
     }
 
