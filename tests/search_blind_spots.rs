@@ -373,6 +373,16 @@ fn traffic_that_commits_the_open_transaction_of_the_scenario_tests_nothing() {
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer x transactional.id=x\n\
         consumer c topics=t group=g isolation.level=read_committed auto.offset.reset=earliest\nwait 10s\n\
         begin x\nproduce x t value=open\nafter 50s commit x\n";
-    let outcome = search(of_node(scenario, Promise::ReadWithin(45 * SECOND), FaultKind::Stop, "2", 1)).outcome();
-    assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::OpenTransaction { producer: "x".into() }));
+    let outcome = |seconds: i64| search(of_node(scenario, Promise::ReadWithin(seconds * SECOND), FaultKind::Stop, "2", 1)).outcome();
+    assert_eq!(outcome(45), SearchOutcome::Broken);
+    assert_eq!(outcome(55), SearchOutcome::NotTested(NotTestedReason::OpenTransaction { producer: "x".into() }));
+}
+
+#[test]
+fn the_traffic_does_not_save_a_record_that_the_scenario_loses() {
+    // Why: the search's records caused a flush before the scheduled power loss, and it found no loss.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=3 · topic t replicas=1 flush.messages=2 · producer p \
+        · produce p t value=a · after 20s power-loss 1 · after 35s start 1";
+    let spec = of_node(&scenario.replace(" · ", "\n"), Promise::NothingLost, FaultKind::Pause, "1", 1);
+    assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
 }

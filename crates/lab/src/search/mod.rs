@@ -438,7 +438,12 @@ impl FaultSearch {
         self.first_faults = instants.iter().flat_map(|instants| instants.cases(&self.scope, run)).collect();
         let square = |case: &FaultAt| FirstFaultCase { fault: case.fault, at: case.when.at - EPOCH, tally: None };
         self.report.squares = self.first_faults.iter().map(square).collect();
-        let broken = u64::from(self.judge(run, |search| search.schedule_of(Vec::new())));
+        if !self.judge(run, |search| search.schedule_of(Vec::new())) && self.scope.base.world.deferred_lines().next().is_some() {
+            // The default traffic can prevent the harm of a waiting line, for example by causing a flush.
+            let without_traffic = Schedule { meanwhile: Vec::new(), ..self.schedule_of(Vec::new()) };
+            self.best = Some(without_traffic).filter(|of| self.report.question.meanwhile.is_empty() && of.breaks(&self.scope));
+        }
+        let broken = u64::from(self.best.is_some());
         self.add_to_level(CaseTally { run: 1, same: 0, broken, next: self.shard.range(self.first_faults.len()).len() as u64 });
         self.finish_level();
     }
