@@ -127,9 +127,9 @@ fn a_wait_that_outlasts_a_retention_is_no_all_clear() {
         let nodes = vec![NodeSelector::from("c".to_owned())];
         describe_no_violation(Lang::En, &search(SearchSpec { promise: Promise::ReadAll, nodes, ..spec(&scenario, &[FaultKind::Stop], 1) }))
     };
-    assert!(headline("log.initial.task.delay.ms=1000", "retention.ms=30000", "earliest").contains("retention.ms was exceeded"));
-    assert!(headline("log.initial.task.delay.ms=1000", "retention.bytes=100", "earliest").contains("retention.bytes was exceeded"));
-    assert!(headline("offsets.retention.minutes=1", "", "latest").contains("offsets.retention.minutes was exceeded"));
+    assert!(headline("log.initial.task.delay.ms=1000", "retention.ms=30000", "earliest").contains("retention.ms or exceeded it"));
+    assert!(headline("log.initial.task.delay.ms=1000", "retention.bytes=100", "earliest").contains("retention.bytes or exceeded it"));
+    assert!(headline("offsets.retention.minutes=1", "", "latest").contains("offsets.retention.minutes or exceeded it"));
     assert!(headline("offsets.retention.minutes=1", "retention.ms=600000", "earliest").starts_with("No violation found"));
 }
 
