@@ -55,7 +55,8 @@ impl Verdict {
     }
 }
 
-/// A promise that was not tested, so that `serve` would fail the run whatever the test says, or that missing records with acks=0 escape.
+/// A promise that was not tested, so that `serve` would fail the run whatever the test says. `nothing-lost` is also in doubt if
+/// records with acks=0 are missing.
 #[derive(Clone)]
 pub(super) struct Doubt {
     pub(super) promise: String,

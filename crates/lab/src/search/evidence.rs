@@ -72,7 +72,7 @@ pub enum NotTestedReason {
     },
     /// Most controllers lost their disks together. Whether the metadata survives is then a matter of chance.
     ElectionRace,
-    /// After these faults, a replica that lacked an acknowledged record could have been the first to return to the controller, and been elected.
+    /// After these faults, a replica that lacked an acknowledged record could have been elected by reconnecting first.
     UncleanRace {
         faults: Vec<String>,
     },

@@ -103,7 +103,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     matches!(scope.promise, Promise::WriteWithin(_)).then_some([run.retries.is_near_limit, run.retries.can_be_refused]).hash(&mut state);
     (scope.promise == Promise::ReadOnce).then(|| [run.may_have_two_owners(), run.can_lose_session]).hash(&mut state);
     (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race).hash(&mut state);
-    // Nor must one that is repeated at other times.
+    // A run must reach its end to be repeated at other times, so another duration can't stand for its own.
     run.timeout_race().map(|_| BTreeSet::from_iter(run.injections.iter().map(|injection| injection.lasts))).hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting.
     if scope.promise.time_limit().is_some() {

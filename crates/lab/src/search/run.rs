@@ -99,7 +99,7 @@ pub(super) struct SearchRun {
     has_had_two_owners: bool,
     /// Whether a broker has left a group member without a response, and one such wait can outlast the member's session.
     pub(super) can_lose_session: bool,
-    /// Whether a replica that lacks an acknowledged record could have won an unclean election, and the promise depends on that.
+    /// Whether a replica that lacks an acknowledged record could have been elected, and the promise depends on that.
     pub(super) has_unclean_race: bool,
     pub(super) timeout_races: TimeoutRaces,
     pub(super) retries: Retries,

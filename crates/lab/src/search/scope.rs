@@ -145,7 +145,7 @@ impl Scope {
         // The user may have chosen a duration to outlast a retention time, so no shorter one can stand for it.
         let own = spec.lasts.iter().filter(|lasts| !default_durations.contains(lasts)).filter_map(|lasts| lasts.finite());
         with_traffic.min_fault_age = own.clone().max().unwrap_or(0);
-        // A longer duration shows what a default one can do at its worst time.
+        // A default duration needs no repetitions if the search also tries a longer one.
         let chosen = own.chain(spec.lasts.iter().filter_map(|lasts| lasts.finite()).max());
         with_traffic.timeout_races = TimeoutRaces::new(chosen, &timeouts);
         let mut lasts = spec.lasts.clone();

@@ -8,7 +8,7 @@ use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use std::rc::Rc;
 
-/// A fault that outlasts a timeout by this much makes it expire, whenever the periodic check comes.
+/// With Kafka's defaults, a periodic check notices an expired session within this time.
 const MAX_CHECK_DELAY: Micros = 4 * SECOND;
 
 #[derive(Clone, Debug, Default)]

@@ -64,7 +64,7 @@ pub(super) fn may_depend_on_chance(run: &SearchRun, verdict: &PromiseVerdict) ->
         })
 }
 
-/// How long a race lasts that the nodes' timers decide: that of brokers back to the controller, or that of a fault's end with a timeout.
+/// The duration of a run's race: between brokers that reconnect to the controller, or between the end of a fault and a timeout.
 fn race_duration(run: &SearchRun) -> Option<Micros> {
     let of_return = (run.has_unclean_race && !run.injections.is_empty()).then(|| run.world.session_timeout());
     run.timeout_race().max(of_return)

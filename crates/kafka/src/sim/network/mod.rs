@@ -497,7 +497,7 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Lets the timeout of the latest call run already while it waits for its connection (`InterBrokerSendThread.failExpiredRequests`).
+    /// Starts the timeout of the latest call while it still waits for its connection (`InterBrokerSendThread.failExpiredRequests`).
     /// The attempt to connect goes on after the call has failed.
     pub fn time_unsent_call(&mut self, now: Micros, from: NodeId, to: NodeId, number: u64) {
         let Some(c) = self.by_peer.get(&(from, to, number)).and_then(|id| self.connections.get_mut(id)) else { return };
