@@ -215,6 +215,13 @@ impl ClientMetadata {
         }
     }
 
+    /// Stops fetching a topic's metadata, and drops it from the cache. Its leader epochs are kept.
+    pub(crate) fn forget_topic(&mut self, topic: &Topic) {
+        self.tracked_topics.remove(topic);
+        self.topics.remove(topic);
+        self.errors.remove(topic);
+    }
+
     /// Replaces the set of topics whose metadata is fetched.
     pub(crate) fn set_tracked_topics(&mut self, topics: BTreeSet<Topic>) {
         let more = topics.iter().any(|topic| !self.tracked_topics.contains(topic));

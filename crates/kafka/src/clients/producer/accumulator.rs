@@ -155,6 +155,10 @@ impl Accumulator {
         self.batches.is_empty()
     }
 
+    pub(super) fn has_batch_for(&self, topic: &str) -> bool {
+        self.batches.values().any(|batch| *batch.partition.topic == *topic)
+    }
+
     pub(super) fn record_count(&self) -> usize {
         self.batches.values().map(|batch| batch.records.len()).sum()
     }

@@ -32,6 +32,8 @@ pub struct ProducerConfig {
     pub delivery_timeout: Micros,
     /// `max.block.ms`.
     pub max_block: Micros,
+    /// `metadata.max.idle.ms`.
+    pub metadata_max_idle: Micros,
     /// `max.in.flight.requests.per.connection`.
     pub max_in_flight: usize,
     /// `max.request.size`.
@@ -71,6 +73,7 @@ impl Default for ProducerConfig {
             linger: defaults.micros("linger.ms"),
             delivery_timeout: defaults.micros("delivery.timeout.ms"),
             max_block: defaults.micros("max.block.ms"),
+            metadata_max_idle: defaults.micros("metadata.max.idle.ms"),
             max_in_flight: 5,
             max_request_size: defaults.int("max.request.size"),
             buffer_memory: defaults.long("buffer.memory"),
@@ -105,6 +108,7 @@ impl ProducerConfig {
             linger: config.micros("linger.ms"),
             delivery_timeout: Micros::from(effective.delivery_timeout_ms) * MILLISECOND,
             max_block: config.micros("max.block.ms"),
+            metadata_max_idle: config.micros("metadata.max.idle.ms"),
             max_in_flight: usize::try_from(effective.max_in_flight).unwrap_or(1).max(1),
             max_request_size: config.int("max.request.size"),
             buffer_memory: config.long("buffer.memory"),

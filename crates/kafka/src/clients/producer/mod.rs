@@ -26,7 +26,7 @@ use identity::IdempotenceState;
 use partition::Partitioners;
 pub use report::{BatchReport, BatchState, SendAttempt};
 use serde::{Deserialize, Serialize};
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 pub use transaction::{GroupOffsets, TransactionCall, TransactionManager, TransactionStatus};
 
@@ -54,6 +54,8 @@ pub struct Producer {
     node: NodeId,
     config: ProducerConfig,
     metadata: ClientMetadata,
+    /// When each tracked topic was last used.
+    topic_used_at: BTreeMap<Topic, Micros>,
     accumulator: Accumulator,
     identity: IdempotenceState,
     /// The transaction manager, or `None` if the producer has no `transactional.id`.
@@ -98,6 +100,7 @@ impl Producer {
         Producer {
             node,
             metadata: ClientMetadata::new(ClientConfig { allow_auto_create_topics: true, ..config.client.clone() }, bootstrap),
+            topic_used_at: BTreeMap::new(),
             accumulator: Accumulator::new(config.batch_size_bytes.max(1), config.buffer_memory),
             identity: IdempotenceState::default(),
             transactions: config.transactional_id.clone().map(TransactionManager::new),
@@ -175,6 +178,7 @@ impl Producer {
         let id = self.next_record_id();
         self.next_number += 1;
         self.metadata.track_topic(topic);
+        self.topic_used_at.insert(topic.clone(), at);
         self.waiting.push_back(BlockedRecord { id, topic: topic.clone(), partition, key, value, sent_at: at });
         self.poll(now, out);
         id
@@ -190,9 +194,27 @@ impl Producer {
             self.on_init_producer_id(now, &reply, out);
         } else if self.on_coordinator_reply(&reply, out) {
         } else if self.metadata.on_reply(now, &reply, out) == MetadataEvent::Updated {
+            self.forget_idle_topics(now);
             self.cancel_connects_to_old_leaders(out);
         }
         self.wake(now, out);
+    }
+
+    /// Drops the metadata of the topics that have not been used for `metadata.max.idle.ms` (`ProducerMetadata.retainTopic`).
+    fn forget_idle_topics(&mut self, now: Micros) {
+        self.topic_used_at.retain(|topic, used_at| {
+            if now - *used_at < self.config.metadata_max_idle {
+                return true;
+            }
+            // Kafka's producer adds a topic again if records are waiting for it (`Sender.sendProducerData`).
+            let is_needed = self.accumulator.has_batch_for(topic) || self.waiting.iter().any(|record| record.topic == *topic);
+            if is_needed {
+                *used_at = now;
+            } else {
+                self.metadata.forget_topic(topic);
+            }
+            is_needed
+        });
     }
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
