@@ -386,3 +386,21 @@ fn the_traffic_does_not_save_a_record_that_the_scenario_loses() {
     let spec = of_node(&scenario.replace(" · ", "\n"), Promise::NothingLost, FaultKind::Pause, "1", 1);
     assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn records_that_a_share_consumer_never_acknowledges_are_no_all_clear() {
+    // Why: the traffic kept both members from fetching, so the search cleared `read-once`. A single record is read twice.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nshare a topics=t group=g share.acknowledgement.mode=explicit\n\
+        share b topics=t group=g share.acknowledgement.mode=explicit\nwait 20s\n";
+    let reason = NotTestedReason::UnacknowledgedRecords { consumer: "a".into() };
+    assert_eq!(search(of_node(scenario, Promise::ReadOnce, FaultKind::Pause, "3", 1)).outcome(), SearchOutcome::NotTested(reason));
+}
+
+#[test]
+fn a_fault_outlasts_the_poll_interval_of_a_member_with_an_endless_session() {
+    // Why: no duration reached the five minutes after which such a member loses its partitions.
+    let scenario = "cluster brokers=3 group.max.session.timeout.ms=3600000\ntopic t replicas=1,2,3\nproducer p\n\
+        consumer c topics=t group=g session.timeout.ms=3600000\nwait 20s\n";
+    let report = search(SearchSpec { promise: Promise::ReadOnce, lasts: Vec::new(), ..spec(scenario, &[FaultKind::Pause], 0) });
+    assert!(report.durations.contains(&FaultDuration::For(330 * SECOND)), "{:?}", report.durations);
+}

@@ -477,6 +477,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "그룹 %0에 %1|을 맡은 멤버가 아직 없어 리밸런스가 남아 있음. 시나리오에서 리밸런스를 기다려야 함",
             &[Arg::Text(group), Arg::Text(partition)],
         ),
+        NotTestedReason::UnacknowledgedRecords { consumer } => say(
+            lang,
+            "%0 never acknowledges its records, so they can be delivered again when their locks expire",
+            "%0|이 레코드를 확인 응답하지 않아, 잠금이 만료되면 다시 전달될 수 있음",
+            &[Arg::Text(consumer)],
+        ),
         NotTestedReason::OpenTransaction { producer } => say(
             lang,
             "the scenario leaves a transaction of %0 open, but the search's traffic commits it at once",

@@ -320,7 +320,7 @@ pub(crate) fn is_true(value: &str) -> bool {
 }
 
 /// Parses a valid ISO 8601 duration such as `P1DT2H3M4.5S`, rounded down to microseconds.
-pub fn parse_duration(text: &str) -> crate::sim::Micros {
+pub(crate) fn parse_duration(text: &str) -> crate::sim::Micros {
     let mut total: crate::sim::Micros = 0;
     let (mut whole, mut fraction, mut scale) = (0i64, 0, 0);
     for c in text.chars() {

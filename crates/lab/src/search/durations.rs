@@ -4,7 +4,6 @@
 use super::fault::FaultDuration;
 use super::partitions::user_topics;
 use crate::kafka::clients::consumer::{ConsumerConfig, OffsetReset};
-use crate::kafka::config::parse_duration;
 use crate::kafka::metadata::ConfigResource;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
@@ -66,14 +65,14 @@ fn delivery_timeouts(world: &World) -> impl Iterator<Item = Micros> {
 
 /// How far back consumers and share groups with `by_duration` begin. Without a commit, one that is away for longer skips records.
 fn reset_spans(world: &World) -> impl Iterator<Item = Micros> {
-    let of_consumers = world.consumers().filter_map(|(_, consumer)| match consumer.client.config().auto_offset_reset {
+    let of_consumers = world.consumers().map(|(_, consumer)| consumer.client.config().auto_offset_reset);
+    let of_groups = world.share_consumers().filter_map(|(_, share)| {
+        world.metadata()?.config(&ConfigResource::Group(share.group.clone()), "share.auto.offset.reset").map(OffsetReset::parse)
+    });
+    of_consumers.chain(of_groups).filter_map(|reset| match reset {
         OffsetReset::ByDuration(span) => Some(span),
         _ => None,
-    });
-    of_consumers.chain(world.share_consumers().filter_map(|(_, share)| {
-        let reset = world.metadata()?.config(&ConfigResource::Group(share.group.clone()), "share.auto.offset.reset")?;
-        reset.strip_prefix("by_duration:").map(parse_duration)
-    }))
+    })
 }
 
 fn just_over(timeout: Micros) -> Micros {
@@ -108,7 +107,10 @@ fn all_idle_timeouts(world: &World) -> Vec<Micros> {
     for (_, consumer) in world.consumers() {
         let config = consumer.client.config();
         all.push(config.client.request_timeout);
-        all.extend(session_timeouts(world, config, consumer.group.as_ref()));
+        for session in session_timeouts(world, config, consumer.group.as_ref()) {
+            // With a longer session, `max.poll.interval.ms` is what removes a member from its group.
+            all.extend([session, session.min(config.max_poll_interval)]);
+        }
     }
     for group in world.clients.values().filter_map(|client| client.group()) {
         all.extend(SHARE_GROUP_TIMEOUTS.into_iter().filter_map(|name| group_timeout(world, group, name)));

@@ -92,6 +92,10 @@ pub enum NotTestedReason {
     SessionAtRisk {
         faults: Vec<String>,
     },
+    /// This share consumer still holds records at the end of a run. Once their locks expire, the next member that fetches gets them again.
+    UnacknowledgedRecords {
+        consumer: String,
+    },
     /// These faults lost an acknowledged record. No group skipped it only because it had been read just before.
     LostAfterRead {
         faults: Vec<String>,
@@ -509,6 +513,11 @@ fn overrun_in(run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
         }
         (None, Promise::WriteWithin(_)) => {
             run.has_exceeded_transaction_timeout().then(|| NotTestedReason::TransactionTooLong { faults: fault_names(run) })
+        }
+        (None, Promise::ReadOnce) => {
+            let mut holders = run.world.share_consumers().filter(|(node, of)| run.world.is_up(**node) && of.client.held_count() > 0);
+            let (node, _) = holders.find(|(_, of)| of.client.uses_explicit_acknowledgement() || !of.client.is_polling())?;
+            Some(NotTestedReason::UnacknowledgedRecords { consumer: run.world.name(*node).to_string() })
         }
         (None, _) => None,
     }

@@ -147,7 +147,7 @@ impl Scope {
         with_traffic.min_fault_age = own.clone().max().unwrap_or(0);
         // A default duration needs no repetitions if the search also tries a longer one.
         let chosen = own.chain(spec.lasts.iter().filter_map(|lasts| lasts.finite()).max());
-        with_traffic.timeout_races = TimeoutRaces::new(chosen, &timeouts);
+        with_traffic.timeout_races = TimeoutRaces::new(&with_traffic.world, chosen, &timeouts);
         let mut lasts = spec.lasts.clone();
         if lasts.is_empty() {
             let must_end = !faults.is_empty() && !faults.iter().any(|fault| fault.can_be_permanent(world));

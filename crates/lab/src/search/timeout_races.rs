@@ -9,7 +9,7 @@ use crate::world::World;
 use std::rc::Rc;
 
 /// With Kafka's defaults, a periodic check notices an expired session within this time.
-const MAX_CHECK_DELAY: Micros = 4 * SECOND;
+const DEFAULT_CHECK_DELAY: Micros = 4 * SECOND;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct TimeoutRaces {
@@ -23,8 +23,10 @@ pub(super) struct TimeoutRaces {
 impl TimeoutRaces {
     /// Keeps the `durations` that are near one of the `timeouts`. A timeout counts from the last heartbeat before the fault, TCP's
     /// retransmissions can almost double the length of a cut, and the expiry is checked only periodically.
-    pub(super) fn new(durations: impl Iterator<Item = Micros>, timeouts: &[Micros]) -> TimeoutRaces {
-        let is_near = |lasts: &Micros| timeouts.iter().any(|timeout| timeout / 2 < *lasts && *lasts < timeout + MAX_CHECK_DELAY);
+    pub(super) fn new(world: &World, durations: impl Iterator<Item = Micros>, timeouts: &[Micros]) -> TimeoutRaces {
+        // The controller checks its sessions eight times per timeout (`QuorumController.maybeFenceStaleBrokerPeriodNs`).
+        let check_delay = DEFAULT_CHECK_DELAY.max(world.session_timeout() / 8);
+        let is_near = |lasts: &Micros| timeouts.iter().any(|timeout| timeout / 2 < *lasts && *lasts < timeout + check_delay);
         TimeoutRaces { durations: durations.filter(is_near).collect(), has_silent_quorum: false }
     }
 

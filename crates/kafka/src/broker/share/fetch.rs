@@ -3,6 +3,7 @@
 
 use super::states::StateWrite;
 use super::{Broker, respond};
+use crate::clients::consumer::OffsetReset;
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fact::{Fact, ShareChange};
@@ -364,10 +365,9 @@ impl Broker {
     /// The start offset for a group that has never read the partition (`share.auto.offset.reset`).
     fn first_share_offset(&self, now: Micros, key: &ShareKey) -> Result<i64, ErrorCode> {
         let latest = || self.lookup_offset(&key.partition, -1, OffsetQuery::Latest, Isolation::HighWatermark);
-        let offset = match self.group_config(&key.group, "share.auto.offset.reset") {
-            Some("earliest") => self.lookup_offset(&key.partition, -1, OffsetQuery::Earliest, Isolation::HighWatermark)?.0,
-            Some(reset) if reset.starts_with("by_duration:") => {
-                let span = crate::config::parse_duration(reset.trim_start_matches("by_duration:"));
+        let offset = match self.group_config(&key.group, "share.auto.offset.reset").map(OffsetReset::parse) {
+            Some(OffsetReset::Earliest) => self.lookup_offset(&key.partition, -1, OffsetQuery::Earliest, Isolation::HighWatermark)?.0,
+            Some(OffsetReset::ByDuration(span)) => {
                 let query = OffsetQuery::At((now - span).div_euclid(MILLISECOND));
                 match self.lookup_offset(&key.partition, -1, query, Isolation::HighWatermark)?.0 {
                     -1 => latest()?.0,

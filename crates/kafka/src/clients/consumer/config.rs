@@ -21,6 +21,17 @@ pub enum OffsetReset {
     ByDuration(Micros),
 }
 
+impl OffsetReset {
+    /// Parses a valid value of `auto.offset.reset` or `share.auto.offset.reset`.
+    pub fn parse(text: &str) -> OffsetReset {
+        match text {
+            "earliest" => OffsetReset::Earliest,
+            "none" => OffsetReset::None,
+            _ => text.strip_prefix("by_duration:").map_or(OffsetReset::Latest, |span| OffsetReset::ByDuration(parse_duration(span))),
+        }
+    }
+}
+
 /// The consumer settings that the simulation uses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ConsumerConfig {
@@ -96,11 +107,7 @@ impl ConsumerConfig {
             remote_assignor: text("group.remote.assignor"),
             rack: text("client.rack"),
             assignors: config.list("partition.assignment.strategy").iter().filter_map(|class| assignor(class)).collect(),
-            auto_offset_reset: match config.text("auto.offset.reset") {
-                "earliest" => OffsetReset::Earliest,
-                "none" => OffsetReset::None,
-                text => text.strip_prefix("by_duration:").map_or(OffsetReset::Latest, |span| OffsetReset::ByDuration(parse_duration(span))),
-            },
+            auto_offset_reset: OffsetReset::parse(config.text("auto.offset.reset")),
             isolation: match config.text("isolation.level") {
                 "read_committed" => Isolation::LastStable,
                 _ => Isolation::HighWatermark,

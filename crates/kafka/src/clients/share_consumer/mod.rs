@@ -121,7 +121,7 @@ impl ShareConsumer {
     }
 
     /// The number of records that the application has received and not yet acknowledged.
-    pub(crate) fn held_count(&self) -> usize {
+    pub fn held_count(&self) -> usize {
         self.held.len() + self.renewed.len()
     }
 
