@@ -553,3 +553,12 @@ fn a_consumer_that_has_fetched_the_offsets_of_a_group_may_read_for_it() {
     // Why: it read the same records as a member and never committed, and the promise was kept.
     assert_verdict(include_str!("runs/assign-reads-for-members-group.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
 }
+
+#[test]
+fn a_long_wait_for_the_first_position_counts_although_the_records_were_just_stored() {
+    // Why: the group had been running for two minutes, never got five acknowledged records, and the promise was kept.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p \
+        · consumer c topics=t group=g auto.offset.reset=by_duration:PT1M · wait 20s · stop 2 · stop 3 · send p t value=a count=5 \
+        · wait 95s · start 2 · start 3 · await p · produce p t value=b · wait 60s";
+    assert_verdict(scenario, "read-all", (NotTested, Some(Finding::LateStart)));
+}

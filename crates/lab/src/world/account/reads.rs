@@ -81,6 +81,8 @@ pub(super) struct ReaderProgress {
     pub(super) owner: Option<NodeId>,
     /// The time of the first assignment. A simulated consumer can want the partition long before it.
     assigned_at: Option<Micros>,
+    /// When the consumer that got the first assignment began to wait for it.
+    awaited_since: Option<Micros>,
     /// When the owner released the partition.
     pub(super) released_at: Option<Micros>,
     /// The end of the log when the simulated consumers of a group stopped subscribing to the topic, or the group was deleted.
@@ -614,8 +616,8 @@ impl ClientAccounting {
         }
     }
 
-    /// The first record that a reader passes over with a first position at `to`, if it was written for the running reader: long ago, or
-    /// while the reader was reading other partitions and did not have this one yet.
+    /// The first record that a reader passes over with a first position at `to`, if it was written for the running reader, and that
+    /// reader has waited long for the position or was reading other partitions.
     fn late_start(&self, at: Micros, node: NodeId, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
         let of = self.partitions.get(partition).filter(|_| to > 0)?;
         let reader = of.readers.get(client).filter(|reader| reader.next.is_none())?;
@@ -626,7 +628,8 @@ impl ClientAccounting {
         let (offset, stored) = of.history.first_stored_after(readers().map(|reader| reader.since).chain(connected_at).min()?)?;
         let was_reading = readers().filter_map(|reader| reader.first).any(|first| first.at < stored.at.min(assigned_at));
         let case = WorstCase::of_wait(partition, offset, client, stored.at..at, None);
-        (offset < to && (was_reading || case.duration() > MAX_START_DURATION)).then_some(case)
+        let awaited_since = reader.awaited_since.or(self.starting.get(&node).copied()).unwrap_or(at);
+        (offset < to && (was_reading || at - awaited_since.min(stored.at) > MAX_START_DURATION)).then_some(case)
     }
 
     pub(super) fn on_assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
@@ -651,6 +654,7 @@ impl ClientAccounting {
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
             reader.released_at = None;
             reader.assigned_at.get_or_insert(at);
+            reader.awaited_since.get_or_insert(started_at);
             reader.crashes.on_assigned();
             if self.outside.contains(&node) {
                 reader.on_wanted(at);
