@@ -404,3 +404,22 @@ fn a_fault_outlasts_the_poll_interval_of_a_member_with_an_endless_session() {
     let report = search(SearchSpec { promise: Promise::ReadOnce, lasts: Vec::new(), ..spec(scenario, &[FaultKind::Pause], 0) });
     assert!(report.durations.contains(&FaultDuration::For(330 * SECOND)), "{:?}", report.durations);
 }
+
+#[test]
+fn a_write_to_another_leader_delays_a_retry() {
+    // Why: the search reported a longest wait of 30 s, and a record for another partition made it 59 s.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3/2,3,1/3,1,2 min.insync.replicas=2\nproducer p\n\
+        produce p t partition=0\nproduce p t partition=1\nproduce p t partition=2\nwait 5s\n";
+    let (promise, lasts) = (Promise::WriteWithin(35 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) }).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_share_consumer_whose_leader_changes_may_read_records_again() {
+    // Why: the search cleared `read-once`. After one earlier record, 76 of 700 clean shutdowns broke it.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=2\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\n\
+        config group=g share.auto.offset.reset=earliest\nshare s topics=t group=g\nwait 15s\n";
+    let outcome = |broker| search(of_node(scenario, Promise::ReadOnce, FaultKind::Stop, broker, 15)).outcome();
+    assert_eq!(outcome("1"), SearchOutcome::NotTested(NotTestedReason::ShareSessionLost { faults: vec!["stop 1".into()] }));
+    assert_eq!(outcome("2"), SearchOutcome::Kept);
+}

@@ -453,6 +453,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 컨슈머의 요청이 타임아웃됨. 세션 타임아웃이 request.timeout.ms 이하여서, 타이밍이 다르면 세션을 잃고 레코드를 다시 읽을 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::ShareSessionLost { faults } => say(
+            lang,
+            "after “%0”, a share consumer lost its session with a leader. Any record that it has not acknowledged by then is delivered again",
+            "‘%0’ 뒤에 공유 컨슈머가 리더와의 세션을 잃음. 그때까지 응답하지 않은 레코드는 다시 전달됨",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::BelowMinIsr { faults } => say(
             lang,
             "after “%0”, a partition was below its min.insync.replicas. With other traffic, a producer may run out of retries",
@@ -480,7 +486,7 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         NotTestedReason::UnacknowledgedRecords { consumer } => say(
             lang,
             "%0 never acknowledges its records, so they can be delivered again when their locks expire",
-            "%0|이 레코드를 확인 응답하지 않아, 잠금이 만료되면 다시 전달될 수 있음",
+            "%0|이 레코드에 응답하지 않아, 잠금이 만료되면 다시 전달될 수 있음",
             &[Arg::Text(consumer)],
         ),
         NotTestedReason::OpenTransaction { producer } => say(

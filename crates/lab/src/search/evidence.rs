@@ -92,6 +92,10 @@ pub enum NotTestedReason {
     SessionAtRisk {
         faults: Vec<String>,
     },
+    /// After these faults, a share consumer lost its session with a leader. It had no unacknowledged record then only by chance.
+    ShareSessionLost {
+        faults: Vec<String>,
+    },
     /// This share consumer still holds records at the end of a run. Once their locks expire, the next member that fetches gets them again.
     UnacknowledgedRecords {
         consumer: String,
@@ -367,6 +371,7 @@ impl Evidence {
             Promise::ReadOnce if has_reset => Some(NotTestedReason::ResetToEarliest { faults }),
             Promise::ReadOnce if run.may_have_two_owners() => Some(NotTestedReason::TwoOwners { faults }),
             Promise::ReadOnce if run.can_lose_session => Some(NotTestedReason::SessionAtRisk { faults }),
+            Promise::ReadOnce if run.has_lost_share_session => Some(NotTestedReason::ShareSessionLost { faults }),
             Promise::ReadOnce if count_lost_after_read(run) > self.initial_losses => Some(NotTestedReason::RetryAfterRead { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if has_reset => Some(NotTestedReason::ResetToLatest { faults }),
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {

@@ -101,7 +101,9 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     let retries = [run.retries.can_reorder, run.retries.can_duplicate, run.retries.has_failure];
     matches!(scope.promise, Promise::KeyOrder | Promise::StoredOnce).then_some(retries).hash(&mut state);
     matches!(scope.promise, Promise::WriteWithin(_)).then_some([run.retries.is_near_limit, run.retries.can_be_refused]).hash(&mut state);
-    (scope.promise == Promise::ReadOnce).then(|| [run.may_have_two_owners(), run.can_lose_session]).hash(&mut state);
+    (scope.promise == Promise::ReadOnce)
+        .then(|| [run.may_have_two_owners(), run.can_lose_session, run.has_lost_share_session])
+        .hash(&mut state);
     (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race).hash(&mut state);
     // A run must reach its end to be repeated at other times, so another duration can't stand for its own.
     run.timeout_race().map(|_| BTreeSet::from_iter(run.injections.iter().map(|injection| injection.lasts))).hash(&mut state);

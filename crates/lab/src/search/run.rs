@@ -99,6 +99,8 @@ pub(super) struct SearchRun {
     has_had_two_owners: bool,
     /// Whether a broker has left a group member without a response, and one such wait can outlast the member's session.
     pub(super) can_lose_session: bool,
+    /// Whether a share consumer has lost a leader, or its connection to one.
+    pub(super) has_lost_share_session: bool,
     /// Whether a replica that lacks an acknowledged record could have been elected, and the promise depends on that.
     pub(super) has_unclean_race: bool,
     pub(super) timeout_races: TimeoutRaces,
@@ -163,6 +165,7 @@ impl SearchRun {
             risky_resets: 0,
             has_had_two_owners: false,
             can_lose_session: false,
+            has_lost_share_session: false,
             has_unclean_race: false,
             timeout_races: TimeoutRaces::default(),
             retries: Retries::default(),
@@ -238,6 +241,7 @@ impl SearchRun {
             self.risky_resets += u32::from(self.is_risky_reset(entry));
             self.has_had_two_owners |= self.is_second_owner(&entry.fact);
             self.can_lose_session |= self.is_session_at_risk(entry);
+            self.has_lost_share_session |= self.ends_share_session(entry);
             self.has_unclean_race |= unclean_race::can_break(&self.promise) && unclean_race::shows_in(&self.world, &entry.fact);
             self.retries.on_fact(&self.world, entry);
             self.shortened_logs.on_fact(entry);
@@ -277,6 +281,18 @@ impl SearchRun {
                     .iter()
                     .any(|session| *session <= config.client.request_timeout)
             })
+    }
+
+    /// A leader keeps acquired records only in memory, and releases them when the consumer disconnects (KIP-932).
+    fn ends_share_session(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
+        let world = &self.world;
+        let running = world.share_consumers().filter(|(member, _)| world.is_up(**member));
+        let mut assigned = running.flat_map(|(member, of)| of.client.assignment().iter().map(move |partition| (member, partition)));
+        match fact {
+            Fact::LeaderElected { partition, .. } => assigned.any(|(_, other)| other == partition),
+            Fact::ConnectionLost { to, .. } => assigned.any(|(member, partition)| member == node && world.leader(partition) == Some(to.0)),
+            _ => false,
+        }
     }
 
     fn is_risky_reset(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {

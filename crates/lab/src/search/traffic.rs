@@ -87,7 +87,7 @@ fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command
 }
 
 /// The key of the search's records in a partition. A key that is also in another partition would put `key-order` in doubt.
-fn own_key(partition: i32) -> Rc<str> {
+pub(super) fn own_key(partition: i32) -> Rc<str> {
     format!("search-{partition}").into()
 }
 

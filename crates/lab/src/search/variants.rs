@@ -7,14 +7,14 @@ use super::power_loss::PartialLoss;
 use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::scope::Scope;
-use super::traffic::{LateWrite, after, is_repeatable, repeated, send_of, transactional_producers, user_topics};
+use super::traffic::{LateWrite, after, is_repeatable, own_key, repeated, send_of, transactional_producers, user_topics};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::account::Finding;
-use crate::world::command::{Command, Promise, When};
+use crate::world::command::{Command, Promise, SendSpec, When};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -162,20 +162,22 @@ impl VariantTrials {
         // A transactional producer sends nothing while it waits for its commit.
         let transactional = transactional_producers(&run.world);
         let is_plain = |command: &&Command| is_repeatable(command) && send_of(command).is_some_and(|(of, _)| !transactional.contains(of));
-        let sends = Vec::from_iter(schedule.meanwhile.iter().filter(is_plain));
+        let sends = Vec::from_iter(schedule.meanwhile.iter().filter(is_plain).cloned());
         if sends.is_empty() || injection.late_write.is_some() || scope.late_writes_after(&injection.fault).is_empty() {
             return Vec::new();
         }
         let timeouts = expired_request_timeouts(&run.world, wait).into_iter();
         let untried =
             timeouts.filter(|timeout| self.last_moment_writes.insert(hash((injection.fault.to_string(), injection.lasts, timeout))));
-        let variant = |timeout: Micros| {
+        // A write to a broker that has restarted resets the old connection, and so ends the wait.
+        let elsewhere = Vec::from_iter(sends.iter().filter_map(|send| to_other_leader(scope, injection, send)));
+        let variant = |timeout: Micros, sends: &[Command]| {
             let delay = timeout / MILLISECOND * LAST_MOMENT_PERCENT / 100 * MILLISECOND;
             let mut variant = schedule.clone();
             variant.meanwhile.extend(sends.iter().map(|send| repeated(send, delay, "again")));
-            variant
+            (!sends.is_empty()).then_some(variant)
         };
-        untried.map(variant).collect()
+        untried.flat_map(|timeout| [variant(timeout, &sends), variant(timeout, &elsewhere)]).flatten().collect()
     }
 
     /// Returns variants of a single fault in which transactional producers are idle until it ends. Their former coordinator may not know
@@ -289,6 +291,17 @@ fn goes_to_failed_leader(scope: &Scope, injection: &Injection, command: &Command
     let (_, send) = send_of(command)?;
     let leader = scope.base.world.leader(&TopicPartition::new(&send.topic, send.partition?))?;
     Some(injection.fault.nodes.contains(&NodeId(leader)))
+}
+
+/// Redirects a `send` to a partition whose leader the fault does not strike, in a topic that its producer uses.
+fn to_other_leader(scope: &Scope, injection: &Injection, command: &Command) -> Option<Command> {
+    let (world, (producer, send)) = (&scope.base.world, send_of(command)?);
+    let metadata = world.producer(world.client(producer)?)?.client.metadata();
+    let topics = [&send.topic].into_iter().chain(user_topics(world).filter(|topic| metadata.partition_count(topic).is_some()));
+    let is_spared = |partition: &TopicPartition| world.leader(partition).is_some_and(|id| !injection.fault.nodes.contains(&NodeId(id)));
+    let TopicPartition { topic, partition } = topics.flat_map(|topic| world.partitions(topic)).find(is_spared)?;
+    let key = (send.key.is_some() || world.is_compacted(&topic)).then(|| own_key(partition));
+    Some(Command::Send { producer: producer.clone(), send: SendSpec { topic, partition: Some(partition), key, ..send.clone() } })
 }
 
 /// Whether a fault of ZooKeeper outlasts the brokers' sessions. The outage that follows varies widely with the random numbers, so one
