@@ -485,7 +485,7 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::UnacknowledgedRecords { consumer } => say(
             lang,
-            "%0 never acknowledges its records, so they can be delivered again when their locks expire",
+            "%0 has not acknowledged its records, so they can be delivered again when their locks expire",
             "%0|이 레코드에 응답하지 않아, 잠금이 만료되면 다시 전달될 수 있음",
             &[Arg::Text(consumer)],
         ),

@@ -169,7 +169,7 @@ impl VariantTrials {
         let timeouts = expired_request_timeouts(&run.world, wait).into_iter();
         let untried =
             timeouts.filter(|timeout| self.last_moment_writes.insert(hash((injection.fault.to_string(), injection.lasts, timeout))));
-        // A write to a broker that has restarted resets the old connection, and so ends the wait.
+        // A write to the restarted broker resets the old connection and ends the wait, so also try writing only to another leader.
         let elsewhere = Vec::from_iter(sends.iter().filter_map(|send| to_other_leader(scope, injection, send)));
         let variant = |timeout: Micros, sends: &[Command]| {
             let delay = timeout / MILLISECOND * LAST_MOMENT_PERCENT / 100 * MILLISECOND;
