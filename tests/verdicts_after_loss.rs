@@ -111,3 +111,23 @@ fn a_deleted_record_is_not_lost_with_its_commit_marker() {
     assert_verdict(&scenario("delete-records t-0 1", "wait 1s"), "nothing-lost", (Kept, None));
     assert_verdict(&scenario("wait 1s", "delete-records t-0 1"), "nothing-lost", (Broken, Some(Finding::Lost)));
 }
+
+#[test]
+fn a_group_that_starts_at_the_end_misses_no_earlier_loss() {
+    // Why: its first position was the offset of a record that had been lost ten minutes before.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p acks=1 · produce p t value=x count=3 \
+        · cut 1 2 · cut 1 3 · produce p t value=a · kill 1 · wait 15s · heal · start 1 · wait 10m \
+        · consumer c topics=t group=g · wait 10s · produce p t value=b · wait 5s · read c";
+    assert_verdict(scenario, "read-all", (Kept, None));
+    assert_verdict(scenario, "read-within 30s", (Kept, None));
+}
+
+#[test]
+fn a_record_that_expired_unread_stays_skipped_when_its_disk_is_lost() {
+    // Why: the log began at offset 0 again, so the group never had to pass the record.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 log.retention.check.interval.ms=1000 \
+        · topic t replicas=1 retention.ms=20000 · producer p · consumer c topics=t group=g auto.offset.reset=earliest \
+        · wait 30s · produce p t value=a · wait 6s · kill c · produce p t value=b · wait 5m · lose-disk 1 · start 1 \
+        · stop 2 · start 2 · start c · wait 60s · read c";
+    assert_verdict(scenario, "read-within 40s", (Broken, Some(Finding::Skipped)));
+}

@@ -48,7 +48,7 @@ impl TransactionHarness {
     fn new() -> TransactionHarness {
         let mut coordinator = TransactionCoordinator::new(TransactionConfig::default());
         for partition in 0..50 {
-            coordinator.load(partition, 0, std::iter::empty(), &mut TransactionEffects::default());
+            coordinator.load(EPOCH, partition, 0, std::iter::empty(), &mut TransactionEffects::default());
         }
         TransactionHarness { now: EPOCH, coordinator, next_id: 1000, answers: VecDeque::new(), markers: Vec::new() }
     }

@@ -89,7 +89,7 @@ impl Broker {
         out: &mut Effects,
     ) {
         let mut effects = Default::default();
-        self.transactions.load(partition, leader_epoch, records, &mut effects);
+        self.transactions.load(now, partition, leader_epoch, records, &mut effects);
         self.apply_transaction_effects(now, effects, out);
         if !std::mem::replace(&mut self.transactional.abort_timer_set, true) {
             self.set_transaction_timer(now + self.settings.transactions.abort_interval, TransactionTimer::AbortTimedOut, out);

@@ -7,7 +7,7 @@ pub(crate) mod retention;
 mod segment;
 pub mod shared;
 
-use crate::record::{DirectoryId, RecordBatch};
+use crate::record::{DirectoryId, OffsetRange, RecordBatch};
 use crate::sim::{Micros, SortedMap};
 use epoch_cache::LeaderEpochCache;
 use producer_state::ProducerStates;
@@ -67,6 +67,8 @@ pub struct Log {
     /// tombstones or transaction marker.
     delete_horizons: SortedMap<i64, i64>,
     pub epochs: LeaderEpochCache,
+    /// See [`Log::appended_ranges`].
+    appended_ranges: Vec<OffsetRange>,
     pub producers: ProducerStates,
     /// The log end offset at the last producer state snapshot.
     snapshot_at: i64,
@@ -100,12 +102,22 @@ impl Log {
         self.epochs.latest_epoch().unwrap_or(-1)
     }
 
+    /// The offsets of each leader epoch that were appended and not truncated, including those that retention or compaction has removed.
+    /// Kafka does not keep these. They let an observer tell a record that this replica has removed from one that it never had.
+    pub fn appended_ranges(&self) -> &[OffsetRange] {
+        &self.appended_ranges
+    }
+
     /// Appends a batch, and updates the leader epoch cache and the producer state.
     pub fn append(&mut self, batch: Rc<RecordBatch>) {
         assert!(batch.base_offset >= self.end_offset, "a batch must be appended at the log end");
         self.epochs.assign(batch.leader_epoch, batch.base_offset);
         self.producers.replay(&batch);
         self.end_offset = batch.next_offset();
+        match self.appended_ranges.last_mut().filter(|last| last.epoch == batch.leader_epoch) {
+            Some(last) => last.to = self.end_offset,
+            None => self.appended_ranges.push(OffsetRange { epoch: batch.leader_epoch, from: batch.base_offset, to: self.end_offset }),
+        }
         self.active.push(batch);
         if self.active.len() == CHUNK_BATCHES {
             let batches = std::mem::take(&mut self.active);
@@ -191,6 +203,10 @@ impl Log {
         let straddling = self.active.iter().find(|b| b.last_offset >= offset && b.base_offset < offset).map(|b| b.base_offset);
         self.active.retain(|b| b.last_offset < offset);
         self.end_offset = straddling.unwrap_or(offset);
+        self.appended_ranges.retain_mut(|range| {
+            range.to = range.to.min(self.end_offset);
+            range.from < range.to
+        });
         self.start_offset = self.start_offset.min(self.end_offset);
         self.flushed_to = self.flushed_to.min(self.end_offset);
         self.truncate_segments();

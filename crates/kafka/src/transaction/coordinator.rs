@@ -125,7 +125,14 @@ impl TransactionCoordinator {
     }
 
     /// Loads the transactions of a partition that this broker now leads, and resends the markers of prepared transactions.
-    pub fn load<'r>(&mut self, partition: i32, leader_epoch: i32, records: impl Iterator<Item = &'r Record>, out: &mut TransactionEffects) {
+    pub fn load<'r>(
+        &mut self,
+        now: Micros,
+        partition: i32,
+        leader_epoch: i32,
+        records: impl Iterator<Item = &'r Record>,
+        out: &mut TransactionEffects,
+    ) {
         self.unload(partition);
         self.led_partitions.insert(partition, leader_epoch);
         for record in records {
@@ -138,6 +145,7 @@ impl TransactionCoordinator {
             let (commit, by) = (state == TransactionState::PrepareCommit, TransactionEndReason::Loaded);
             out.facts.push(Fact::TransactionDecided { id: id.clone(), producer_id, commit, by });
             self.send_markers(&id, out);
+            self.complete(now, &id, out);
         }
     }
 

@@ -443,6 +443,10 @@ impl ClientAccounting {
             }
             Fact::BecameLeader { partition, leader_epoch, start_offset, .. } if !is_internal(&partition.topic) => {
                 let of = self.partitions.entry(partition.clone()).or_default();
+                // A broker that was paused can become leader for an epoch that has already ended.
+                if *leader_epoch < of.leader_epoch {
+                    return;
+                }
                 of.history.truncate_to(*start_offset, when);
                 of.leader = Some(node);
                 self.on_new_leader(partition, *leader_epoch, *start_offset);

@@ -154,6 +154,8 @@ struct PartitionLedger {
     lost: RecordSet,
     /// The latest record acknowledged before it was committed.
     early: Option<OffsetAndEpoch>,
+    /// The broker that took over in `failover`.
+    leader: Option<NodeId>,
     failover: Failover,
 }
 
@@ -299,6 +301,9 @@ impl RecordLedger {
                     self.transactions.entry((node, id.clone())).or_default().acknowledged.push((partition.clone(), acknowledged));
                 }
             }
+            // A deposed leader cleans only its own log.
+            Fact::RecordsRemoved { partition, .. } | Fact::LogCompacted { partition, .. }
+                if self.partitions.get(partition).is_none_or(|of| of.leader != Some(node)) => {}
             Fact::RecordsRemoved { partition, to, .. } => records_of(&mut self.partitions, partition).remove_before(*to),
             Fact::LogCompacted { partition, removed } => {
                 records_of(&mut self.partitions, partition).forget(&removed.iter().copied().collect());
@@ -318,7 +323,7 @@ impl RecordLedger {
                 if let Some(log) = log(partition) {
                     let registration = cluster.metadata().and_then(|image| image.partition(partition)).filter(|of| of.leader == node.0);
                     let elected_in = registration.map_or(*leader_epoch, |of| of.leader_epoch);
-                    records_of(&mut self.partitions, partition).new_leader(log, *leader_epoch, elected_in);
+                    records_of(&mut self.partitions, partition).new_leader(node, log, *leader_epoch, elected_in);
                 }
             }
             // An external client can stand for several producers.
@@ -595,6 +600,7 @@ impl PartitionLedger {
     /// deleted. That replica never had them.
     fn missing_in(&self, written: &RecordSet, log: &Log) -> RecordSet {
         let mut missing = written.within(0..self.deleted_to.min(log.start_offset()));
+        log.appended_ranges().iter().for_each(|range| missing.remove(*range));
         missing.add_all(&written.missing_in(log));
         missing
     }
@@ -619,11 +625,12 @@ impl PartitionLedger {
         self.failover.lose(&all.intersection(&self.lost));
     }
 
-    fn new_leader(&mut self, log: &Log, leader_epoch: i32, elected_in: i32) {
+    fn new_leader(&mut self, leader: NodeId, log: &Log, leader_epoch: i32, elected_in: i32) {
         // A broker that was paused can become leader for an epoch that has already ended.
         if leader_epoch < self.failover.leader_epoch {
             return;
         }
+        self.leader = Some(leader);
         // An unclean election can bring records back, but not those at offsets that the new leader has removed.
         self.gone = self.gone.at_removed_offsets(log);
         self.gone.add_all(&self.missing_in(&self.written, log));

@@ -139,7 +139,14 @@ impl Promise {
             Promise::NothingLost => (&[F::Lost, F::Discarded, F::AssumedStored, F::LostInCompaction], &F::LOSS_DOUBTS),
             Promise::NothingReadLost => (
                 &[F::LostAfterRead],
-                &[F::LostInCompaction, F::DeletedAfterCompaction, F::Unreplicated, F::UnreplicatedRead, F::DivergedReplicas],
+                &[
+                    F::LostInCompaction,
+                    F::DeletedAfterCompaction,
+                    F::Unreplicated,
+                    F::UnreplicatedRead,
+                    F::DivergedReplicas,
+                    F::HangingTransaction,
+                ],
             ),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::UnknownContents]),
             Promise::KeyOrder => (

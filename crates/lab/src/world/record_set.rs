@@ -116,7 +116,14 @@ impl RecordSet {
             let held = log.batches(range.from, range.to).filter(|batch| batch.leader_epoch == range.epoch);
             held.for_each(|batch| missing.remove(OffsetRange { from: batch.base_offset, to: batch.next_offset(), ..range }));
         }
-        missing.without(&missing.at_removed_offsets(log))
+        let mut missing = missing.without(&missing.at_removed_offsets(log));
+        // A log that has diverged has removed other records at these offsets.
+        for other in log.appended_ranges() {
+            for range in self.0.iter().filter(|range| range.epoch != other.epoch) {
+                missing.add(OffsetRange { from: range.from.max(other.from), to: range.to.min(other.to), ..*range });
+            }
+        }
+        missing
     }
 
     /// The records at offsets that a log has removed on purpose: before its start, or in a gap that compaction has left. A follower that
@@ -176,5 +183,6 @@ fn offsets_of(log: &Log, epoch: i32) -> (i64, i64) {
 /// Whether a log has a record, or has deleted it on purpose.
 pub(super) fn log_has(log: &Log, position: OffsetAndEpoch) -> bool {
     let (from, to) = offsets_of(log, position.epoch);
-    position.offset < log.start_offset() || (from..to).contains(&position.offset)
+    let is_other_record = |range: &OffsetRange| range.epoch != position.epoch && (range.from..range.to).contains(&position.offset);
+    (position.offset < log.start_offset() && !log.appended_ranges().iter().any(is_other_record)) || (from..to).contains(&position.offset)
 }

@@ -244,6 +244,10 @@ impl Audit {
         let Transactions { unrequested, confirmed, .. } = transactions;
         let sets = [written, appended, acknowledged, read, unidentified, committed_reads, compacted, unrequested, confirmed];
         sets.into_iter().chain(of_groups).chain(of_others).for_each(|set| overwrite.rename_all(set));
+        let of_groups = of.groups.iter_mut().map(|(_, progress)| &mut progress.order);
+        for order in of_groups.chain(of.reads_without_group.iter_mut().map(|(_, reads)| &mut reads.order)) {
+            order.0 = order.0.iter().flat_map(|range| overwrite.split(*range)).collect();
+        }
         of.transactions.batches.iter_mut().for_each(|batch| overwrite.rename_batch(&mut batch.offsets));
         let markers = of.transactions.markers.iter_mut().flat_map(|(_, markers)| markers).map(|marker| &mut marker.position);
         let acks = of.mistaken_acks.iter_mut().map(|(_, position, _)| position);

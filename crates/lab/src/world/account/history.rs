@@ -98,6 +98,12 @@ impl History {
         lost.min_by_key(|batch| batch.first).map(|batch| (batch.first.max(range.from), batch.stored))
     }
 
+    /// The records that were stored before the time `stored`, and lost before the fact with the number `gone`.
+    pub(super) fn lost_before(&self, stored: Micros, gone: u64) -> RecordSet {
+        let batches = self.gone.iter().filter(|batch| batch.stored.at < stored && batch.gone.fact < gone);
+        batches.map(|batch| OffsetRange { epoch: batch.epoch, from: batch.first, to: batch.last + 1 }).collect()
+    }
+
     /// The fact that revealed the loss of this record, and its time.
     pub(super) fn lost_at(&self, record: OffsetAndEpoch) -> Option<FactAt> {
         let is_it = |batch: &&BatchHistory| batch.epoch == record.epoch && (batch.first..=batch.last).contains(&record.offset);

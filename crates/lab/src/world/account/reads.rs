@@ -312,10 +312,6 @@ impl ClientAccounting {
     /// Handles a new leader whose log ends at `end`. The previous leader's records from that offset on have to be resent.
     pub(super) fn on_new_leader(&mut self, partition: &TopicPartition, leader_epoch: i32, end: i64) {
         let of = self.partitions.entry(partition.clone()).or_default();
-        // A broker that was paused can become leader for an epoch that has already ended.
-        if leader_epoch < of.leader_epoch {
-            return;
-        }
         (of.end, of.leader_epoch) = (self.audit.end_of_records(partition, end), leader_epoch);
         for (_, reader) in of.readers.iter_mut() {
             (reader.read_to, reader.next) = (reader.read_to.min(end), reader.next.min(Some(end)));

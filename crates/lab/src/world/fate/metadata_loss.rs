@@ -2,6 +2,7 @@
 
 use super::{Failover, RecordLedger, leader_log, records_of};
 use crate::kafka::record::Topic;
+use crate::sim::NodeId;
 use crate::world::Cluster;
 use crate::world::overwrite::Overwrite;
 
@@ -29,7 +30,7 @@ impl RecordLedger {
                 // other fact will name it.
                 records.failover.leader_epoch = registration.leader_epoch;
                 if let Some((log, _)) = leader_log(cluster, partition) {
-                    records.new_leader(log, registration.leader_epoch, registration.leader_epoch);
+                    records.new_leader(NodeId(registration.leader), log, registration.leader_epoch, registration.leader_epoch);
                 }
             }
         }

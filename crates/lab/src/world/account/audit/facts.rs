@@ -115,8 +115,7 @@ impl Audit {
             }
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {
                 self.on_written(when, fact);
-                if self.deleted.iter().any(|(name, ..)| *name == partition.topic) && !self.partition(partition).leaders.contains_key(&node)
-                {
+                if self.leads_deleted_topic(node, partition) {
                     let offsets = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
                     let sender = client.or(records.first().map(|record| NodeId(record.producer)));
                     sender.into_iter().for_each(|sender| self.partition(partition).misdirected.entry(sender).or_default().add(offsets));
@@ -174,7 +173,8 @@ impl Audit {
                 *has_leader_lost_records = written.overlaps(OffsetRange { epoch: *leader_epoch, from: *start_offset, to: i64::MAX });
                 groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
             }
-            Fact::RecordsRemoved { partition, to, .. } => self.partition(partition).on_removed(*to, when),
+            Fact::RecordsRemoved { partition, .. } | Fact::LogCompacted { partition, .. } if self.leads_deleted_topic(node, partition) => {}
+            Fact::RecordsRemoved { partition, to, .. } => self.partition(partition).on_removed(node, *to, when),
             Fact::DuplicateFound { partition, .. } => self.partition(partition).has_found_duplicate = true,
             Fact::LogCompacted { partition, removed } => self.partition(partition).on_compacted(removed.iter().copied().collect(), when),
             // An application that gets its input again also writes its output again.
@@ -269,12 +269,22 @@ impl Audit {
         None
     }
 
+    /// Whether a broker that acts as the leader of a partition does so for a deleted topic with the same name.
+    fn leads_deleted_topic(&self, broker: NodeId, partition: &TopicPartition) -> bool {
+        self.deleted.iter().any(|(name, ..)| *name == partition.topic)
+            && self.existing(partition).is_none_or(|of| !of.leaders.contains_key(&broker))
+    }
+
     /// A consumer that outlives its topic is expected to read a new topic with the same name from its beginning. It keeps its positions
     /// though, and applies them to the new partitions. `is_subscribed` selects the groups that count as running even without a member.
     pub(in crate::world::account) fn on_topic_created(&mut self, topic: &Topic, count: i32, is_subscribed: &impl Fn(&Rc<str>) -> bool) {
         // The audit of a lost topic goes on in a new topic with the same name, as if a leader with an empty log had been elected.
         if self.lost_topics.remove(topic) {
-            return self.topics.get_mut(topic).into_iter().flat_map(|of| of.partitions.iter_mut()).for_each(|(_, of)| of.removals.clear());
+            for (_, of) in self.topics.get_mut(topic).into_iter().flat_map(|of| of.partitions.iter_mut()) {
+                of.removals.clear();
+                of.leaders.iter_mut().for_each(|(_, epochs)| epochs.clear());
+            }
+            return;
         }
         let Some((.., before)) = self.deleted.iter().rfind(|(name, ..)| name == topic) else { return };
         let subscribers = before.partitions.values().flat_map(|of| of.running_groups(is_subscribed)).filter(|(_, of)| !of.is_manual);

@@ -5,7 +5,7 @@ use crate::kafka::record::OffsetRange;
 use crate::sim::NodeId;
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -49,6 +49,33 @@ impl Jumps {
     }
 }
 
+/// The records that a reader has read, in the order of their first reads.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ReadOrder(pub(super) Vec<OffsetRange>);
+
+impl ReadOrder {
+    /// Adds those of `ranges` that are not in `read` yet.
+    fn add(&mut self, ranges: &[OffsetRange], read: &RecordSet) {
+        for range in RecordSet::from_iter(ranges.iter().copied()).without(read).ranges() {
+            match self.0.last_mut().filter(|last| (last.epoch, last.to) == (range.epoch, range.from)) {
+                Some(last) => last.to = range.to,
+                None => self.0.push(range),
+            }
+        }
+    }
+
+    /// The index of each record's range. Records that the reader had passed, and for which it has gone back, are left out.
+    pub(super) fn ranks(&self, jumps: &Jumps) -> BTreeMap<OffsetAndEpoch, i32> {
+        let (mut ranks, mut highest) = (BTreeMap::new(), 0);
+        for (rank, &OffsetRange { epoch, from, to }) in (0..).zip(&self.0) {
+            let was_passed = |offset| offset < highest && (offset < self.0[0].from || jumps.latest_over(offset).is_some());
+            ranks.extend((from..to).filter(|offset| !was_passed(*offset)).map(|offset| (OffsetAndEpoch { epoch, offset }, rank)));
+            highest = highest.max(to);
+        }
+        ranks
+    }
+}
+
 /// A fetch by a consumer outside of all groups, and what that consumer did before its next one.
 #[derive(Clone, Debug)]
 struct UngroupedFetch {
@@ -63,6 +90,7 @@ struct UngroupedFetch {
 #[derive(Clone, Debug, Default)]
 pub(super) struct UngroupedReads {
     pub(super) records: RecordSet,
+    pub(super) order: ReadOrder,
     fetches: Vec<UngroupedFetch>,
     pub(super) first_position: Option<(i64, FactAt)>,
     pub(super) position: Option<i64>,
@@ -84,6 +112,7 @@ impl UngroupedReads {
         if let Some(first) = ranges.first() {
             self.on_position(first.from, when, appended);
         }
+        self.order.add(ranges, &self.records);
         ranges.iter().for_each(|range| self.records.add(*range));
         self.fetches.push(UngroupedFetch { ranges: ranges.clone(), when, has_disconnected: false, lookup: None });
         self.position = ranges.last().map(|last| last.to).or(self.position);
@@ -153,6 +182,8 @@ pub(super) struct GroupProgress {
     /// The offset at which the group continues.
     pub(super) position: i64,
     pub(super) read: RecordSet,
+    /// Empty for a share group, which has no order.
+    pub(super) order: ReadOrder,
     /// The records that were first read after a transaction had committed past them, and that no transaction has committed since.
     pub(super) read_after_commit: RecordSet,
     pub(super) jumps: Jumps,
@@ -373,6 +404,7 @@ impl GroupProgress {
         {
             self.read_after_commit.add_all(&RecordSet::from_iter(ranges.iter().copied()).within(0..commit.offsets.end).without(&self.read));
         }
+        self.order.add(ranges, &self.read);
         ranges.iter().for_each(|range| self.read.add(*range));
         let is_owner = self.members.last() == Some(&node);
         self.has_overlapping_readers |= !is_owner || self.last_read.is_some_and(|(reader, end)| reader != node && first.from < end);

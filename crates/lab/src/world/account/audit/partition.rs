@@ -92,8 +92,12 @@ impl PartitionAudit {
         self.compactions.iter().any(|(number, removed)| *number < fact && removed.has(record))
     }
 
-    /// Handles an advance of the log start offset to `offset`.
-    pub(super) fn on_removed(&mut self, offset: i64, when: FactAt) {
+    /// Handles an advance of a leader's log start offset to `offset`. A deposed leader cleans only its own log.
+    pub(super) fn on_removed(&mut self, leader: NodeId, offset: i64, when: FactAt) {
+        let epoch = self.leaders.get(&leader).and_then(|epochs| epochs.last());
+        if self.leaders.values().any(|epochs| epochs.last() > epoch) {
+            return;
+        }
         let mut removed = self.removed_before(u64::MAX);
         removed.add_all(&self.written.within(0..offset));
         self.removals.push((when.fact, removed));

@@ -303,23 +303,22 @@ impl Records {
     }
 
     /// The records whose first copy follows the first copy of a later record with the same key, and the duplicates that leave a key with
-    /// an outdated value. In the partitions `with_falling_epochs`, the order of the log is not that of the appends.
+    /// an outdated value. Copies are ordered by `rank` and then by offset, and those without a rank are left out. In the `rearranged`
+    /// partitions, that is not the order of the appends.
     pub(super) fn reorderings(
         &self,
-        counts: &impl Fn(&StoredCopy) -> bool,
-        is_acknowledged: &impl Fn(&StoredCopy) -> bool,
-        with_falling_epochs: &[i32],
+        rank: &dyn Fn(&StoredCopy) -> Option<i32>,
+        is_acknowledged: &dyn Fn(&StoredCopy) -> bool,
+        rearranged: &[i32],
     ) -> Vec<Reordering> {
         let mut found = Vec::new();
         for ((.., partition), history) in &self.keys {
-            let has_falling_epochs = with_falling_epochs.contains(partition);
-            if !history.is_suspect && !has_falling_epochs {
+            if !history.is_suspect && !rearranged.contains(partition) {
                 continue;
             }
             let copy = |(identity, sequence, index): &(Identity, u64, usize)| (*identity, *sequence, self.records[identity].copies[*index]);
-            let mut copies: Vec<_> = history.appends.iter().map(copy).filter(|(.., copy)| counts(copy)).collect();
-            // After an unclean election, new records can take the offsets of deleted ones, so the epoch comes first.
-            copies.sort_by_cached_key(|(.., copy)| (if has_falling_epochs { 0 } else { copy.position.epoch }, copy.position.offset));
+            let mut copies: Vec<_> = history.appends.iter().map(copy).filter(|(.., copy)| rank(copy).is_some()).collect();
+            copies.sort_by_cached_key(|(.., copy)| (rank(copy), copy.position.offset));
             let (mut seen, mut latest) = (BTreeSet::new(), None::<(u64, &TrackedRecord)>);
             let (last, mut highest_acknowledged) = (copies.len().saturating_sub(1), 0);
             for (index, (identity, sequence, copy)) in copies.into_iter().enumerate() {

@@ -62,6 +62,7 @@ impl Audit {
                     let case = WorstCase::of_record(&TopicPartition::new(name, copy.partition), copy.position.offset, None, summary.now);
                     summary.tallies.findings.add(Finding::UncertainLoss, 1, Some(case));
                 }
+                commit_surviving_copies(copies, &mut fates);
                 count_once(copies, &mut fates);
             }
             for copy in topic.records.unrequested_copies() {
@@ -163,6 +164,22 @@ fn replicas_differ(world: &World, partition: &TopicPartition, OffsetAndEpoch { e
     batches.next().is_some_and(|first| batches.any(|other| other != first))
 }
 
+/// If the acknowledged copy of a committed record is lost, an earlier attempt on a former leader can take its place without a marker.
+fn commit_surviving_copies(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
+    if !copies.iter().any(|copy| fates.get(&copy.partition).is_some_and(|of| of.losses.acknowledged.has(copy.position))) {
+        return;
+    }
+    for StoredCopy { partition, position, .. } in copies {
+        if let Some(of) = fates
+            .get_mut(partition)
+            .filter(|of| of.open.has(*position) && of.stored.has(*position) && !of.audit.acknowledged.has(*position))
+        {
+            of.open.remove((*position).into());
+            of.unmarked.add(*position);
+        }
+    }
+}
+
 /// Makes the copies of one record count as one acknowledged or read record, which is lost only if all of them are.
 fn count_once(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
     let is_stored = copies.iter().any(|copy| fates.get(&copy.partition).is_some_and(|of| of.stored.has(copy.position)));
@@ -184,7 +201,7 @@ fn count_once(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
 }
 
 impl TopicAudit {
-    /// Finds the groups that have read a copy of a record that was lost, and then the copy that its producer's retry stored.
+    /// Finds the groups that have read two copies of a retried record, which were in different logs.
     fn summarize_retried_reads(&self, fates: &SortedMap<i32, Fates>, summary: &mut Summary) {
         let readers = |copy: StoredCopy| {
             let groups = fates.get(&copy.partition).filter(|of| of.was_read(copy.position)).into_iter().flat_map(|of| &of.audit.groups);
@@ -194,10 +211,12 @@ impl TopicAudit {
             for (index, copy) in copies.iter().enumerate() {
                 // If one log has held both copies, the second is a duplicate.
                 let is_replaced =
-                    |first: &&StoredCopy| !is_stored(first, fates) && (is_stored(copy, fates) || !is_before_in_log(first, copy));
+                    |first: &&StoredCopy| if is_stored(copy, fates) { !is_stored(first, fates) } else { !is_before_in_log(first, copy) };
                 for (group, progress) in readers(*copy) {
                     let has_read = |first: &StoredCopy| {
-                        readers(*first).any(|(other, _)| other == group) && !progress.was_reset(first.position, copy.position)
+                        let was_reset =
+                            progress.was_reset(first.position, copy.position) || progress.was_reset(copy.position, first.position);
+                        readers(*first).any(|(other, _)| other == group) && !was_reset
                     };
                     if copies[..index].iter().filter(is_replaced).any(has_read) {
                         let (partition, client) = (&fates[&copy.partition].partition, Some(ReportedClient::Group(group.clone())));
@@ -239,18 +258,24 @@ impl TopicAudit {
         let with_falling_epochs: Vec<i32> =
             fates.iter().filter(|(_, of)| of.has_falling_epochs(summary.world)).map(|(index, _)| *index).collect();
         let is_acknowledged = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|of| of.acknowledged.has(copy.position));
-        let mut reorderings = self.records.reorderings(&counts, &is_acknowledged, &with_falling_epochs);
+        // After an unclean election, new records can take the offsets of deleted ones, so the epoch comes first.
+        let rank = |copy: &StoredCopy| if with_falling_epochs.contains(&copy.partition) { 0 } else { copy.position.epoch };
+        let mut reorderings = self.records.reorderings(&|copy| counts(copy).then(|| rank(copy)), &is_acknowledged, &with_falling_epochs);
         let mut known = BTreeSet::new();
         known.extend(reorderings.iter().map(|found| (found.copy.partition, found.copy.position)));
         let mut old_values = self.records.repeated_old_values(&counts, &is_acknowledged);
         for (index, of) in fates.iter().filter(|(_, of)| !of.losses.gone.is_empty()) {
-            let of_groups = of.audit.groups.values().map(|group| &group.read);
-            let readers = of_groups.chain(of.audit.reads_without_group.values().map(|reads| &reads.records));
-            for read in readers.filter(|read| !read.intersection(&of.losses.gone).is_empty()) {
+            let of_groups = of.audit.groups.values().map(|group| (&group.read, &group.order, &group.jumps));
+            let readers = of_groups.chain(of.audit.reads_without_group.values().map(|reads| (&reads.records, &reads.order, &reads.jumps)));
+            for (read, order, jumps) in readers.filter(|(read, ..)| !read.intersection(&of.losses.gone).is_empty()) {
                 // The reader's view of the log: what is stored, and the lost records that it has read.
                 let has_read = |copy: &StoredCopy| read.has(copy.position) && was_read(copy);
                 let is_seen = |copy: &StoredCopy| copy.partition == *index && (counts(copy) || has_read(copy));
-                let as_read = self.records.reorderings(&is_seen, &is_acknowledged, &[]).into_iter();
+                let as_seen = self.records.reorderings(&|copy| is_seen(copy).then_some(copy.position.epoch), &is_acknowledged, &[]);
+                // A former leader that returns can have other copies, and can serve older records after newer ones.
+                let ranks = order.ranks(jumps);
+                let rank = |copy: &StoredCopy| ranks.get(&copy.position).copied().filter(|_| copy.partition == *index && was_read(copy));
+                let as_read = as_seen.into_iter().chain(self.records.reorderings(&rank, &|_| false, &[*index]));
                 reorderings.extend(as_read.filter(|found| has_read(&found.copy) && known.insert((*index, found.copy.position))));
                 old_values.extend(self.records.repeated_old_values(&is_seen, &is_acknowledged).into_iter().filter(is_read_and_lost));
             }

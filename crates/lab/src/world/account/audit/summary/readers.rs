@@ -1,6 +1,7 @@
 //! Finds the records of a partition that a group, or a consumer without one, has skipped or not read yet.
 
 use super::{Fates, IN_FLIGHT_DURATION};
+use crate::kafka::clients::consumer::OffsetReset;
 use crate::sim::Micros;
 use crate::world::account::audit::groups::{GroupProgress, Jumps, UngroupedReads};
 use crate::world::account::audit::prefetch::Interruption;
@@ -15,7 +16,7 @@ impl Fates<'_> {
     /// Finds the records that consumers without a group have missed. An external one may have meant to leave them out.
     pub(super) fn summarize_readers_without_group(&self, summary: &mut Summary) {
         let world = summary.world;
-        for (node, UngroupedReads { records: read, position, passed, jumps, .. }) in &self.audit.reads_without_group {
+        for (node, UngroupedReads { records: read, first_position, position, passed, jumps, .. }) in &self.audit.reads_without_group {
             let assignment = summary.partition_account(&self.partition, self.deleted_at).and_then(|of| of.without_group.get(node)).copied();
             let finding = match world.consumer(*node) {
                 _ if assignment.is_some() => Finding::SkippedWithoutGroup,
@@ -27,7 +28,9 @@ impl Fates<'_> {
             missed.add_all(&self.compaction.unread_updates(read).within(0..position.unwrap_or(0)));
             missed.add_all(&self.skipped_before_replacement(passed, read, jumps, summary));
             let first = [read.lowest(), passed.lowest()].into_iter().flatten().map(|first| first.offset).chain(*position).min();
-            missed.add_all(&self.losses.acknowledged.within(first.unwrap_or(0)..assignment.flatten().unwrap_or(i64::MAX)).without(read));
+            let start = first_position.map(|(offset, when)| (offset, when.fact));
+            let unreadable = self.unreadable(&ReportedClient::Consumer(*node), start, summary);
+            missed.add_all(&unreadable.within(first.unwrap_or(0)..assignment.flatten().unwrap_or(i64::MAX)).without(read));
             let case = missed.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
             let case = case.map(|case| WorstCase { client: Some(ReportedClient::Consumer(*node)), ..case });
             summary.tallies.findings.add(finding, missed.len(), case);
@@ -35,6 +38,27 @@ impl Fates<'_> {
                 summary.tallies.count(&self.partition, Some(ReportedClient::Consumer(*node)), |tally| tally.skipped += missed.len());
             }
         }
+    }
+
+    /// The acknowledged records that a reader can miss without moving past them, because the log was cut back. `start` is the reader's
+    /// first position, with the number of the fact that gave it.
+    fn unreadable(&self, client: &ReportedClient, start: Option<(i64, u64)>, summary: &Summary) -> RecordSet {
+        let mut records = self.losses.acknowledged.clone();
+        let Some((of, (start, started_in))) = summary.partition_account(&self.partition, self.deleted_at).zip(start) else {
+            return records;
+        };
+        let removed_at_start = self.audit.removed_before(started_in);
+        let removed = self.audit.removed_before(u64::MAX).without(&removed_at_start).intersection(&self.acknowledged);
+        records.add_all(&self.not_compacted(summary.world, removed.intersection(&of.history.lost_before(Micros::MAX, u64::MAX))));
+        // A reader that leaves out the earlier records would also have left out those that were lost by then.
+        let reader = of.readers.get(client);
+        let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.and_then(|reader| reader.owner) };
+        let reset = node.and_then(|node| summary.world.consumer(node)).map(|consumer| consumer.client.config().auto_offset_reset);
+        let has_passed_records = !self.stored.within(0..start).without(&removed_at_start).without(&self.audit.compacted).is_empty();
+        if has_passed_records || reset == Some(OffsetReset::Latest) {
+            records = records.without(&of.history.lost_before(reader.map_or(Micros::MAX, |reader| reader.since), started_in));
+        }
+        records
     }
 
     /// The `expected` records that a reader has passed while each was the latest of its key.
@@ -112,7 +136,8 @@ impl Fates<'_> {
         let mut skipped = unread.within(0..position);
         // A member may have received another copy of an undelivered record.
         let missed = self.read_elsewhere.get(group).map_or_else(|| undelivered.clone(), |copies| undelivered.without(copies));
-        skipped.add_all(&from_start(&self.losses.acknowledged).within(0..wanted_to).without(&read.without(&missed)));
+        let unreadable = self.unreadable(&client, progress.start.zip(Some(progress.started_in)), summary);
+        skipped.add_all(&from_start(&unreadable).within(0..wanted_to).without(&read.without(&missed)));
         let jump = |offset| progress.jumps.latest_over(offset);
         skipped.add_all(&self.skipped_before_replacement(&expected, &read, &progress.jumps, summary));
         let delegated = self.possibly_read_for(progress, &skipped, summary);
