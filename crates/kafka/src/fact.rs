@@ -250,8 +250,8 @@ pub enum Fact {
     InternalRecordsCommitted { partition: TopicPartition, to: i64 },
     /// A follower learned a newer high watermark.
     HighWatermarkLearned { partition: TopicPartition, from: i64, to: i64 },
-    /// A replica became the leader.
-    BecameLeader { partition: TopicPartition, topic_id: TopicId, leader_epoch: i32, start_offset: i64 },
+    /// A replica became the leader. `history` is its log's `appended_ranges`.
+    BecameLeader { partition: TopicPartition, topic_id: TopicId, leader_epoch: i32, start_offset: i64, history: Rc<[OffsetRange]> },
     /// A replica became a follower.
     BecameFollower { partition: TopicPartition, leader: i32, leader_epoch: i32 },
     /// A leader deleted its replica without becoming a follower first, after a reassignment or the deletion of its topic.

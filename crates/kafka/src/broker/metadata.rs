@@ -185,8 +185,14 @@ impl Broker {
             let was_leader = replica.leader_state().is_some();
             let is_new_epoch = replica.become_leader(now, me, &r.replicas, &r.isr, r.leader_epoch, r.partition_epoch);
             if is_new_epoch {
-                let start_offset = replica.log.end_offset();
-                out.fact(Fact::BecameLeader { partition: partition.clone(), topic_id, leader_epoch: r.leader_epoch, start_offset });
+                let (start_offset, history) = (replica.log.end_offset(), replica.log.appended_ranges().into());
+                out.fact(Fact::BecameLeader {
+                    partition: partition.clone(),
+                    topic_id,
+                    leader_epoch: r.leader_epoch,
+                    start_offset,
+                    history,
+                });
                 self.leader_epoch_began(now, partition, was_leader, out);
             }
             self.advance_high_watermark(now, partition, out);

@@ -93,7 +93,8 @@ impl Fact {
             Fact::HighWatermarkAdvanced { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::InternalRecordsCommitted { partition: _, to } => *to = 0,
             Fact::HighWatermarkLearned { partition: _, from, to } => (*from, *to) = (0, 0),
-            Fact::BecameLeader { partition: _, topic_id, leader_epoch, start_offset } => {
+            Fact::BecameLeader { partition: _, topic_id, leader_epoch, start_offset, history } => {
+                *history = Rc::default();
                 (topic_id.0, *leader_epoch, *start_offset) = (0, 0, 0)
             }
             Fact::BecameFollower { partition: _, leader: _, leader_epoch } => *leader_epoch = 0,

@@ -441,15 +441,14 @@ impl ClientAccounting {
                     self.update_reader_waits(at, partition);
                 }
             }
-            Fact::BecameLeader { partition, leader_epoch, start_offset, .. } if !is_internal(&partition.topic) => {
+            Fact::BecameLeader { partition, leader_epoch, start_offset, history, .. } if !is_internal(&partition.topic) => {
                 let of = self.partitions.entry(partition.clone()).or_default();
                 // A broker that was paused can become leader for an epoch that has already ended.
                 if *leader_epoch < of.leader_epoch {
                     return;
                 }
-                of.history.truncate_to(*start_offset, when);
                 of.leader = Some(node);
-                self.on_new_leader(partition, *leader_epoch, *start_offset);
+                self.on_new_leader(when, partition, *leader_epoch, *start_offset, history);
                 self.update_reader_waits(at, partition);
             }
             Fact::RecordsRead { partition, records, ranges, .. } => {
@@ -545,10 +544,7 @@ impl ClientAccounting {
     /// Handles a new topic. If it replaces one that the controllers have lost, it uses the same offsets and epochs again.
     fn on_topic_created(&mut self, when: FactAt, topic: &Topic) {
         for (partition, written) in self.audit.lost_partitions(topic) {
-            let of = self.partitions.entry(partition.clone()).or_default();
-            of.history.truncate_to(0, when);
-            of.leader_epoch = 0;
-            self.on_new_leader(&partition, 0, 0);
+            self.on_new_leader(when, &partition, 0, 0, &[]);
             self.update_reader_waits(when.at, &partition);
             for overwrite in Overwrite::of_lost_topic(&written) {
                 self.rename_earlier_losses(&partition, overwrite);

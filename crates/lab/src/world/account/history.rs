@@ -45,17 +45,40 @@ impl History {
         self.log.push_back(BatchHistory { epoch, first, last, stored, gone: stored });
     }
 
-    /// Records a batch that a deposed leader appended. The current leader will never have this batch.
+    /// Records a batch that a deposed leader appended. The current leader lacks it.
     pub(super) fn append_lost(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
         push(&mut self.gone, BatchHistory { epoch, first, last, stored, gone: stored });
     }
 
-    /// Marks as lost all batches with records at or above `end`, which is the new leader's log end offset.
-    pub(super) fn truncate_to(&mut self, end: i64, gone: FactAt) {
-        while let Some(batch) = self.log.back().copied().filter(|batch| batch.last >= end) {
-            self.log.pop_back();
-            push(&mut self.gone, BatchHistory { gone, ..batch });
+    /// Switches to the log of a new leader, which ends at `end` and has held the records in `ranges`. After an unclean election, that log
+    /// can have other records at the same offsets, and can bring lost ones back. Returns the offset up to which the two logs agree.
+    pub(super) fn on_new_leader(&mut self, end: i64, ranges: &[OffsetRange], gone: FactAt) -> i64 {
+        let epoch_at = |batch: &BatchHistory| ranges.iter().find(|of| (of.from..of.to).contains(&batch.last)).map(|of| of.epoch);
+        let is_lost = |batch: &BatchHistory| batch.last >= end || epoch_at(batch).is_some_and(|epoch| epoch != batch.epoch);
+        let kept = self.log.iter().position(is_lost).unwrap_or(self.log.len());
+        let agreed_to = self.log.get(kept).map_or(end, |batch| batch.first.min(end));
+        self.log.drain(kept..).rev().for_each(|batch| push(&mut self.gone, BatchHistory { gone, ..batch }));
+        self.gone.retain(|batch| {
+            let is_back = epoch_at(batch) == Some(batch.epoch);
+            if is_back {
+                self.log.insert(self.log.partition_point(|other| other.last < batch.first), *batch);
+            }
+            !is_back
+        });
+        agreed_to
+    }
+
+    /// Moves `offset` past the records that are in `read`.
+    pub(super) fn first_unread(&self, mut offset: i64, read: &RecordSet) -> i64 {
+        for batch in self.log.range(self.log.partition_point(|batch| batch.last < offset)..) {
+            for next in batch.first.max(offset)..=batch.last {
+                if !read.has(OffsetAndEpoch { epoch: batch.epoch, offset: next }) {
+                    return offset;
+                }
+                offset = next + 1;
+            }
         }
+        offset
     }
 
     pub(super) fn on_overwrite(&mut self, overwrite: Overwrite) {

@@ -131,8 +131,8 @@ impl ReaderProgress {
     }
 
     /// The first of these offsets that the reader had jumped over.
-    fn first_passed(&self, ranges: &[OffsetRange]) -> Option<i64> {
-        ranges.iter().find_map(|range| Some(self.passed.within(range.from..range.to).lowest()?.offset))
+    fn first_passed(&self, records: &RecordSet) -> Option<i64> {
+        records.ranges().find_map(|range| Some(self.passed.within(range.from..range.to).lowest()?.offset))
     }
 
     /// The offsets that have been read.
@@ -309,15 +309,19 @@ impl ClientAccounting {
         }
     }
 
-    /// Handles a new leader whose log ends at `end`. The previous leader's records from that offset on have to be resent.
-    pub(super) fn on_new_leader(&mut self, partition: &TopicPartition, leader_epoch: i32, end: i64) {
+    /// Handles a new leader whose log ends at `end`, and has held the records in `ranges`. Those that it lacks have to be resent.
+    pub(super) fn on_new_leader(&mut self, when: FactAt, partition: &TopicPartition, leader_epoch: i32, end: i64, ranges: &[OffsetRange]) {
         let of = self.partitions.entry(partition.clone()).or_default();
         (of.end, of.leader_epoch) = (self.audit.end_of_records(partition, end), leader_epoch);
+        let agreed_to = of.history.on_new_leader(end, ranges, when);
         for (_, reader) in of.readers.iter_mut() {
-            (reader.read_to, reader.next) = (reader.read_to.min(end), reader.next.min(Some(end)));
+            reader.read_to = reader.read_to.min(agreed_to);
+            // The reader may have read the records that come back.
+            let skip_read = |next| if next < reader.read_to { next } else { of.history.first_unread(next, &reader.records) };
+            reader.next = reader.next.min(Some(agreed_to)).map(skip_read);
         }
         while let Some(last) = of.keyed.pop_back() {
-            if last.offset < end {
+            if last.offset < agreed_to {
                 of.keyed.push_back(last);
                 break;
             }
@@ -369,8 +373,9 @@ impl ClientAccounting {
         let connection = if let Fact::RecordsRead { connection, .. } = entry.fact { connection } else { None };
         let is_other_connection = own.and_then(|own| own.connection).is_some_and(|before| Some(before) != connection);
         // A response can arrive after the log has lost its records, and has given their offsets to others.
-        let lost = ranges.iter().find_map(|range| Some((range.epoch, of.history.first_lost(*range)?)));
-        let lost_from = lost.map_or(i64::MAX, |(_, (offset, _))| offset);
+        let lost_from = ranges.iter().find_map(|range| of.history.first_lost(*range)).map_or(i64::MAX, |(offset, _)| offset);
+        // Lost records do not advance a reader in the current leader's log.
+        let advanced_to = (first < lost_from).then_some(lost_from.min(last + 1));
         for client in readers(node, group.as_ref()) {
             // A read counts once for its partition: for the group if there is one, and otherwise for the consumer.
             let is_primary = matches!(client, ReportedClient::Group(_)) == has_group;
@@ -381,7 +386,7 @@ impl ClientAccounting {
             let is_shared = matches!(&client, ReportedClient::Group(group) if self.shared.contains(group));
             let read: RecordSet = ranges.iter().copied().collect();
             // A share group can get a record after later ones. A consumer that seeks back to before its first position has not waited.
-            let new = if is_shared { read.without(&reader.records) } else { read.within(read_to..i64::MAX) };
+            let new = read.without(&reader.records);
             let mut add_delay = |offset, from| {
                 if is_primary {
                     self.tallies
@@ -389,26 +394,25 @@ impl ClientAccounting {
                         .add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, &client, from..at, Some(fact)));
                 }
             };
-            if let Some(OffsetAndEpoch { offset, .. }) = new.lowest() {
+            if let Some(OffsetAndEpoch { offset, .. }) = new.within(if is_shared { 0 } else { read_to }..lost_from).lowest() {
                 // A record that was compacted before the reader came to it has waited too.
-                let compacted = reader.next.filter(|_| was_compacted).and_then(|next| of.history.stored_at(next.min(first).max(read_to)));
+                let passed = reader.next.filter(|_| was_compacted).map(|next| next.min(first).max(read_to));
+                let compacted = passed.and_then(|from| of.history.stored_at(of.history.first_unread(from, &reader.records)));
                 if let Some(stored) = compacted.or_else(|| of.history.stored_by(offset)) {
                     add_delay(offset, stored.at.max(reader.since));
                 }
             }
             // A simulated consumer's seek, or its start at a committed offset, shows only in its next read.
-            if !is_shared {
+            if !is_shared && advanced_to.is_some() {
                 reader.jump_to(first);
             }
-            let passed = reader.first_passed(ranges).map(|offset| (offset, 0));
+            let passed = reader.first_passed(&new.within(0..lost_from)).map(|offset| (offset, 0));
             for (offset, since) in passed.into_iter().chain(reader.before_reset.take_if(|(offset, _)| *offset <= last)) {
                 if let Some(stored) = of.history.stored_by(offset) {
                     add_delay(offset, stored.at.max(since));
                 }
             }
-            if let Some((epoch, (offset, stored))) = lost
-                && !reader.records.has(OffsetAndEpoch { epoch, offset })
-            {
+            if let Some((offset, stored)) = new.within(lost_from..i64::MAX).ranges().find_map(|range| of.history.first_lost(range)) {
                 add_delay(offset, stored.at.max(reader.since));
             }
             // The delivery count does not show every redelivery, because a new leader starts it from the persisted state (KIP-932).
@@ -430,11 +434,10 @@ impl ClientAccounting {
             }
             let known = read.intersection(&reader.records);
             let returned = known.within(read_to..i64::MAX);
-            let mut repeated = reader.add_read(ranges.iter().copied()).within(0..lost_from);
-            reader.read_to = reader.read_to.min(lost_from.max(read_to));
-            repeated.add_all(&known.within(read_to.min(lost_from)..i64::MAX));
+            let mut repeated = reader.add_read(read.within(0..lost_from).ranges());
+            known.ranges().for_each(|range| repeated.add(OffsetRange { epoch: 0, ..range }));
             ranges.iter().for_each(|range| reader.records.add(*range));
-            reader.next = reader.next.max(Some(last + 1));
+            reader.next = reader.next.max(advanced_to).or(Some(first.min(of.end)));
             (reader.last, reader.connection) = (Some((node, at)), connection);
             reader.first.get_or_insert(FactAt { at, fact });
             reader.read_count += records;

@@ -265,15 +265,19 @@ impl TopicAudit {
         known.extend(reorderings.iter().map(|found| (found.copy.partition, found.copy.position)));
         let mut old_values = self.records.repeated_old_values(&counts, &is_acknowledged);
         for (index, of) in fates.iter().filter(|(_, of)| !of.losses.gone.is_empty()) {
-            let of_groups = of.audit.groups.values().map(|group| (&group.read, &group.order, &group.jumps));
-            let readers = of_groups.chain(of.audit.reads_without_group.values().map(|reads| (&reads.records, &reads.order, &reads.jumps)));
-            for (read, order, jumps) in readers.filter(|(read, ..)| !read.intersection(&of.losses.gone).is_empty()) {
+            let of_groups = of.audit.groups.values().map(|group| (&group.read, Some(&group.order), &group.jumps));
+            // The members of share groups are among the other readers, and get their records in any order.
+            let has_share_group = of.audit.groups.values().any(|group| group.is_share_group);
+            let others = of.audit.reads_without_group.iter().map(|(node, reads)| {
+                (&reads.records, Some(&reads.order).filter(|_| !has_share_group || summary.world.consumer(*node).is_some()), &reads.jumps)
+            });
+            for (read, order, jumps) in of_groups.chain(others).filter(|(read, ..)| !read.intersection(&of.losses.gone).is_empty()) {
                 // The reader's view of the log: what is stored, and the lost records that it has read.
                 let has_read = |copy: &StoredCopy| read.has(copy.position) && was_read(copy);
                 let is_seen = |copy: &StoredCopy| copy.partition == *index && (counts(copy) || has_read(copy));
                 let as_seen = self.records.reorderings(&|copy| is_seen(copy).then_some(copy.position.epoch), &is_acknowledged, &[]);
                 // A former leader that returns can have other copies, and can serve older records after newer ones.
-                let ranks = order.ranks(jumps);
+                let ranks = order.map(|order| order.ranks(jumps)).unwrap_or_default();
                 let rank = |copy: &StoredCopy| ranks.get(&copy.position).copied().filter(|_| copy.partition == *index && was_read(copy));
                 let as_read = as_seen.into_iter().chain(self.records.reorderings(&rank, &|_| false, &[*index]));
                 reorderings.extend(as_read.filter(|found| has_read(&found.copy) && known.insert((*index, found.copy.position))));
