@@ -75,3 +75,19 @@ fn a_surviving_copy_needs_its_commit_marker() {
         · read z";
     assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::HangingTransaction)));
 }
+
+#[test]
+fn a_record_waits_whichever_log_its_reader_has_read_before() {
+    // Why: reads were tracked by offset, so a record from the other log hid a wait of more than the limit.
+    let scenario = "cluster brokers=3 racks=a,b,c · topic t replicas=1,2 unclean.leader.election.enable=true \
+        · producer p enable.idempotence=false · consumer c topics=t group.protocol=consumer group=g · wait 14s · send p t \
+        · wait 35s · wait 12s · cut 1 c · wait 1s · send p t · wait 5s · heal · cut 1 2 · cut 2 3001 · wait 12s · wait 12s \
+        · send p t · wait 5s · heal · cut 1 2 · cut 1 3001 · cut 1 c · wait 40s · send p t · wait 35s · wait 35s · heal \
+        · cut 2 3001 · cut 2 c · wait 25s · wait 5s";
+    assert_verdict(scenario, "read-within 40s", (Broken, Some(Finding::ReadDelay)));
+    let scenario = "cluster brokers=3 racks=a,b,c · topic t replicas=1,2 unclean.leader.election.enable=true \
+        · producer p request.timeout.ms=2000 · consumer c topics=t group.protocol=consumer group=g · wait 14s · stop 2 \
+        · cut 1 3001 · start 2 · send p t key=k0 · wait 100ms · send p t key=k1 · wait 1s · send p t · wait 12s · wait 35s \
+        · cut 1 3001 · cut 1 p · send p t key=k5 · wait 5s · wait 35s · after 0ms resume 2 · heal · wait 150s";
+    assert_verdict(scenario, "read-within 40s", (Broken, Some(Finding::ReadDelay)));
+}

@@ -88,7 +88,6 @@ fn a_pipeline_must_go_back_in_every_partition() {
     assert_verdict(&scenario, "effect-once", (Broken, Some(Finding::NoEffect)));
 }
 
-/// Lets an external consumer that assigns its partition itself read from `from` on. It commits `commit` for the group `g`, and closes.
 #[test]
 fn outputs_that_differ_do_not_hide_a_second_processing() {
     // Why: with a timestamp in each output, only the reads and the offsets show that an input may have taken effect twice.
@@ -177,4 +176,31 @@ fn half_of_a_committed_transaction_fails_the_run() {
 fn one_output_can_replace_several_aborted_ones_with_its_key() {
     // Why: the committed total was right, and `effect-once` was broken.
     assert_verdict(include_str!("runs/summary-after-abort.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}
+
+#[test]
+fn aborted_output_may_not_belong_to_the_committed_input() {
+    // Why: a correct filter was told that an input without any output had missed its effect.
+    assert_verdict(include_str!("runs/filter-commits-prefix.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert_verdict(include_str!("runs/filter-aborts-other-work.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}
+
+#[test]
+fn aborted_output_that_never_returns_to_its_topic_is_no_all_clear() {
+    // Why: a filter has no usual number of outputs, and then a missing one went unnoticed.
+    assert_verdict(include_str!("runs/abort-beside-other-pipeline.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert_verdict(include_str!("runs/abort-retried-in-one-topic.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(include_str!("runs/abort-after-early-commit.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(include_str!("runs/abort-after-refused-output.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn an_equal_output_of_later_input_does_not_replace_an_aborted_one() {
+    // Why: if the number of outputs varies, a counter's next "+1" looked like the retry of the aborted one.
+    let scenario = format!(
+        "{PIPELINE} · offsets tx c1 · commit tx · produce seed in value=b · wait 1s · begin tx · offsets tx c1 · commit tx \
+         · produce seed in value=c · wait 1s · begin tx · produce tx out value=1 · abort tx · produce seed in value=d · wait 1s \
+         · begin tx · produce tx out value=1 · offsets tx c1 · commit tx · wait 2s"
+    );
+    assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }

@@ -2,7 +2,7 @@
 
 use crate::verdicts::{assert_verdict, run};
 use kafka_playground::world::account::Finding;
-use kafka_playground::world::promise::Outcome::{Broken, NotTested};
+use kafka_playground::world::promise::Outcome::NotTested;
 
 #[test]
 fn a_reset_to_the_end_of_the_last_fetch_is_no_all_clear() {
@@ -29,13 +29,17 @@ fn a_pipeline_that_resets_past_its_buffer_fails_the_run() {
 }
 
 #[test]
-fn input_from_before_a_rejoin_is_skipped_only_if_output_is_missing() {
+fn input_from_before_a_rejoin_fails_the_run_only_if_output_is_missing() {
     // Why: a pipeline with exactly one output for each input was told that it had skipped two.
     let correct = include_str!("runs/rejoin-within-transaction.txt");
     assert_verdict(correct, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     assert!(run(correct).review().has_passed());
     let faulty = include_str!("runs/latest-after-handover-pipeline.txt");
-    assert_eq!(assert_verdict(faulty, "effect-once", (Broken, Some(Finding::SkippedInput))), 3);
+    // A correct filter that keeps its buffer sends the same requests, so the promise does not count as broken.
+    for recording in [faulty, include_str!("runs/filter-keeps-buffer.txt")] {
+        assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossiblyDroppedInput)));
+    }
+    assert!(!run(faulty).review().has_passed());
 }
 
 #[test]

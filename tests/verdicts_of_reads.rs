@@ -1,6 +1,6 @@
 //! Tests the verdicts on readers that start late, go back, or are killed.
 
-use crate::verdicts::assert_verdict;
+use crate::verdicts::{assert_verdict, run};
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
@@ -375,7 +375,8 @@ fn a_pipeline_has_not_processed_what_a_killed_consumer_had_read() {
              · begin p · produce p u value=C · offsets p c · commit p · wait 5s"
         )
     };
-    assert_verdict(&scenario("delete-records t-0 2"), "effect-once", (Broken, Some(Finding::SkippedInput)));
+    assert_verdict(&scenario("delete-records t-0 2"), "effect-once", (NotTested, Some(Finding::PossiblyDroppedInput)));
+    assert!(!run(&scenario("delete-records t-0 2")).review().has_passed());
     assert_verdict(&scenario("wait 1s"), "effect-once", (Kept, None));
 }
 

@@ -19,8 +19,8 @@ use std::rc::Rc;
 
 /// What is known about the records of an input topic.
 pub(super) struct InputRecords {
-    /// The digests of their keys, each with its partition.
-    pub(super) keys: BTreeSet<(i32, u64)>,
+    /// The digests of their keys, each with its partition, and the offset of the latest record that has it.
+    pub(super) keys: BTreeMap<(i32, u64), i64>,
     pub(super) has_repeated_key: bool,
     pub(super) has_repeated_content: bool,
 }
@@ -64,7 +64,21 @@ impl<'a> Input<'a> {
     }
 
     fn has_key(&self, key: u64) -> bool {
-        self.records.keys.contains(&(self.partition.partition, key))
+        self.records.keys.contains_key(&(self.partition.partition, key))
+    }
+
+    /// The offset up to which the group has committed at the end of the run.
+    fn committed_to(&self) -> i64 {
+        self.advances.last().map_or(0, |(_, commit)| commit.offsets.end)
+    }
+
+    /// Whether records have this key, and the group has committed past all of them.
+    fn has_committed_key(&self, key: u64) -> bool {
+        self.records.keys.get(&(self.partition.partition, key)).is_some_and(|latest| *latest < self.committed_to())
+    }
+
+    fn has_uncommitted_reads(&self) -> bool {
+        !self.progress.read.within(self.committed_to()..i64::MAX).is_empty()
     }
 
     /// Whether the group began to read records again within a range of fact numbers.
@@ -105,12 +119,21 @@ impl<'a> Copies<'a> {
         Copies(copies)
     }
 
-    /// Whether a committed output takes the place of an aborted one. An earlier record in another topic may be its input.
+    /// Whether a committed output takes the place of an aborted one. An earlier record in another topic may be its input,
+    /// and that of another producer may belong to another pipeline.
     fn replaces(&self, digest: u64, aborted: &TransactionalBatch) -> bool {
         self.0.get(&digest).into_iter().flatten().rev().any(|copy| match copy.topic == aborted.topic {
             true => copy.incarnation == aborted.incarnation,
-            false => copy.appended.fact > aborted.appended.fact,
+            false => {
+                copy.appended.fact > aborted.appended.fact && (copy.producer_id == aborted.producer_id || copy.sender == aborted.sender)
+            }
         })
+    }
+
+    /// Whether a later committed output in the same topic has this digest.
+    fn restores(&self, digest: u64, aborted: &TransactionalBatch) -> bool {
+        let mut later = self.0.get(&digest).into_iter().flatten().rev().take_while(|copy| copy.appended.fact > aborted.appended.fact);
+        later.any(|copy| (&copy.topic, copy.incarnation) == (&aborted.topic, aborted.incarnation))
     }
 
     /// Each output that repeats one in the same topic, as its digest, the previous batch and its own.
@@ -153,6 +176,7 @@ impl<'a> Pipelines<'a> {
     pub(super) fn summarize(&self, findings: &mut Findings) {
         self.find_repeats(findings);
         self.find_omissions(findings);
+        self.inputs.iter().for_each(|input| self.find_unreplaced_output(input, findings));
         self.inputs.iter().for_each(|input| self.find_dropped_input(input, findings));
     }
 

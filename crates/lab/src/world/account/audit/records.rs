@@ -403,9 +403,14 @@ impl Records {
         copies.filter(|copy| copy.partition == partition).map(|copy| copy.position.into()).collect()
     }
 
-    /// The digests of all keys that were stored, each with its partition.
-    pub(super) fn key_digests(&self) -> BTreeSet<(i32, u64)> {
-        self.keys.keys().map(|(_, key, partition)| (*partition, *key)).collect()
+    /// The digests of all keys that were stored, each with its partition, and the offset of the latest record that has it.
+    pub(super) fn key_digests(&self) -> BTreeMap<(i32, u64), i64> {
+        let mut offsets = BTreeMap::new();
+        for ((_, key, partition), history) in &self.keys {
+            let offset = history.appends.last().map_or(0, |(identity, _, index)| self.records[identity].copies[*index].position.offset);
+            offsets.entry((*partition, *key)).and_modify(|latest| *latest = offset.max(*latest)).or_insert(offset);
+        }
+        offsets
     }
 
     /// Whether a producer has stored two records with the same key in a partition.

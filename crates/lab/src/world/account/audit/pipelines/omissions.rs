@@ -25,7 +25,6 @@ impl<'a> Pipelines<'a> {
     pub(super) fn find_omissions(&self, findings: &mut Findings) {
         let (sizes, aborted) = (&self.sizes, self.batches(TransactionOutcome::Aborted));
         let unrepeated = aborted.clone().filter(|batch| !self.is_sent_again(batch));
-        let with_unrepeated: BTreeSet<i64> = unrepeated.clone().map(|batch| batch.producer_id).collect();
         let aborts: Vec<_> = self.decisions.iter().filter(|decision| !decision.commit).collect();
         let mut appends = SortedMap::<i64, BTreeSet<u64>>::new();
         aborted.for_each(|batch| _ = appends.entry(batch.producer_id).or_default().insert(batch.appended.fact));
@@ -68,7 +67,12 @@ impl<'a> Pipelines<'a> {
                     let is_smaller = later.clone().map(record_count).sum::<u64>() < record_count(batch);
                     let later_keys = || later.clone().flat_map(digests).map(|digest| digest.key);
                     let is_summarized = || digests(batch).all(|aborted| later_keys().any(|key| key == aborted.key));
-                    !own.has_other_topic && (!batch.is_external || has_lost_key(batch) || (is_smaller && !is_summarized()))
+                    let is_unreplaced = !batch.is_external || has_lost_key(batch) || (is_smaller && !is_summarized());
+                    // The batch may also come from input that is still uncommitted, or from no input.
+                    let has_committed_key =
+                        digests(batch).any(|of| input.has_committed_key(of.key) && !self.by_key.replaces(of.key, batch));
+                    let has_open_input = self.inputs.iter().any(|other| other.group == input.group && other.has_uncommitted_reads());
+                    !own.has_other_topic && (has_committed_key || (is_unreplaced && !has_open_input && self.may_write_to(*producer, batch)))
                 };
                 // The aborted transaction may have processed only another partition, which the group then read again.
                 let next_abort =
@@ -87,8 +91,7 @@ impl<'a> Pipelines<'a> {
                     Aborted::Batch(batch) if lacks_output && !may_be_unrelated && is_certain(batch) => Finding::NoEffect,
                     Aborted::Batch(batch) if !may_lack_output && !has_lost_key(batch) => Finding::UncertainEffect,
                     Aborted::Batch(_) => Finding::PossibleOmission,
-                    Aborted::Transaction if !lacks_output => continue,
-                    Aborted::EmptyTransaction if sizes.has_usual_output(*producer, commit, aborting) => continue,
+                    Aborted::Transaction | Aborted::EmptyTransaction if sizes.has_usual_output(*producer, commit, aborting) => continue,
                     Aborted::EmptyTransaction if lacks_output && !may_be_unrelated && !has_other_gone_back => Finding::PossibleOmission,
                     Aborted::Transaction | Aborted::EmptyTransaction => Finding::UncertainEffect,
                 };
@@ -101,17 +104,29 @@ impl<'a> Pipelines<'a> {
                 }
             }
         }
-        // Reading the input again does not help if the application then drops it, or had already committed its offset.
-        for input in self.inputs {
-            let mut suspects = input.advances.iter().filter(|(producer, _)| with_unrepeated.contains(producer));
-            if let Some((_, commit)) = suspects.find(|(producer, commit)| sizes.lacks_output(*producer, commit, *producer)) {
-                input.report(findings, Finding::UncertainEffect, commit.offsets.clone(), commit);
-            }
+    }
+
+    /// Finds aborted output that has not come again. Reading the input again does not help if the application then drops it, or had already
+    /// committed its offset. Only a fixed number of outputs per input shows that other records have taken its place.
+    pub(super) fn find_unreplaced_output(&self, input: &Input, findings: &mut Findings) {
+        let is_restored =
+            |batch: &TransactionalBatch| batch.digests.is_some() && digests(batch).all(|of| self.by_content.restores(of.content, batch));
+        let mut aborted = self.batches(TransactionOutcome::Aborted).filter(|batch| input.producers.contains(&batch.producer_id));
+        let has_lost_key = |batch| digests(batch).any(|of| input.has_committed_key(of.key) && !self.by_key.replaces(of.key, batch));
+        let has_refused_output = findings.count(Finding::NeverStored) + findings.count(Finding::WriteFailed) > 0
+            && self.decisions.iter().any(|decision| !decision.commit && input.producers.contains(&decision.producer_id));
+        let suspect = match aborted.clone().find(|batch| has_lost_key(batch)) {
+            Some(batch) => input.advances.iter().rfind(|(_, commit)| commit.when.fact < batch.appended.fact).or(input.advances.first()),
+            None if !has_refused_output && aborted.all(is_restored) => None,
+            None => input.advances.iter().find(|(producer, commit)| !self.sizes.has_usual_output(*producer, commit, *producer)),
+        };
+        if let Some((_, commit)) = suspect {
+            input.report(findings, Finding::UncertainEffect, commit.offsets.clone(), commit);
         }
     }
 
     /// Finds input that was fetched before its consumer was interrupted, and that a transaction has then committed past. The application
-    /// may have processed it before the interruption or kept it in memory, so the number of outputs decides.
+    /// may have processed it before the interruption or kept it in memory, and a filter has few outputs too, so their number is only a sign.
     pub(super) fn find_dropped_input(&self, input: &Input, findings: &mut Findings) {
         let mut reported = SortedMap::<Finding, RecordSet>::new();
         for abandoned in &input.progress.prefetch.abandoned {
@@ -120,7 +135,7 @@ impl<'a> Pipelines<'a> {
             let (producer, is_dropped) = (commit.producer_id, abandoned.interruption >= Interruption::Dropped);
             let lacks_output = self.sizes.lacks_output(producer, commit, producer);
             let was_committed_before_fetch = abandoned.passed().start < commit.offsets.start;
-            let finding = if is_dropped && (lacks_output || was_committed_before_fetch) {
+            let finding = if is_dropped && was_committed_before_fetch {
                 Finding::SkippedInput
             } else if (is_dropped && !self.sizes.has_usual_output(producer, commit, producer))
                 || (abandoned.interruption == Interruption::LookedUp && lacks_output)
