@@ -204,3 +204,15 @@ fn an_equal_output_of_later_input_does_not_replace_an_aborted_one() {
     );
     assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }
+
+#[test]
+fn a_replay_without_surplus_output_may_be_harmless() {
+    // Why: a pipeline that drops repeated input was told that it had processed it twice.
+    assert_verdict(include_str!("runs/deduplicated-replay.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn another_producer_may_forward_aborted_input() {
+    // Why: a dead letter looks like the output of another pipeline, so neither verdict is certain.
+    assert_verdict(include_str!("runs/dead-letter-by-other-producer.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}

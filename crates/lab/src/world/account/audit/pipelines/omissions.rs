@@ -72,7 +72,11 @@ impl<'a> Pipelines<'a> {
                     let has_committed_key =
                         digests(batch).any(|of| input.has_committed_key(of.key) && !self.by_key.replaces(of.key, batch));
                     let has_open_input = self.inputs.iter().any(|other| other.group == input.group && other.has_uncommitted_reads());
-                    !own.has_other_topic && (has_committed_key || (is_unreplaced && !has_open_input && self.may_write_to(*producer, batch)))
+                    // Another producer may have written it to a dead-letter topic.
+                    let is_forwarded = has_lost_key(batch) && is_summarized();
+                    !own.has_other_topic
+                        && !is_forwarded
+                        && (has_committed_key || (is_unreplaced && !has_open_input && self.may_write_to(*producer, batch)))
                 };
                 // The aborted transaction may have processed only another partition, which the group then read again.
                 let next_abort =

@@ -23,7 +23,11 @@ impl<'a> Pipelines<'a> {
         }
         let with_surplus: BTreeSet<i64> = self.offset_commits.keys().copied().filter(|producer| sizes.has_surplus(*producer)).collect();
         let repeating: BTreeSet<i64> = with_surplus.iter().copied().filter(|producer| sizes.repeats_keys(*producer)).collect();
-        let has_effect = |commit: &TransactionalCommit| self.outputs.is_empty() || first_outputs.contains_key(&commit.when.fact);
+        // An application may drop the input that it has seen before, so the outputs must be more than its new input explains.
+        let has_effect = |commit: &TransactionalCommit, repeated: u64| {
+            let is_unexplained = || duplicating.contains(&commit.producer_id) || sizes.exceeds_new_input(commit, repeated);
+            self.outputs.is_empty() || (first_outputs.contains_key(&commit.when.fact) && is_unexplained())
+        };
         let mut suspects = Vec::new();
         for input in self.inputs {
             find_overlapping_commits(input, &duplicating, &advancing, has_effect, findings);
@@ -131,7 +135,7 @@ fn find_overlapping_commits(
     input: &Input,
     duplicating: &BTreeSet<i64>,
     advancing: &BTreeSet<u64>,
-    has_effect: impl Fn(&TransactionalCommit) -> bool,
+    has_effect: impl Fn(&TransactionalCommit, u64) -> bool,
     findings: &mut Findings,
 ) {
     let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, .. } = input.progress;
@@ -148,9 +152,14 @@ fn find_overlapping_commits(
         let (before, after) = (commit.offsets.start, commit.offsets.end);
         // An offset that moves back does no harm as long as nothing is read and processed again.
         let is_read_again = *has_overlapping_readers || input.has_gone_back_in(read_since.unwrap_or(0)..commit.when.fact);
-        let went_back = if is_read_again && has_effect(commit) { Finding::EffectTwice } else { Finding::UncertainEffect };
+        let overlap = before.max(start)..after.min(committed_to);
+        let went_back = if is_read_again && has_effect(commit, overlap.clone().count() as u64) {
+            Finding::EffectTwice
+        } else {
+            Finding::UncertainEffect
+        };
         // The group's offset has moved back since an earlier commit.
-        report(went_back, before.max(start)..after.min(committed_to), commit);
+        report(went_back, overlap, commit);
         if after > committed_to {
             (committed_to, read_since) = (after, commit.read_in.map(|read_in| read_in + 1));
         }

@@ -61,6 +61,11 @@ impl TransactionSizes {
         own.any(|size| self.0.values().any(|other| other.outputs > 0 && size.outputs * other.inputs > other.outputs * size.inputs))
     }
 
+    /// Whether a transaction has more outputs than inputs, if `repeated` of those are left out.
+    pub(super) fn exceeds_new_input(&self, commit: &TransactionalCommit, repeated: u64) -> bool {
+        self.0.get(&(commit.producer_id, commit.when.fact)).is_none_or(|size| size.outputs + repeated > size.inputs)
+    }
+
     /// Whether a transaction of this producer may have written the outputs of the previous one again, besides its own. It then has all of
     /// their keys, and more outputs per input.
     pub(super) fn repeats_keys(&self, producer: i64) -> bool {
