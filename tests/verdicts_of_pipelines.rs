@@ -216,3 +216,14 @@ fn another_producer_may_forward_aborted_input() {
     // Why: a dead letter looks like the output of another pipeline, so neither verdict is certain.
     assert_verdict(include_str!("runs/dead-letter-by-other-producer.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
 }
+
+#[test]
+fn a_refused_send_that_joins_the_next_transaction_was_not_committed() {
+    // Why: the application got an exception and aborted, a consumer read the record, and all promises were kept.
+    let scenario = "cluster brokers=3 offsets.topic.num.partitions=2 transaction.state.log.num.partitions=2 · topic t replicas=1,2,3 \
+        · producer p transactional.id=x max.block.ms=3000 \
+        · consumer c topics=t group=g auto.offset.reset=earliest isolation.level=read_committed · wait 8s · begin p \
+        · produce p t key=k value=a · cut p 1 · cut p 2 · cut p 3 · abort p · heal · wait 15s \
+        · produce p t key=k value=REFUSED · abort p · begin p · produce p t key=k value=good · commit p · wait 3s · read c";
+    assert_verdict(scenario, "no-aborted-read", (Broken, Some(Finding::AbortedRead)));
+}

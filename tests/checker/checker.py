@@ -18,6 +18,7 @@ class Send:
     answered: int = 0  # A step by which it had one.
     offset: int | None = None  # Set if it was acknowledged.
     failed: bool = False
+    refused: bool = False  # `send` threw an exception, so the application never committed it.
     unseen_ack: bool = False  # A broker may have acknowledged it, after the application had got an error.
     transaction: str | None = None  # "committed", "aborted", "abandoned" without an end, or "unknown" if the commit got no answer.
 
@@ -81,6 +82,7 @@ def check(history):
     acked = {value for value, send in sends.items() if send.offset is not None} - aborted
     read = {read.value for read in history.reads} - aborted
     read_committed = {read.value for read in history.reads if read.read_committed}
+    uncommitted = aborted | unknown | {value for value in stored if sends[value].refused}
     hanging = sum(sends[value].transaction == "abandoned" or marker[value] != "ABORT" for value in aborted & copies.keys())
     inferred = {value for value in acked & stored if sends[value].offset < 0}  # librdkafka infers these acks from later ones.
     unseen_acks = sum(send.unseen_ack for send in history.sends) + len(inferred)
@@ -96,7 +98,7 @@ def check(history):
         "key-order": key_order(history, {value: first_copy[value] for value in stored}, last_copy, acked, aborted | unknown - stored),
         "read-all": read_all(history, sends, copies, stored, acked, unknown, len(read)),
         "read-once": read_once(history, copies, aborted | unknown),
-        "no-aborted-read": finding(aborted | unknown, read_committed & (aborted | unknown)),
+        "no-aborted-read": finding(uncommitted, read_committed & uncommitted),
     }
     add_harm_of_lost_copies(history, sends, copies, findings)
     findings["no-aborted-read"].exposed = {value for value in aborted & copies.keys() if marker[value] == "COMMIT"}

@@ -251,7 +251,7 @@ def history_of(commands):
             for send, result in zip(pending.pop(client, []), " ".join(answer).split(), strict=True):
                 send.failed = "@" not in result
                 if result == "IllegalStateException":  # The record stays in the producer's buffer, and joins a later transaction.
-                    send.transaction, send.unseen_ack = "unknown", True
+                    send.transaction, send.unseen_ack, send.refused = "unknown", True, True
                 if send.failed:
                     send.pending, send.answered = when_failed(commands[send.sent : step], send.sent, result)
                 send.offset = int(result.split("@")[1]) if result[-1].isdigit() and "@" in result else None

@@ -5,7 +5,7 @@ use super::partition::AssumedRecord;
 use super::records::{Attempt, Identity, Origin, StoredCopy};
 use super::transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch};
 use super::{Audit, PartitionAudit, TopicAudit, simulated_attempt};
-use crate::kafka::errors::ErrorCode;
+use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
 use crate::kafka::protocol::{Api, Isolation};
 use crate::kafka::record::{OffsetRange, Topic, TopicPartition, is_internal};
@@ -37,6 +37,10 @@ impl Audit {
                     key.as_deref(),
                     simulated_attempt(node, partition.partition, when),
                 );
+            }
+            // `KafkaProducer.doSend` checks the transaction only after it has buffered the record, which then joins the next one.
+            Fact::RecordFailed { record, partition: None, error: Exception::IllegalState, .. } => {
+                self.topics.iter_mut().for_each(|(_, topic)| topic.records.on_send_refused(*record, when));
             }
             Fact::RecordAcknowledged { record, partition, offset, leader_epoch, .. } => match offset {
                 Some(offset) => {

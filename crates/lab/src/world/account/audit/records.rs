@@ -101,7 +101,8 @@ pub(super) struct Records {
     repeated: BTreeSet<Identity>,
     /// The records that an external client sent or that were sent with acks=0, and that have no acknowledgement.
     unacknowledged: BTreeSet<Identity>,
-    /// The records that an external client has sent in a transaction without asking for its commit, each with the fact number of the send.
+    /// The records that an external client has sent in a transaction without asking for its commit, and those that a simulated
+    /// transactional producer has refused. Each has the fact number of the send.
     unrequested: BTreeMap<Identity, u64>,
     /// The records that had no acknowledgement when their transaction was committed.
     unacknowledged_at_commit: BTreeSet<Identity>,
@@ -191,6 +192,13 @@ impl Records {
             copies,
         };
         self.records.insert(identity, record);
+    }
+
+    /// Notes that a transactional `send` has thrown an exception, so the application does not mean to commit the record.
+    pub(super) fn on_send_refused(&mut self, record: RecordId, when: FactAt) {
+        if self.records.contains_key(&Identity::Simulated(record)) {
+            self.unrequested.insert(Identity::Simulated(record), when.fact);
+        }
     }
 
     /// Notes that a simulated producer sent a record with acks=0.
