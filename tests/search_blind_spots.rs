@@ -423,3 +423,13 @@ fn a_share_consumer_whose_leader_changes_may_read_records_again() {
     assert_eq!(outcome("1"), SearchOutcome::NotTested(NotTestedReason::ShareSessionLost { faults: vec!["stop 1".into()] }));
     assert_eq!(outcome("2"), SearchOutcome::Kept);
 }
+
+#[test]
+fn a_partition_with_a_struck_request_is_examined_separately() {
+    // Why: a healthy partition stood for one whose follower was about to leave the ISR, and the search found no loss.
+    for fault in ["delay response 100s 4 3", "on Fetch t from=4 delay response 100s\nwait 2s"] {
+        let scenario = format!("cluster brokers=4 replica.lag.time.max.ms=10000\ntopic t replicas=1,2/3,4\nproducer p\nwait 1s\n{fault}\n");
+        let lasts = vec![FaultDuration::For(15 * SECOND)];
+        assert_eq!(search(SearchSpec { lasts, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }).outcome(), SearchOutcome::Broken, "{fault}");
+    }
+}

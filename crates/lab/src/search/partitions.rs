@@ -258,9 +258,17 @@ impl<'a> Classifier<'a> {
         }
     }
 
-    /// Whether a client has a changed link, or is named in a waiting line. It then can't stand for other clients with its settings.
+    /// Whether a client has had a fault on a link, or is named in a waiting line. It then can't stand for other clients with its settings.
     pub(super) fn is_singled_out(&self, client: NodeId) -> bool {
-        self.is_named_in_waiting_line(client) || self.world.network.changed_links().any(|((from, to), _)| *from == client || *to == client)
+        self.is_named_in_waiting_line(client) || self.faulty_links(client).next().is_some()
+    }
+
+    /// The links of a node that have or have had a fault, each with a hash of it.
+    fn faulty_links(&self, node: NodeId) -> impl Iterator<Item = ((NodeId, NodeId), u64)> {
+        let is_own = move |(from, to): &(NodeId, NodeId)| *from == node || *to == node;
+        let changed = self.world.network.changed_links().filter(move |(ends, _)| is_own(ends)).map(|(ends, link)| (*ends, hash(link)));
+        let disturbed = self.world.disturbed_links.iter().filter(move |(ends, _)| is_own(ends));
+        changed.chain(disturbed.map(|(ends, until)| (*ends, *until as u64)))
     }
 
     pub(super) fn is_named_in_waiting_line(&self, node: NodeId) -> bool {
@@ -362,8 +370,8 @@ impl<'a> Classifier<'a> {
             None if self.transaction_brokers.contains(&other) => Some(Err(other)),
             None => (!world.brokers.contains_key(&other.0) || controller_role(world, other).is_some()).then_some(Err(other)),
         };
-        let own = world.network.changed_links().filter(|((from, to), _)| *from == node || *to == node);
-        let mut links: Vec<u64> = own.filter_map(|((from, to), link)| Some(hash((peer(*from)?, peer(*to)?, link)))).collect();
+        let mut links: Vec<u64> =
+            self.faulty_links(node).filter_map(|((from, to), link)| Some(hash((peer(from)?, peer(to)?, link)))).collect();
         links.sort_unstable();
         let broker = world.brokers.get(&id).map(|of| (of.state, of.disk.latency, of.replicas.get(partition).map(|of| of.fetch_failed)));
         hash((world.is_up(node), world.is_paused(node), controller_role(world, node), broker, configuration_hash(world, id), links))

@@ -679,6 +679,7 @@ fn is_at_rest(world: &World, follows_readers: bool) -> bool {
         && world.deferred_lines().all(traffic::is_repeatable)
         && (world.zookeeper.is_none() || world.is_running(ZOOKEEPER.0))
         && world.network.changed_links().next().is_none()
+        && world.disturbed_links.values().all(|until| *until <= world.now)
         && world.reassigning_partitions().next().is_none()
         && servers.all(|node| !world.is_paused(node))
         && !has_stuck_follower(world)

@@ -100,6 +100,8 @@ impl Cluster {
     /// Emits a `FaultInjected` fact and makes it the origin of subsequent facts and messages.
     fn emit_fault(&mut self, server: NodeId, client: NodeId, api: Api, fault: RequestFault) {
         let origin = Origin::Fact(self.fact_count);
+        let delay = if let RequestFault::Delay(_, by) = fault { by } else { 0 };
+        self.disturbed_links.insert((client, server), self.now.saturating_add(delay));
         self.add_fact(server, Fact::FaultInjected { api, client, fault });
         self.origin = origin;
         self.network.set_origin(origin);

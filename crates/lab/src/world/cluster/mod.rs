@@ -125,6 +125,8 @@ pub struct Cluster {
     pub network: Network<Request, Response>,
     /// How many facts have been emitted.
     pub fact_count: u64,
+    /// The links that were healed or on which a request was struck, each with the end of that fault. A backoff can last much longer.
+    pub(crate) disturbed_links: SortedMap<(NodeId, NodeId), Micros>,
     /// The facts that have not been passed to the observers yet.
     #[serde(skip)]
     unreported_facts: Vec<TraceEntry>,
@@ -170,6 +172,7 @@ impl Default for Cluster {
             clients: SortedMap::new(),
             network: Network::default(),
             fact_count: 0,
+            disturbed_links: SortedMap::new(),
             unreported_facts: Vec::new(),
             admin: AdminClient::default(),
             node_configs: SortedMap::new(),

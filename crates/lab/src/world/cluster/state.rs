@@ -72,6 +72,7 @@ impl Hash for Cluster {
             step: _,
             steps_before_now: _,
             fact_count: _,
+            disturbed_links: _,
             unreported_facts: _,
             replies: _,
             cause: _,

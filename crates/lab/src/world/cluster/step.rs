@@ -258,6 +258,9 @@ impl Cluster {
     }
 
     pub(super) fn add_fact(&mut self, node: NodeId, fact: Fact) {
+        if let Fact::LinkHealed { from, to } = fact {
+            self.disturbed_links.insert((from, to), self.now);
+        }
         self.fact_count += 1;
         self.unreported_facts.push(TraceEntry { step: self.step, at: self.now, node, cause: self.cause, origin: self.origin, fact });
     }
