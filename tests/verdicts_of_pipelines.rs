@@ -226,4 +226,15 @@ fn a_refused_send_that_joins_the_next_transaction_was_not_committed() {
         · produce p t key=k value=a · cut p 1 · cut p 2 · cut p 3 · abort p · heal · wait 15s \
         · produce p t key=k value=REFUSED · abort p · begin p · produce p t key=k value=good · commit p · wait 3s · read c";
     assert_verdict(scenario, "no-aborted-read", (Broken, Some(Finding::AbortedRead)));
+    assert_verdict(&scenario.replace("key=k", "partition=0"), "no-aborted-read", (Broken, Some(Finding::AbortedRead)));
+}
+
+#[test]
+fn a_retry_in_a_transaction_or_without_acks_does_not_hide_a_failure() {
+    // Why: only the last attempt of a record was judged, so the failed write and its place in the order were forgotten.
+    for recording in [include_str!("runs/retry-in-aborted-transaction.txt"), include_str!("runs/refused-retry-without-acks.txt")] {
+        assert_verdict(recording, "write-within 60s", (Broken, Some(Finding::WriteFailed)));
+        assert_verdict(recording, "key-order", (NotTested, Some(Finding::PossibleGap)));
+    }
+    assert_verdict(include_str!("runs/late-retry-in-transaction.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
 }

@@ -39,7 +39,7 @@ impl Audit {
                 );
             }
             // `KafkaProducer.doSend` checks the transaction only after it has buffered the record, which then joins the next one.
-            Fact::RecordFailed { record, partition: None, error: Exception::IllegalState, .. } => {
+            Fact::RecordFailed { record, error: Exception::IllegalState, .. } => {
                 self.topics.iter_mut().for_each(|(_, topic)| topic.records.on_send_refused(*record, when));
             }
             Fact::RecordAcknowledged { record, partition, offset, leader_epoch, .. } => match offset {

@@ -106,6 +106,9 @@ pub(super) struct Records {
     unrequested: BTreeMap<Identity, u64>,
     /// The records that had no acknowledgement when their transaction was committed.
     unacknowledged_at_commit: BTreeSet<Identity>,
+    /// The records that got no acknowledgement outside of a transaction, and were sent again in one or with acks=0. Such a
+    /// retry makes up for the failure only if consumers can read it.
+    weakly_retried: BTreeSet<Identity>,
     sends: u64,
     /// The number of the fact with which a write to the topic last failed.
     pub(super) last_failed_write: Option<u64>,
@@ -157,6 +160,9 @@ impl Records {
         // An application can give its values a unique part, but all tombstones of a key are equal.
         let is_same_batch = known.latest.max_timestamp_ms == send.max_timestamp_ms;
         let is_awaited = known.acknowledged_at.is_none() && known.latest.wants_ack;
+        if is_awaited && (send.is_transactional || !send.wants_ack) && !known.latest.is_transactional {
+            self.weakly_retried.insert(identity);
+        }
         let may_be_new = !has_reason || (digest.is_tombstone() && !(is_same_batch && is_awaited));
         known.is_ambiguous |= may_be_new;
         let is_in_flight = is_awaited && known.latest.origin == send.origin && self.last_failed_write < Some(known.latest.when.fact);
@@ -261,7 +267,7 @@ impl Records {
     pub(super) fn on_appended(&mut self, identity: Identity, copy: StoredCopy, is_transactional: bool) {
         let Some(record) = self.records.get_mut(&identity) else { return };
         // The transaction that follows an aborted one may send the same records in a new order.
-        if is_transactional && matches!(identity, Identity::Content(_)) {
+        if is_transactional && matches!(identity, Identity::Content(_)) && !self.weakly_retried.contains(&identity) {
             self.sends += 1;
             record.sequence = self.sends;
         }
@@ -383,9 +389,10 @@ impl Records {
         counts: &impl Fn(&StoredCopy) -> bool,
         is_acknowledged: &impl Fn(&StoredCopy) -> bool,
     ) -> Vec<StoredCopy> {
-        let missing = self.unacknowledged.iter().map(|identity| &self.records[identity]);
-        let missing =
-            missing.filter(|record| !record.copies.iter().any(counts) && record.latest.wants_ack && !record.latest.is_transactional);
+        let is_plain =
+            |identity: &&Identity| matches!(self.records[*identity].latest, Attempt { wants_ack: true, is_transactional: false, .. });
+        let failed = self.unacknowledged.iter().filter(is_plain).chain(&self.weakly_retried);
+        let missing = failed.map(|identity| &self.records[identity]).filter(|record| !record.copies.iter().any(counts));
         let successor = |record: &TrackedRecord| {
             let appends = &self.keys.get(&(record.first.sender, record.key, record.first.partition))?.appends;
             let later = appends.iter().rev().filter(|(_, sequence, _)| *sequence > record.sequence);
@@ -446,10 +453,13 @@ impl Records {
     /// The first attempt of each record that has no acknowledgement, and whether consumers can read a copy of it. Records of simulated
     /// producers are included only if they were sent with acks=0.
     pub(super) fn unacknowledged<'a>(&'a self, counts: &'a impl Fn(&StoredCopy) -> bool) -> impl Iterator<Item = (Attempt, bool)> {
-        self.unacknowledged
-            .iter()
-            .map(|identity| &self.records[identity])
-            .map(move |record| (Attempt { wants_ack: record.latest.wants_ack, ..record.first }, record.copies.iter().any(counts)))
+        self.unacknowledged.union(&self.weakly_retried).filter_map(move |identity| {
+            let record = &self.records[identity];
+            let is_stored = record.copies.iter().any(counts);
+            let has_failed = !is_stored && self.weakly_retried.contains(identity);
+            let attempt = Attempt { wants_ack: record.latest.wants_ack || has_failed, ..record.first };
+            (has_failed || self.unacknowledged.contains(identity)).then_some((attempt, is_stored))
+        })
     }
 }
 
