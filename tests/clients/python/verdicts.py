@@ -510,12 +510,13 @@ def a_pipeline_fetches_again_what_it_had_fetched_ahead():
     restart_pipeline(lambda: None)
 
 
-@case("effect-once", "BROKEN")
+# A correct filter that keeps its buffer has as few outputs as these pipelines, so their omissions are not certain.
+@case("effect-once", "NOT TESTED")
 def input_that_was_only_fetched_ahead_can_be_deleted():
     restart_pipeline(lambda: command("delete-records orders-0 3"))
 
 
-@case("effect-once", "BROKEN")
+@case("effect-once", "NOT TESTED")
 def a_pipeline_can_restart_behind_what_it_had_fetched_ahead():
     restart_pipeline(lambda: None, on_assign=lambda reader, _: reader.assign([TopicPartition("orders", 0, 3)]))
 
@@ -537,7 +538,7 @@ def a_consumer_that_drops_its_buffer_keeps_what_it_has_delivered():
     process_one(writer, reader)
 
 
-@case("effect-once", "BROKEN")
+@case("effect-once", "NOT TESTED")
 def a_transaction_can_commit_a_position_behind_deleted_input():
     writer, reader = producer("w", transactional_id="t"), consumer()
     write(producer(), "a", "b", "c")

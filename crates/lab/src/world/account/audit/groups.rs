@@ -182,7 +182,6 @@ pub(super) struct GroupProgress {
     /// The offset at which the group continues.
     pub(super) position: i64,
     pub(super) read: RecordSet,
-    /// Empty for a share group, which has no order.
     pub(super) order: ReadOrder,
     /// The records that were first read after a transaction had committed past them, and that no transaction has committed since.
     pub(super) read_after_commit: RecordSet,

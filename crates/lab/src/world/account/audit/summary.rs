@@ -265,8 +265,9 @@ impl TopicAudit {
         known.extend(reorderings.iter().map(|found| (found.copy.partition, found.copy.position)));
         let mut old_values = self.records.repeated_old_values(&counts, &is_acknowledged);
         for (index, of) in fates.iter().filter(|(_, of)| !of.losses.gone.is_empty()) {
-            let of_groups = of.audit.groups.values().map(|group| (&group.read, Some(&group.order), &group.jumps));
-            // The members of share groups are among the other readers, and get their records in any order.
+            let of_groups =
+                of.audit.groups.values().map(|group| (&group.read, Some(&group.order).filter(|_| !group.is_share_group), &group.jumps));
+            // The members of share groups can be among the other readers, and get their records in any order.
             let has_share_group = of.audit.groups.values().any(|group| group.is_share_group);
             let others = of.audit.reads_without_group.iter().map(|(node, reads)| {
                 (&reads.records, Some(&reads.order).filter(|_| !has_share_group || summary.world.consumer(*node).is_some()), &reads.jumps)

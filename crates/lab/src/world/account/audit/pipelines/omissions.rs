@@ -73,7 +73,7 @@ impl<'a> Pipelines<'a> {
                         digests(batch).any(|of| input.has_committed_key(of.key) && !self.by_key.replaces(of.key, batch));
                     let has_open_input = self.inputs.iter().any(|other| other.group == input.group && other.has_uncommitted_reads());
                     // Another producer may have written it to a dead-letter topic.
-                    let is_forwarded = has_lost_key(batch) && is_summarized();
+                    let is_forwarded = has_lost_key(batch) && is_summarized() && later.clone().any(|of| of.topic != batch.topic);
                     !own.has_other_topic
                         && !is_forwarded
                         && (has_committed_key || (is_unreplaced && !has_open_input && self.may_write_to(*producer, batch)))
