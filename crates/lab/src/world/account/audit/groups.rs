@@ -66,11 +66,11 @@ impl ReadOrder {
 
     /// The index of each record's range. Records that the reader had passed, and for which it has gone back, are left out.
     pub(super) fn ranks(&self, jumps: &Jumps) -> BTreeMap<OffsetAndEpoch, i32> {
-        let (mut ranks, mut highest) = (BTreeMap::new(), 0);
+        let (mut ranks, mut highest) = (BTreeMap::new(), (i32::MIN, 0));
         for (rank, &OffsetRange { epoch, from, to }) in (0..).zip(&self.0) {
-            let was_passed = |offset| offset < highest && (offset < self.0[0].from || jumps.latest_over(offset).is_some());
+            let was_passed = |offset| (epoch, offset) < highest && (offset < self.0[0].from || jumps.latest_over(offset).is_some());
             ranks.extend((from..to).filter(|offset| !was_passed(*offset)).map(|offset| (OffsetAndEpoch { epoch, offset }, rank)));
-            highest = highest.max(to);
+            highest = highest.max((epoch, to));
         }
         ranks
     }
