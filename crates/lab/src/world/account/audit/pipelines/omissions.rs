@@ -57,27 +57,8 @@ impl<'a> Pipelines<'a> {
                 let (own, _) = sizes.compare(*producer, commit, aborting);
                 let lacks_output = sizes.lacks_output(*producer, commit, aborting);
                 let may_lack_output = lacks_output || sizes.may_lack_output(*producer, commit, aborting);
-                // A key that no input has may be generated anew for each attempt.
-                let has_lost_key =
-                    |batch| digests(batch).any(|digest| input.has_key(digest.key) && !self.by_key.replaces(digest.key, batch));
-                // A filter or a summarizer that repeats its work from memory also has few outputs, but it would use the same keys again.
-                let is_certain = |batch: &'a TransactionalBatch| {
-                    // The retry may be split into several transactions, and some of them may have no output.
-                    let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
-                    let is_smaller = later.clone().map(record_count).sum::<u64>() < record_count(batch);
-                    let later_keys = || later.clone().flat_map(digests).map(|digest| digest.key);
-                    let is_summarized = || digests(batch).all(|aborted| later_keys().any(|key| key == aborted.key));
-                    let is_unreplaced = !batch.is_external || has_lost_key(batch) || (is_smaller && !is_summarized());
-                    // The batch may also come from input that is still uncommitted, or from no input.
-                    let has_committed_key =
-                        digests(batch).any(|of| input.has_committed_key(of.key) && !self.by_key.replaces(of.key, batch));
-                    let has_open_input = self.inputs.iter().any(|other| other.group == input.group && other.has_uncommitted_reads());
-                    // Another producer may have written it to a dead-letter topic.
-                    let is_forwarded = has_lost_key(batch) && is_summarized() && later.clone().any(|of| of.topic != batch.topic);
-                    !own.has_other_topic
-                        && !is_forwarded
-                        && (has_committed_key || (is_unreplaced && !has_open_input && self.may_write_to(*producer, batch)))
-                };
+                let has_lost_key = |batch| self.has_lost_key(input, batch);
+                let is_certain = |batch| !own.has_other_topic && self.is_certainly_omitted(input, *producer, batch);
                 // The aborted transaction may have processed only another partition, which the group then read again.
                 let next_abort =
                     aborts.get(aborts.partition_point(|abort| abort.facts.end < number) + 1).map_or(u64::MAX, |of| of.facts.end);
@@ -110,16 +91,43 @@ impl<'a> Pipelines<'a> {
         }
     }
 
+    /// Whether an aborted batch has a key of the input that no later output has. Any other key may be generated anew for each attempt.
+    fn has_lost_key(&self, input: &Input, batch: &'a TransactionalBatch) -> bool {
+        digests(batch).any(|digest| input.has_key(digest.key) && !self.by_key.replaces(digest.key, batch))
+    }
+
+    /// Like [`Self::has_lost_key`], for the keys of the input whose offsets are committed.
+    fn has_lost_committed_key(&self, input: &Input, batch: &'a TransactionalBatch) -> bool {
+        digests(batch).any(|digest| input.has_committed_key(digest.key) && !self.by_key.replaces(digest.key, batch))
+    }
+
+    /// Whether no later output can stand for an aborted batch. A filter or a summarizer that repeats its work from memory also has few
+    /// outputs, but it would use the same keys again.
+    fn is_certainly_omitted(&self, input: &Input, producer: i64, batch: &'a TransactionalBatch) -> bool {
+        // The retry may be split into several transactions, and some of them may have no output.
+        let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
+        let is_smaller = later.clone().map(record_count).sum::<u64>() < record_count(batch);
+        let is_summarized = || digests(batch).all(|aborted| later.clone().flat_map(digests).any(|digest| digest.key == aborted.key));
+        let has_lost_key = self.has_lost_key(input, batch);
+        // Another producer may have written the batch to a dead-letter topic.
+        if has_lost_key && is_summarized() && later.clone().any(|of| of.topic != batch.topic) {
+            return false;
+        }
+        let is_unreplaced = !batch.is_external || has_lost_key || (is_smaller && !is_summarized());
+        // The batch may also come from input that is still uncommitted, or from no input.
+        let has_open_input = self.inputs.iter().any(|other| other.group == input.group && other.has_uncommitted_reads());
+        self.has_lost_committed_key(input, batch) || (is_unreplaced && !has_open_input && self.may_write_to(producer, batch))
+    }
+
     /// Finds aborted output that has not come again. Reading the input again does not help if the application then drops it, or had already
     /// committed its offset. Only a fixed number of outputs per input shows that other records have taken its place.
     pub(super) fn find_unreplaced_output(&self, input: &Input, findings: &mut Findings) {
         let is_restored =
             |batch: &TransactionalBatch| batch.digests.is_some() && digests(batch).all(|of| self.by_content.restores(of.content, batch));
         let mut aborted = self.batches(TransactionOutcome::Aborted).filter(|batch| input.producers.contains(&batch.producer_id));
-        let has_lost_key = |batch| digests(batch).any(|of| input.has_committed_key(of.key) && !self.by_key.replaces(of.key, batch));
         let has_refused_output = findings.count(Finding::NeverStored) + findings.count(Finding::WriteFailed) > 0
             && self.decisions.iter().any(|decision| !decision.commit && input.producers.contains(&decision.producer_id));
-        let suspect = match aborted.clone().find(|batch| has_lost_key(batch)) {
+        let suspect = match aborted.clone().find(|batch| self.has_lost_committed_key(input, batch)) {
             Some(batch) => input.advances.iter().rfind(|(_, commit)| commit.when.fact < batch.appended.fact).or(input.advances.first()),
             None if !has_refused_output && aborted.all(is_restored) => None,
             None => input.advances.iter().find(|(producer, commit)| !self.sizes.has_usual_output(*producer, commit, *producer)),
