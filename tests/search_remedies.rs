@@ -385,3 +385,11 @@ fn flushing_everywhere_includes_a_topic_with_its_own_interval() {
     let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::PowerLoss], 1) }));
     assert_eq!(remedy(&all, "log.flush.interval.messages=1 flush.messages=1").helps(), Some(true));
 }
+
+#[test]
+fn a_topic_that_a_producer_creates_again_needs_more_default_replicas() {
+    // Why: its `topic` line had three replicas, so no remedy changed the default that applied after its deletion.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nproduce p t\nafter 5s delete t\nwait 1s\n";
+    let all = remedies_for(scenario, Promise::NothingLost, FaultKind::LoseDisk, 15);
+    assert_ne!(remedy(&all, "default.replication.factor=3").replay, SearchOutcome::Broken);
+}

@@ -161,7 +161,10 @@ fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedul
     let flush_everywhere = format!("log.flush.interval.messages=1{}", if overrides_flush { " flush.messages=1" } else { "" });
     // A topic that a producer has created has the brokers' defaults.
     let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
-    let has_few_replicas = |topic: &&Rc<str>| replication_factor(world, topic) < Some(USUAL_REPLICATION_FACTOR);
+    let has_few_replicas = |world, topic: &Rc<str>| replication_factor(world, topic).is_some_and(|count| count < USUAL_REPLICATION_FACTOR);
+    let is_recreated =
+        |command: &Command| matches!(command.undeferred(), Command::Delete { topic } if has_few_replicas(&scope.trial.world, topic));
+    let has_small_default = created.iter().any(|topic| has_few_replicas(world, topic)) || commands().any(is_recreated);
     let may_have_lost_coordinator_log = found.injections.iter().any(|injection| injection.fault.kind == FaultKind::PowerLoss)
         && scope.partitions.iter().any(|partition| is_internal(&partition.topic));
     let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder);
@@ -181,7 +184,7 @@ fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedul
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
         (user_topics(world).any(|topic| flush_messages(topic) != Some("1")), "flush.messages=1".into()),
         (!created.is_empty() || may_have_lost_coordinator_log, flush_everywhere),
-        (created.iter().any(has_few_replicas), with_enough_brokers(script, world, "default.replication.factor", USUAL_REPLICATION_FACTOR)),
+        (has_small_default, with_enough_brokers(script, world, "default.replication.factor", USUAL_REPLICATION_FACTOR)),
         (consumer_lacks("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
         (has_transactions && consumer_lacks("isolation.level", "read_committed"), "isolation.level=read_committed".into()),
     ]));
