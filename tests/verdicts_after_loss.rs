@@ -131,3 +131,37 @@ fn a_record_that_expired_unread_stays_skipped_when_its_disk_is_lost() {
         · stop 2 · start 2 · start c · wait 60s · read c";
     assert_verdict(scenario, "read-within 40s", (Broken, Some(Finding::Skipped)));
 }
+
+#[test]
+fn a_later_member_does_not_change_where_its_group_began() {
+    // Why: `auto.offset.reset` was taken from the last member, so one with `latest` excused what the group had missed.
+    let scenario = |first: &str, name: &str, last: &str| {
+        format!(
+            "cluster brokers=3 · topic t replicas=1,2,3 · producer p acks=1 · wait 1s · cut 1 2 · cut 1 3 · produce p t value=a · kill 1 \
+             · wait 15s · heal · start 1 · wait 1m · consumer c topics=t group=g auto.offset.reset={first} · wait 10s \
+             · produce p t value=b · wait 10s · close c · consumer {name} topics=t group=g auto.offset.reset={last} · wait 10s"
+        )
+    };
+    for name in ["c", "d"] {
+        assert_verdict(&scenario("earliest", name, "latest"), "read-all", (Broken, Some(Finding::Skipped)));
+        assert_verdict(&scenario("latest", name, "earliest"), "read-all", (Kept, None));
+    }
+}
+
+#[test]
+fn a_duplicate_is_no_reordering_for_a_reader_that_goes_back() {
+    // Why: the first copy was left out of the reader's order, after a `seek` or a truncation, so the second one came too late.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 min.insync.replicas=1 \
+        · producer p acks=1 enable.idempotence=false batch.size=1 retry.backoff.ms=1000 · produce p t value=x \
+        · on Produce t times=1 error NOT_ENOUGH_REPLICAS_AFTER_APPEND · send p t key=k value=a · send p t key=k value=b \
+        · wait 5s · consumer c assign=t-0 · wait 2s · seek c t-0 2 · wait 2s · seek c t-0 0 · wait 2s \
+        · produce p t key=k value=c · wait 1s · cut 1 2 · cut 1 3 · produce p t value=lost · wait 60s · kill 1 · wait 20s \
+        · elect unclean t-0 · wait 5s";
+    assert_verdict(scenario, "key-order", (Kept, None));
+    let scenario = "cluster brokers=1 · topic t replicas=1 · producer p acks=1 enable.idempotence=false batch.size=1 \
+        · produce p t value=x count=2 · consumer c assign=t-0 · wait 2s · produce p t value=lost · wait 1s \
+        · power-loss 1 keep=t-0:1 · wait 15s · start 1 · wait 30s \
+        · on Produce t times=1 error NOT_ENOUGH_REPLICAS_AFTER_APPEND · send p t key=k value=a · send p t key=k value=b \
+        · wait 5s · produce p t key=k value=c · wait 5s · read c";
+    assert_verdict(scenario, "key-order", (Kept, None));
+}

@@ -238,3 +238,11 @@ fn a_retry_in_a_transaction_or_without_acks_does_not_hide_a_failure() {
     }
     assert_verdict(include_str!("runs/late-retry-in-transaction.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
 }
+
+#[test]
+fn a_committed_retry_that_is_lost_later_is_no_failed_write() {
+    // Why: the retry counted only while it was stored.
+    let loss = "wait 2s · lose-disk 1 · lose-disk 2 · lose-disk 3 · start 1 · start 2 · start 3 · wait 20s · promise write-within 10s";
+    let lab = run(&format!("{}{loss}", include_str!("runs/late-retry-in-transaction.txt")));
+    assert_eq!(lab.review().verdicts[0].outcome, NotTested);
+}

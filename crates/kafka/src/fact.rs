@@ -128,7 +128,7 @@ pub enum Fact {
     /// A producer learned that its transaction is committed.
     CommitConfirmed { id: Rc<str> },
     /// A simulated consumer was created. `assigned` lists the partitions that it assigns itself.
-    ConsumerStarted { group: Option<Rc<str>>, assigned: Vec<TopicPartition> },
+    ConsumerStarted { group: Option<Rc<str>>, assigned: Vec<TopicPartition>, resets_to_latest: bool },
     /// A consumer that assigns its partitions itself keeps their offsets in a group.
     ReadsForGroup { group: Rc<str>, partitions: Vec<TopicPartition> },
     /// An operator, or a client that does not read these partitions, asked to set a group's offsets.

@@ -401,7 +401,7 @@ impl ClientAccounting {
                 self.delayed_until = self.delayed_until.max(at + by)
             }
             // The new process may have another group than the previous one with this name, or none.
-            Fact::ConsumerStarted { group, assigned } => {
+            Fact::ConsumerStarted { group, assigned, .. } => {
                 self.on_consumer_started(at, node, group.as_ref(), assigned);
                 self.groups.remove(&node);
                 self.offset_groups.remove(&node);

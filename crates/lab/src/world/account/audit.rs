@@ -13,6 +13,7 @@ mod transactions;
 
 use super::history::FactAt;
 use super::report::ReportedClient;
+use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
@@ -45,6 +46,8 @@ pub(super) struct Audit {
     senders: BTreeSet<NodeId>,
     /// The number of the fact with which each external client last lost its process or all of its connections.
     last_exits: SortedMap<NodeId, u64>,
+    /// Whether each simulated consumer has `auto.offset.reset=latest`.
+    resets_to_latest: SortedMap<NodeId, bool>,
     /// The time of the latest decision to commit a transaction.
     last_commit_at: Micros,
     /// The number of the fact that began the latest transaction of each transactional id.
@@ -58,6 +61,9 @@ impl Audit {
     /// Starts at the world's current time, with the records that simulated producers are still sending.
     pub(super) fn begin(world: &World) -> Audit {
         let (mut audit, when) = (Audit::default(), FactAt { at: world.now, fact: world.fact_count });
+        for (node, consumer) in world.consumers() {
+            audit.resets_to_latest.insert(*node, consumer.client.config().auto_offset_reset == OffsetReset::Latest);
+        }
         for (&sender, _) in world.producers() {
             for sent in world.ledger.recent_sends(sender).filter(|sent| !sent.is_complete()) {
                 let (records, partition) = (&mut audit.topic(&sent.partition).records, sent.partition.partition);

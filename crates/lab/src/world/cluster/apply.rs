@@ -626,6 +626,7 @@ impl Cluster {
                 consumer::ConsumerSubscription::Assigned(partitions.into_iter().map(shared).collect())
             }
         };
+        let resets_to_latest = config.auto_offset_reset == consumer::OffsetReset::Latest;
         let client = Consumer::new(name.clone(), config, reads, self.bootstrap_servers());
         let consumer = ConsumerNode {
             name: name.clone(),
@@ -636,7 +637,7 @@ impl Cluster {
             client,
         };
         self.open(node, ClientNode::Consumer(consumer));
-        self.add_fact(node, Fact::ConsumerStarted { group: group.clone(), assigned: subscription.assigned().to_vec() });
+        self.add_fact(node, Fact::ConsumerStarted { group: group.clone(), assigned: subscription.assigned().to_vec(), resets_to_latest });
         self.report_subscription(node);
         if let (SubscriptionSpec::Partitions(partitions), Some(group)) = (subscription, group) {
             self.add_fact(node, Fact::ReadsForGroup { group, partitions: partitions.clone() });

@@ -195,7 +195,12 @@ impl Audit {
                 }
             }
             Fact::ListedOffsetFetched { partition, offset } => self.partition(partition).on_lookup(node, *offset),
-            Fact::PositionReset { partition, offset } => self.partition(partition).on_position(node, *offset, when),
+            Fact::PositionReset { partition, offset } => {
+                if self.resets_to_latest.get(&node) == Some(&true) {
+                    self.partition(partition).resets_to_latest.insert(when.fact);
+                }
+                self.partition(partition).on_position(node, *offset, when);
+            }
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 let decided = producer_id.and_then(|id| self.decisions.iter().rfind(|of| of.producer_id == id)).map(|of| of.facts.end);
                 for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
@@ -261,7 +266,8 @@ impl Audit {
             Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,
             Fact::Stopped => self.all_partitions().for_each(|of| _ = of.departed.insert(node)),
             // A new consumer with this name may read other partitions, or for another group.
-            Fact::ConsumerStarted { .. } => {
+            Fact::ConsumerStarted { resets_to_latest, .. } => {
+                self.resets_to_latest.insert(node, *resets_to_latest);
                 for of in self.all_partitions() {
                     of.departed.insert(node);
                     of.groups.iter_mut().for_each(|(_, progress)| progress.members.retain(|member| *member != node));

@@ -64,13 +64,16 @@ impl ReadOrder {
         }
     }
 
-    /// The index of each record's range. Records that the reader had passed, and for which it has gone back, are left out.
+    /// Each record's place in this order. A record that the reader had passed, and for which it has gone back, has its place in the log.
     pub(super) fn ranks(&self, jumps: &Jumps) -> BTreeMap<OffsetAndEpoch, i32> {
-        let (mut ranks, mut highest) = (BTreeMap::new(), (i32::MIN, 0));
-        for (rank, &OffsetRange { epoch, from, to }) in (0..).zip(&self.0) {
-            let was_passed = |offset| (epoch, offset) < highest && (offset < self.0[0].from || jumps.latest_over(offset).is_some());
-            ranks.extend((from..to).filter(|offset| !was_passed(*offset)).map(|offset| (OffsetAndEpoch { epoch, offset }, rank)));
-            highest = highest.max((epoch, to));
+        let mut ranks = BTreeMap::new();
+        for (index, &OffsetRange { epoch, from, to }) in self.0.iter().enumerate() {
+            let first_later = self.0[..index].iter().position(|other| (epoch, from) < (other.epoch, other.from));
+            for offset in from..to {
+                let passed_by = first_later.filter(|_| offset < self.0[0].from || jumps.latest_over(offset).is_some());
+                // The even ranks lie between the ranges.
+                ranks.insert(OffsetAndEpoch { epoch, offset }, passed_by.map_or(2 * index + 1, |later| 2 * later) as i32);
+            }
         }
         ranks
     }
@@ -182,6 +185,7 @@ pub(super) struct GroupProgress {
     /// The offset at which the group continues.
     pub(super) position: i64,
     pub(super) read: RecordSet,
+    /// Empty for a share group, which has no order.
     pub(super) order: ReadOrder,
     /// The records that were first read after a transaction had committed past them, and that no transaction has committed since.
     pub(super) read_after_commit: RecordSet,

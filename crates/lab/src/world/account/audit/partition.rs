@@ -54,6 +54,8 @@ pub(super) struct PartitionAudit {
     pub(super) groups: SortedMap<Rc<str>, GroupProgress>,
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
     pub(super) reads_without_group: SortedMap<NodeId, UngroupedReads>,
+    /// The numbers of the facts in which a simulated consumer with `auto.offset.reset=latest` has reset its position.
+    pub(super) resets_to_latest: BTreeSet<u64>,
     /// The clients that have closed, restarted or disconnected, and have not returned to the partition since.
     pub(super) departed: BTreeSet<NodeId>,
 }
@@ -124,13 +126,17 @@ impl PartitionAudit {
     }
 
     pub(super) fn on_read(&mut self, node: NodeId, when: FactAt, fact: &Fact) {
-        let Fact::RecordsRead { first_offset, last_offset, ranges, isolation, .. } = fact else { return };
+        let Fact::RecordsRead { topic_id, first_offset, last_offset, ranges, isolation, .. } = fact else { return };
+        ranges.iter().for_each(|range| self.read.add(*range));
+        // The member of a share group has no position of its own, and gets its records in any order.
+        if topic_id.is_none() {
+            return;
+        }
         self.departed.remove(&node);
         if *isolation == Isolation::LastStable {
             self.on_committed_read(ranges, self.fetch_offset(node, *first_offset)..last_offset + 1, when);
         }
         self.groups.iter_mut().for_each(|(_, progress)| progress.on_read(node, ranges, when));
-        ranges.iter().for_each(|range| self.read.add(*range));
         if !self.groups.values().any(|progress| progress.members.contains(&node)) {
             self.reads_without_group.entry(node).or_default().add(ranges, when, &self.appended);
         }

@@ -107,7 +107,7 @@ pub(super) struct Records {
     /// The records that had no acknowledgement when their transaction was committed.
     unacknowledged_at_commit: BTreeSet<Identity>,
     /// The records that got no acknowledgement outside of a transaction, and were sent again in one or with acks=0. Such a
-    /// retry makes up for the failure only if consumers can read it.
+    /// retry makes up for the failure only if it is committed, or consumers can read it.
     weakly_retried: BTreeSet<Identity>,
     sends: u64,
     /// The number of the fact with which a write to the topic last failed.
@@ -452,11 +452,15 @@ impl Records {
 
     /// The first attempt of each record that has no acknowledgement, and whether consumers can read a copy of it. Records of simulated
     /// producers are included only if they were sent with acks=0.
-    pub(super) fn unacknowledged<'a>(&'a self, counts: &'a impl Fn(&StoredCopy) -> bool) -> impl Iterator<Item = (Attempt, bool)> {
+    pub(super) fn unacknowledged<'a>(
+        &'a self,
+        counts: &'a impl Fn(&StoredCopy) -> bool,
+        is_acknowledged: &'a impl Fn(&StoredCopy) -> bool,
+    ) -> impl Iterator<Item = (Attempt, bool)> {
         self.unacknowledged.union(&self.weakly_retried).filter_map(move |identity| {
             let record = &self.records[identity];
             let is_stored = record.copies.iter().any(counts);
-            let has_failed = !is_stored && self.weakly_retried.contains(identity);
+            let has_failed = !is_stored && self.weakly_retried.contains(identity) && !record.copies.iter().any(is_acknowledged);
             let attempt = Attempt { wants_ack: record.latest.wants_ack || has_failed, ..record.first };
             (has_failed || self.unacknowledged.contains(identity)).then_some((attempt, is_stored))
         })

@@ -134,7 +134,7 @@ impl Audit {
 
     /// Whether an external client has sent a record that is not acknowledged.
     pub(in crate::world::account) fn has_unacknowledged(&self) -> bool {
-        self.topics.values().any(|topic| topic.records.unacknowledged(&|_| true).any(|(attempt, _)| attempt.wants_ack))
+        self.topics.values().any(|topic| topic.records.unacknowledged(&|_| true, &|_| true).any(|(attempt, _)| attempt.wants_ack))
     }
 }
 
@@ -265,20 +265,15 @@ impl TopicAudit {
         known.extend(reorderings.iter().map(|found| (found.copy.partition, found.copy.position)));
         let mut old_values = self.records.repeated_old_values(&counts, &is_acknowledged);
         for (index, of) in fates.iter().filter(|(_, of)| !of.losses.gone.is_empty()) {
-            let of_groups =
-                of.audit.groups.values().map(|group| (&group.read, Some(&group.order).filter(|_| !group.is_share_group), &group.jumps));
-            // The members of share groups can be among the other readers, and get their records in any order.
-            let has_share_group = of.audit.groups.values().any(|group| group.is_share_group);
-            let others = of.audit.reads_without_group.iter().map(|(node, reads)| {
-                (&reads.records, Some(&reads.order).filter(|_| !has_share_group || summary.world.consumer(*node).is_some()), &reads.jumps)
-            });
+            let of_groups = of.audit.groups.values().map(|group| (&group.read, &group.order, &group.jumps));
+            let others = of.audit.reads_without_group.values().map(|reads| (&reads.records, &reads.order, &reads.jumps));
             for (read, order, jumps) in of_groups.chain(others).filter(|(read, ..)| !read.intersection(&of.losses.gone).is_empty()) {
                 // The reader's view of the log: what is stored, and the lost records that it has read.
                 let has_read = |copy: &StoredCopy| read.has(copy.position) && was_read(copy);
                 let is_seen = |copy: &StoredCopy| copy.partition == *index && (counts(copy) || has_read(copy));
                 let as_seen = self.records.reorderings(&|copy| is_seen(copy).then_some(copy.position.epoch), &is_acknowledged, &[]);
                 // A former leader that returns can have other copies, and can serve older records after newer ones.
-                let ranks = order.map(|order| order.ranks(jumps)).unwrap_or_default();
+                let ranks = order.ranks(jumps);
                 let rank = |copy: &StoredCopy| ranks.get(&copy.position).copied().filter(|_| copy.partition == *index && was_read(copy));
                 let as_read = as_seen.into_iter().chain(self.records.reorderings(&rank, &|_| false, &[*index]));
                 reorderings.extend(as_read.filter(|found| has_read(&found.copy) && known.insert((*index, found.copy.position))));
@@ -335,7 +330,7 @@ impl TopicAudit {
         if self.records.last_failed_write.is_some() {
             summary.tallies.findings.add(Finding::UncertainOrder, unidentified + u64::from(self.records.has_equal_records), None);
         }
-        for (attempt, is_stored) in self.records.unacknowledged(&counts) {
+        for (attempt, is_stored) in self.records.unacknowledged(&counts, &is_acknowledged) {
             let case = WorstCase::of_record(&TopicPartition::new(topic, attempt.partition), -1, Some(attempt.when), now);
             if attempt.wants_ack {
                 summary.tallies.findings.add(Finding::NeverStored, u64::from(!is_stored), Some(case.clone()));

@@ -1,7 +1,6 @@
 //! Finds the records of a partition that a group, or a consumer without one, has skipped or not read yet.
 
 use super::{Fates, IN_FLIGHT_DURATION};
-use crate::kafka::clients::consumer::OffsetReset;
 use crate::sim::Micros;
 use crate::world::account::audit::groups::{GroupProgress, Jumps, UngroupedReads};
 use crate::world::account::audit::prefetch::Interruption;
@@ -52,10 +51,8 @@ impl Fates<'_> {
         records.add_all(&self.not_compacted(summary.world, removed.intersection(&of.history.lost_before(Micros::MAX, u64::MAX))));
         // A reader that leaves out the earlier records would also have left out those that were lost by then.
         let reader = of.readers.get(client);
-        let node = if let ReportedClient::Consumer(node) = client { Some(*node) } else { reader.and_then(|reader| reader.owner) };
-        let reset = node.and_then(|node| summary.world.consumer(node)).map(|consumer| consumer.client.config().auto_offset_reset);
         let has_passed_records = !self.stored.within(0..start).without(&removed_at_start).without(&self.audit.compacted).is_empty();
-        if has_passed_records || reset == Some(OffsetReset::Latest) {
+        if has_passed_records || self.audit.resets_to_latest.contains(&started_in) {
             records = records.without(&of.history.lost_before(reader.map_or(Micros::MAX, |reader| reader.since), started_in));
         }
         records
