@@ -183,7 +183,8 @@ impl CommandTracker {
 fn set_outcome(records: &mut SendOutcomes, record: RecordId, fact: &Fact) {
     // The records are sorted, because their ids increase.
     if let Ok(at) = records.binary_search_by_key(&record, |(id, _)| *id) {
-        records[at].1 = outcome(fact);
+        // A `send` that has thrown returns no future, even if its record is acknowledged later (`KafkaProducer.doSend`).
+        records[at].1 = records[at].1.take().or_else(|| outcome(fact));
     }
 }
 
