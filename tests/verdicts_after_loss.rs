@@ -165,3 +165,16 @@ fn a_duplicate_is_no_reordering_for_a_reader_that_goes_back() {
         · wait 5s · produce p t key=k value=c · wait 5s · read c";
     assert_verdict(scenario, "key-order", (Kept, None));
 }
+
+#[test]
+fn overwritten_records_keep_their_place_in_the_order_of_reads() {
+    // Why: their offsets were used again in the same epoch, and they seemed to have been read before all others.
+    let scenario = "cluster brokers=1 seed=853 profile=3.9-zk zookeeper.session.timeout.ms=2000 group.initial.rebalance.delay.ms=0 group.min.session.timeout.ms=500 group.consumer.min.session.timeout.ms=3000 group.consumer.min.heartbeat.interval.ms=500 \
+        · topic t · producer p9 enable.idempotence=false batch.size=1 request.timeout.ms=1000 \
+        · producer x10 transactional.id=x request.timeout.ms=1000 · producer calm \
+        · consumer c12 topics=t group=g auto.offset.reset=earliest metadata.max.age.ms=3000 · begin x10 \
+        · send x10 t count=2 · send x10 t · send p9 t · send p9 t · send x10 t · commit x10 · send p9 t count=2 \
+        · begin x10 · producer x64 transactional.id=x request.timeout.ms=1000 · begin x64 · send x64 t · wait 5000ms \
+        · wait 7000ms · abort x64 · power-loss 1 keep=t-0:8 · wait 3000ms · start 1 · begin x64 · send x64 t · commit x64";
+    assert_ne!(run(&format!("{scenario} · promise key-order")).review().verdicts[0].outcome, Broken);
+}

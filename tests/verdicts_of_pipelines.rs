@@ -246,3 +246,11 @@ fn a_committed_retry_that_is_lost_later_is_no_failed_write() {
     let lab = run(&format!("{}{loss}", include_str!("runs/late-retry-in-transaction.txt")));
     assert_eq!(lab.review().verdicts[0].outcome, NotTested);
 }
+
+#[test]
+fn input_of_an_instance_with_another_client_id_may_have_had_no_effect() {
+    // Why: that instance never committed, so the group seemed to begin after the input of its aborted transaction.
+    let recording = include_str!("runs/abort-under-another-client-id.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(recording, "read-all", (NotTested, Some(Finding::PossiblyDropped)));
+}

@@ -563,3 +563,11 @@ fn a_long_wait_for_the_first_position_counts_although_the_records_were_just_stor
         · wait 95s · start 2 · start 3 · await p · produce p t value=b · wait 60s";
     assert_verdict(scenario, "read-all", (NotTested, Some(Finding::LateStart)));
 }
+
+#[test]
+fn a_member_that_leaves_before_its_first_fetch_has_started_the_group() {
+    // Why: the records that were written until the next member came seemed to be older than the group.
+    for promise in ["read-all", "read-within 5s"] {
+        assert_verdict(include_str!("runs/restart-before-first-fetch.txt"), promise, (NotTested, Some(Finding::LateStart)));
+    }
+}

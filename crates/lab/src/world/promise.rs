@@ -195,6 +195,8 @@ impl Promise {
                     F::LostInCompaction,
                     F::RemovedBeforeStart,
                     F::PassedWhileDeleted,
+                    F::LateStart,
+                    F::PossibleSkipAtRestart,
                     F::PlainCommit,
                     F::UncertainEffect,
                     F::SharedClientId,

@@ -110,10 +110,9 @@ pub enum Finding {
     RefetchDelay,
     /// An external client read committed records again on another connection. That may be a second consumer with the same client id.
     SeekOrOtherConsumer,
-    /// The longest time that a record waited at the position of an external consumer with an unknown group, until a group with `assign`
-    /// began to read.
+    /// The longest time that a record waited at the position of an external consumer with an unknown group, until a group began to read.
     PossibleRestart,
-    /// A group with `assign` began after records that an external consumer with an unknown group had not reached.
+    /// A group began after records that an external consumer with an unknown group had not reached.
     PossibleSkipAtRestart,
     /// A consumer got records after their topic had been replaced. Neither their delay nor an earlier read of them is known.
     ReadOfFormerTopic,

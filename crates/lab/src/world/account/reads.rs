@@ -81,6 +81,8 @@ pub(super) struct ReaderProgress {
     pub(super) owner: Option<NodeId>,
     /// The time of the first assignment. A simulated consumer can want the partition long before it.
     assigned_at: Option<Micros>,
+    /// Whether there was more than one assignment.
+    was_reassigned: bool,
     /// When the consumer that got the first assignment began to wait for it.
     awaited_since: Option<Micros>,
     /// When the owner released the partition.
@@ -616,7 +618,7 @@ impl ClientAccounting {
     }
 
     /// The first record that a reader passes over with a first position at `to`, if it was written for the running reader, and that
-    /// reader has waited long for the position or was reading other partitions.
+    /// reader has waited long for the position, was reading other partitions, or had an earlier owner.
     fn late_start(&self, at: Micros, node: NodeId, client: &ReportedClient, partition: &TopicPartition, to: i64) -> Option<WorstCase> {
         let of = self.partitions.get(partition).filter(|_| to > 0)?;
         let reader = of.readers.get(client).filter(|reader| reader.next.is_none())?;
@@ -628,7 +630,9 @@ impl ClientAccounting {
         let was_reading = readers().filter_map(|reader| reader.first).any(|first| first.at < stored.at.min(assigned_at));
         let case = WorstCase::of_wait(partition, offset, client, stored.at..at, None);
         let awaited_since = reader.awaited_since.or(self.starting.get(&node).copied()).unwrap_or(at);
-        (offset < to && (was_reading || at - awaited_since.min(stored.at) > MAX_START_DURATION)).then_some(case)
+        // The cluster sees the position of an external consumer only when it fetches, which a paused one does not do.
+        let had_owner = reader.was_reassigned && of.history.first_stored_after(assigned_at).is_some_and(|(offset, _)| offset < to);
+        (offset < to && (was_reading || had_owner || at - awaited_since.min(stored.at) > MAX_START_DURATION)).then_some(case)
     }
 
     pub(super) fn on_assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
@@ -652,7 +656,7 @@ impl ClientAccounting {
                 readers.entry(client.clone()).or_insert_with(|| ReaderProgress { unsubscribed_at_offset, ..ReaderProgress::new(since) });
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
             reader.released_at = None;
-            reader.assigned_at.get_or_insert(at);
+            reader.was_reassigned = *reader.assigned_at.get_or_insert(at) < at;
             reader.awaited_since.get_or_insert(started_at);
             reader.crashes.on_assigned();
             if self.outside.contains(&node) {

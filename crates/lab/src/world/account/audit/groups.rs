@@ -68,7 +68,9 @@ impl ReadOrder {
     pub(super) fn ranks(&self, jumps: &Jumps) -> BTreeMap<OffsetAndEpoch, i32> {
         let mut ranks = BTreeMap::new();
         for (index, &OffsetRange { epoch, from, to }) in self.0.iter().enumerate() {
-            let first_later = self.0[..index].iter().position(|other| (epoch, from) < (other.epoch, other.from));
+            // Overwritten records have a negative epoch, which says nothing about their place in the log.
+            let is_later = |other: &OffsetRange| from < other.from && (epoch == other.epoch || (0..other.epoch).contains(&epoch));
+            let first_later = self.0[..index].iter().position(is_later);
             for offset in from..to {
                 let passed_by = first_later.filter(|_| offset < self.0[0].from || jumps.latest_over(offset).is_some());
                 // The even ranks lie between the ranges.

@@ -1,7 +1,7 @@
 //! Finds the records of a partition that a group, or a consumer without one, has skipped or not read yet.
 
 use super::{Fates, IN_FLIGHT_DURATION};
-use crate::sim::Micros;
+use crate::sim::{Micros, NodeId};
 use crate::world::account::audit::groups::{GroupProgress, Jumps, UngroupedReads};
 use crate::world::account::audit::prefetch::Interruption;
 use crate::world::account::finding::{Finding, WorstCase};
@@ -114,7 +114,7 @@ impl Fates<'_> {
         let undelivered = undelivered.flatten().unwrap_or_default();
         let unattributed = self.unattributed_reads(group, progress, summary);
         summary.tallies.findings.add(Finding::UnattributedReads, unattributed.len(), case(&unattributed, &|_| None));
-        let left_over = self.left_by_unknown_reader(&client, progress, summary);
+        let left_over = self.left_by_unknown_reader(group, progress, summary);
         let account = summary.partition_account(partition, self.deleted_at);
         let wanted_to = account.and_then(|of| of.readers.get(&client)?.unsubscribed_at_offset).unwrap_or(i64::MAX);
         let wait = left_over.lowest().zip(account).and_then(|(first, of)| {
@@ -124,6 +124,7 @@ impl Fates<'_> {
         wait.into_iter().for_each(|wait| summary.tallies.findings.add_wait(Finding::PossibleRestart, wait));
         let passed = left_over.without(&expected);
         summary.tallies.findings.add(Finding::PossibleSkipAtRestart, passed.len(), case(&passed, &|_| None));
+        self.summarize_earlier_instances(group, progress, summary);
         let mut read = self.read_elsewhere.get(group).cloned().unwrap_or_default();
         read.add_all(&progress.read);
         let mut unread = self.not_compacted(world, expected.without(&read));
@@ -235,25 +236,44 @@ impl Fates<'_> {
         self.not_compacted(summary.world, records.intersection(&self.stored).without(&self.open))
     }
 
-    /// The records that a group has read, and also an external consumer whose group is unknown and may be the same: the group uses
-    /// `assign`, or that consumer has fetched its offsets.
+    /// The external consumers whose group is unknown and may be this one: the group uses `assign`, or they have fetched its offsets.
+    fn possible_members(&self, group: &str, progress: &GroupProgress, summary: &Summary) -> Vec<(&NodeId, &UngroupedReads)> {
+        let may_belong = |node| has_looked_up(node, group, summary) || (progress.is_manual && summary.is_external(node));
+        self.audit.reads_without_group.iter().filter(|(node, _)| may_belong(**node)).collect()
+    }
+
+    /// Finds the records below a group's first position that an earlier instance with another client id may have fetched without a commit.
+    fn summarize_earlier_instances(&self, group: &Rc<str>, progress: &GroupProgress, summary: &mut Summary) {
+        for (node, reads) in self.possible_members(group, progress, summary) {
+            let fetched = reads.before(progress.started_in).within(0..progress.start.unwrap_or(0)).without(&progress.read);
+            let fetched = self.expected_among(&fetched, summary);
+            let case = fetched.last().map(|last| WorstCase::of_record(&self.partition, last.offset, None, summary.now));
+            let case = case.map(|case| WorstCase { client: Some(ReportedClient::Group(group.clone())), ..case });
+            if has_looked_up(*node, group, summary) {
+                summary.tallies.findings.add(Finding::PossiblyDropped, fetched.len(), case.clone());
+            }
+            if !progress.transactional_commits.is_empty() {
+                summary.tallies.findings.add(Finding::UncertainEffect, fetched.len(), case);
+            }
+        }
+    }
+
+    /// The records that both a group and one of its possible members have read.
     pub(super) fn unattributed_reads(&self, group: &Rc<str>, progress: &GroupProgress, summary: &Summary) -> RecordSet {
         let mut records = RecordSet::default();
-        let has_looked_up = |node| summary.world.outside_client(node).is_some_and(|of| of.looked_up_group.as_ref() == Some(group));
-        let may_belong = |node| has_looked_up(node) || (progress.is_manual && summary.is_external(node));
-        for (_, reads) in self.audit.reads_without_group.iter().filter(|(node, _)| may_belong(**node)) {
+        for (_, reads) in self.possible_members(group, progress, summary) {
             records.add_all(&reads.records.intersection(&progress.read));
         }
         records
     }
 
-    /// The records that were waiting when a group with `assign` began, at the position of an external consumer whose group is unknown. That
-    /// may have been an earlier instance with another client id.
-    fn left_by_unknown_reader(&self, group: &ReportedClient, progress: &GroupProgress, summary: &Summary) -> RecordSet {
-        let account = summary.partition_account(&self.partition, self.deleted_at).filter(|_| progress.is_manual);
-        let Some((of, reader)) = account.and_then(|of| Some((of, of.readers.get(group)?))) else { return RecordSet::default() };
-        let earlier =
-            self.reads_of_unknown_groups(summary).filter(|reads| reads.first_position.is_some_and(|(_, of)| of.at < reader.since));
+    /// The records that were waiting at the position of a possible member when the group began. That consumer may have been an earlier
+    /// instance with another client id.
+    fn left_by_unknown_reader(&self, group: &Rc<str>, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+        let (account, client) = (summary.partition_account(&self.partition, self.deleted_at), ReportedClient::Group(group.clone()));
+        let Some((of, reader)) = account.and_then(|of| Some((of, of.readers.get(&client)?))) else { return RecordSet::default() };
+        let members = self.possible_members(group, progress, summary).into_iter().map(|(_, reads)| reads);
+        let earlier = members.filter(|reads| reads.first_position.is_some_and(|(_, of)| of.at < reader.since));
         let from = earlier.filter_map(|reads| reads.position).min().unwrap_or(i64::MAX);
         let to = of.history.first_stored_after(reader.since).map_or(i64::MAX, |(offset, _)| offset);
         self.stored.without(&self.open).within(from..to.max(from))
@@ -280,4 +300,9 @@ impl Fates<'_> {
 
 fn has_external_member(progress: &GroupProgress, summary: &Summary) -> bool {
     progress.members.iter().chain(&progress.all_members).any(|member| summary.is_external(*member))
+}
+
+/// Whether an external consumer has last fetched the committed offsets of this group.
+fn has_looked_up(node: NodeId, group: &str, summary: &Summary) -> bool {
+    summary.world.outside_client(node).is_some_and(|of| of.looked_up_group.as_deref() == Some(group))
 }
