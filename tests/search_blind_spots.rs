@@ -433,3 +433,18 @@ fn a_partition_with_a_struck_request_is_examined_separately() {
         assert_eq!(search(SearchSpec { lasts, ..spec(&scenario, &[FaultKind::LoseDisk], 1) }).outcome(), SearchOutcome::Broken, "{fault}");
     }
 }
+
+#[test]
+fn a_fault_is_tried_at_each_distance_from_a_waiting_line() {
+    // Why: only the start and the end of the quiet period were tried, but these faults do harm only if they begin between the two.
+    for (topic, lines, promise, seconds) in [
+        ("1,2", "produce p t\nafter 60s power-loss 1\nafter 61s start 1", Promise::NothingLost, 15),
+        ("1,2,3", "after 60s kill 2", Promise::OnlineWithin(12 * SECOND), 15),
+        ("1,2 unclean.leader.election.enable=true", "after 200s kill 1", Promise::NothingLost, 50),
+    ] {
+        let scenario = format!("cluster brokers=3\ntopic t replicas={topic}\nproducer p\n{lines}\n");
+        let lasts = vec![FaultDuration::For(seconds * SECOND)];
+        let report = search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) });
+        assert_eq!(report.outcome(), SearchOutcome::Broken, "{lines}");
+    }
+}

@@ -5,6 +5,7 @@
 //! response with it, and one that dies after the producer has received the response does not.
 
 use super::hash::hash;
+use super::lead_times::LeadTime;
 use super::outline::{self, WriteMessage};
 use super::run::SearchRun;
 use super::scope::Scope;
@@ -53,6 +54,8 @@ pub(super) struct InstantRecorder {
     sends: Vec<When>,
     /// An instant early in each idle period that precedes a waiting line of the scenario. The cluster is in another state at the end.
     rests: Vec<When>,
+    /// The lead times that have passed, each with whether a first fault can have a late write then.
+    lead_times: Vec<(LeadTime, bool)>,
     /// Whether every simulation step counts as a state change. This slow mode verifies that the normal search skips no relevant instant.
     every_step: bool,
 }
@@ -70,6 +73,7 @@ impl InstantRecorder {
             writes_in_flight,
             sends: Vec::new(),
             rests: Vec::new(),
+            lead_times: Vec::new(),
             every_step,
         }
     }
@@ -93,6 +97,8 @@ impl InstantRecorder {
             self.sends.push(world.when());
         }
         self.writes_in_flight = writes;
+        let passed = &scope.lead_times[scope.passed_lead_times(self.begin.at) + self.lead_times.len()..scope.passed_lead_times(world.now)];
+        self.lead_times.extend(passed.iter().map(|of| (*of, run.injections.is_empty() && run.can_write_late())));
         let changed_at = self.changes.last().map_or(self.begin.at, |change| change.after.at);
         let is_new_rest = world.now - changed_at > LONG_IDLE_DURATION && self.rests.last().is_none_or(|rest| rest.at < changed_at);
         if is_new_rest && run.injections.is_empty() && !world.deferred_lines().all(is_repeatable) && run.can_write_late() {
@@ -125,13 +131,17 @@ impl InstantRecorder {
                 until.map(|until| (When { at: until - MILLISECOND, steps: None }, false)).filter(|(when, _)| when.at > self.begin.at),
             );
             at.extend(self.sends.iter().map(|when| (*when, false)));
+            at.extend(self.lead_times.iter().map(|(of, _)| (When { at: of.at, steps: None }, false)));
             at.retain(|(when, _)| until.is_none_or(|until| when.at < until));
             at.sort_by_cached_key(|(when, _)| sort_key(*when));
             at.dedup_by_key(|(when, _)| *when);
             cases.extend(at.into_iter().map(|(when, ends_idle_period)| FaultAt { when, fault, ends_idle_period, late_write: None }));
             let streams = scope.streams.iter().copied().filter(|_| run.injections.is_empty());
             for late_write in scope.late_writes_after(of).iter().copied().map(LateWrite::After).chain(streams) {
-                let rests = self.rests.iter().copied().chain(at_rest);
+                // The traffic is repeated after each scheduled change anyway.
+                let is_ahead = |lead| matches!(late_write, LateWrite::After(delay) if delay < lead);
+                let ahead = self.lead_times.iter().filter(|(of, can_write)| *can_write && is_ahead(of.lead));
+                let rests = self.rests.iter().copied().chain(ahead.map(|(of, _)| When { at: of.at, steps: None })).chain(at_rest);
                 cases.extend(rests.map(|when| FaultAt { when, fault, ends_idle_period: false, late_write: Some(late_write) }));
             }
         }

@@ -17,6 +17,7 @@ pub mod fault;
 mod hash;
 mod instants;
 pub mod job;
+mod lead_times;
 pub mod odds;
 mod outline;
 mod partitions;
@@ -324,7 +325,8 @@ impl FaultSearch {
                 // An outline omits jitter and timers such as `linger.ms`, which can decide a race. So never skip a first fault with which
                 // messages can race. There are few such cases.
                 is_run_anyway |= is_first && scope.faults[fault].reaction_time > 0;
-                hash(("begin", fault, ends_idle_period, late_write, outline::races(&scope, &branch.run.world, &scope.faults[fault])))
+                let races = outline::races(&scope, &branch.run.world, &scope.faults[fault]);
+                hash(("begin", fault, ends_idle_period, late_write, races, scope.passed_lead_times(when.at)))
             }
             Move::End(index) => hash(("end", identity(&branch.run.injections[index]))),
             Move::Prolong(index, _) => {

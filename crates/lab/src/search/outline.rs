@@ -93,7 +93,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
         let left = active.ends_at().map(|at| at - world.now);
         let outlasted = left.map(|left| [IMMINENT].iter().chain(&scope.timeouts).filter(|timeout| left > **timeout).count());
         let can_last_longer = scope.longer(&active.fault, active.lasts).is_some();
-        faults.insert((active.fault.kind, &active.fault.nodes, outlasted, can_last_longer));
+        faults.insert((active.fault.kind, &active.fault.nodes, outlasted, can_last_longer, scope.passed_lead_times(active.when.at)));
     }
     faults.hash(&mut state);
     run.injections.iter().find_map(|injection| injection.late_write).hash(&mut state);

@@ -1,6 +1,7 @@
 //! Turns the parameters of a search into its scope: the faults, their durations, the traffic, and the partitions whose state is followed.
 
 use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass, NodeSelector};
+use super::lead_times::{LeadTime, lead_times};
 use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
 use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
@@ -35,6 +36,8 @@ pub(super) struct Scope {
     pub(super) durations: Vec<FaultDuration>,
     /// The timeouts of the cluster and its clients, in ascending order.
     pub(super) timeouts: Vec<Micros>,
+    /// When a fault begins ahead of the changes that the scenario has scheduled, in ascending order.
+    pub(super) lead_times: Vec<LeadTime>,
     /// Whether further records leave the meaning of the promise unchanged.
     pub(super) allows_repetition: bool,
     /// How long after a fault the traffic can be repeated. Empty if it is more than sends and their transactions.
@@ -101,7 +104,7 @@ impl Scope {
             false => Traffic { commands: spec.meanwhile.clone(), left_out: BTreeSet::new() },
         };
         // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.
-        let (trial, has_untried_changes) = run_trial(&base, &mut traffic, is_default && allows_repetition)?;
+        let Trial { run: trial, changes, has_untried_changes } = run_trial(&base, &mut traffic, is_default && allows_repetition)?;
         // A waiting line of the scenario may stop a server later.
         for step in CandidateFault::recoveries(&trial.world) {
             unmatched.retain(|name| !step.is_excluded_by(world, std::slice::from_ref(name)));
@@ -157,6 +160,11 @@ impl Scope {
         lasts.dedup();
         let can_repeat = allows_repetition && !traffic.is_empty() && traffic.iter().all(traffic::is_repeatable);
         let late_writes = if can_repeat { durations::late_write_delays(&trial.world) } else { Vec::new() };
+        let mut scheduled = Vec::from_iter(if is_default { world } else { &with_traffic.world }.deferred_times());
+        // A timeout that the scenario has started acts like a waiting line.
+        let quiet_periods = [world.now].into_iter().chain(changes.iter().copied()).zip(&changes);
+        scheduled.extend(quiet_periods.filter(|(from, to)| *to - from > world.session_timeout()).map(|(_, to)| to));
+        let lead_times = lead_times(world.now, &scheduled, &[&timeouts[..], &late_writes].concat(), &lasts);
         let needs_streams = can_repeat && spec.promise != Promise::NothingLost;
         let streams = if needs_streams { traffic::possible_streams(&trial.world, &traffic) } else { Vec::new() };
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
@@ -171,6 +179,7 @@ impl Scope {
             traffic,
             durations: lasts,
             timeouts,
+            lead_times,
             late_writes,
             streams,
             partitions,
@@ -181,6 +190,11 @@ impl Scope {
             has_untried_changes,
             left_out,
         })
+    }
+
+    /// How many of the lead times have passed at `at`. Faults that begin with different counts meet a scheduled change in different stages.
+    pub(super) fn passed_lead_times(&self, at: Micros) -> usize {
+        self.lead_times.partition_point(|of| of.at <= at)
     }
 
     /// A node that `spec` lets fail, but that has no faults because it starts during the search.
@@ -233,7 +247,8 @@ impl Scope {
                 && self.late_writes.iter().all(|delay| *delay < config.delivery_timeout)
         };
         let is_redundant = self.promise == Promise::NothingLost && self.trial.world.producers().all(|(_, of)| outwaits(of.client.config()));
-        if silences_node && is_redundant { &[] } else { &self.late_writes }
+        // The first records are long stored when a fault begins ahead of a scheduled change.
+        if silences_node && is_redundant && self.lead_times.is_empty() { &[] } else { &self.late_writes }
     }
 
     /// Whether this duration of this fault is in scope.
@@ -265,10 +280,18 @@ fn start(mut run: SearchRun, traffic: &[Command]) -> Result<SearchRun, SearchErr
     Ok(run)
 }
 
+/// A finished run without faults.
+struct Trial {
+    run: SearchRun,
+    /// The times at which the scenario still changed the cluster.
+    changes: Vec<Micros>,
+    /// Whether there were more changes than [`MAX_REPETITIONS`].
+    has_untried_changes: bool,
+}
+
 /// Returns a finished run without faults. If the scenario still changes the cluster in it and `repeats` is set, `traffic` is extended by a
-/// copy of itself after each change: a record that was replicated before a follower left the ISR says nothing about the time after. Also
-/// returns whether there were more changes than [`MAX_REPETITIONS`].
-fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repeats: bool) -> Result<(SearchRun, bool), SearchError> {
+/// copy of itself after each change: a record that was replicated before a follower left the ISR says nothing about the time after.
+fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repeats: bool) -> Result<Trial, SearchError> {
     let (first, mut written_at, mut count) = (traffic.clone(), base.world.now, 0);
     loop {
         let mut trial = start(base.with_new_account(), traffic)?;
@@ -281,10 +304,10 @@ fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repeats: bool) -> Res
         }
         // A write can cause a change of its own, such as an ISR that shrinks, so each repetition needs a new run.
         let mut bursts = changes.chunk_by(|earlier, later| later - earlier < REPETITION_DELAY).filter_map(|burst| burst.last());
-        let Some(at) = bursts.find(|at| **at >= written_at).filter(|_| repeats) else { return Ok((trial, false)) };
-        if count == MAX_REPETITIONS {
-            return Ok((trial, true));
-        }
+        let next = bursts.find(|at| **at >= written_at).filter(|_| repeats).copied();
+        let Some(at) = next.filter(|_| count < MAX_REPETITIONS) else {
+            return Ok(Trial { run: trial, changes, has_untried_changes: next.is_some() });
+        };
         let delay = (at - base.world.now + REPETITION_DELAY) / MILLISECOND * MILLISECOND;
         (written_at, count) = (base.world.now + delay, count + 1);
         traffic.extend(first.iter().map(|command| traffic::repeated(command, delay, &count.to_string())));
