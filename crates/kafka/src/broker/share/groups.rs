@@ -44,6 +44,8 @@ impl Broker {
             epoch => *epoch >= -1,
         };
         let beaten = match self.coordinator_partition(group) {
+            // Share groups (KIP-932) exist only in KRaft mode.
+            _ if self.zk.is_some() => Err(ErrorCode::UnsupportedVersion),
             // GroupCoordinatorService.throwIfShareGroupHeartbeatRequestIsInvalid
             _ if !is_complete || group.is_empty() || member_id.is_empty() => Err(ErrorCode::InvalidRequest),
             // A group keeps its type even when it is empty.
