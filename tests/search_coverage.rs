@@ -77,6 +77,8 @@ fn random_trouble(rng: &mut Rng, brokers: usize, write: &str) -> String {
     let b = 1 + (a + rng.below(brokers as u64 - 1)) % brokers as u64;
     let choices = [
         format!("after 2s stop {a}\nafter 12s start {a}\n"),
+        format!("after 14s kill {a}\nafter 20s start {a}\n"),
+        format!("after 14s power-loss {a}\nafter 15s start {a}\n"),
         format!("after 1s cut {a} {b}\n"),
         format!("kill {a}\nafter 8s start {a}\n"),
         format!("cut {a} {b}\n{write}wait 1s\n"),
@@ -211,6 +213,8 @@ fn random_schedule(rng: &mut Rng, report: &SearchReport, faults: &[Fault], world
     let start = world.now + if is_own && spec.scenario.contains("after") { rng.up_to(15 * SECOND) } else { 0 };
     let mut lines: Vec<(Micros, String)> = traffic.iter().map(|line| (start, line.clone())).collect();
     let mut anchors = vec![start];
+    // A fault can also begin at any distance from a waiting line.
+    anchors.extend(world.deferred_times().max().map(|due| world.now + rng.up_to(due - world.now)));
     let mut last: Option<(Fault, Micros)> = None;
     for _ in 0..spec.faults {
         let (fault, at) = (pick(rng, faults), pick(rng, &anchors) + random_delay(rng));
