@@ -178,3 +178,12 @@ fn overwritten_records_keep_their_place_in_the_order_of_reads() {
         · wait 7000ms · abort x64 · power-loss 1 keep=t-0:8 · wait 3000ms · start 1 · begin x64 · send x64 t · commit x64";
     assert_ne!(run(&format!("{scenario} · promise key-order")).review().verdicts[0].outcome, Broken);
 }
+
+#[test]
+fn a_directory_that_fails_before_the_controller_knows_its_replicas_loses_nothing() {
+    // Why: the leader began an empty log in its other directory, and its followers truncated theirs.
+    let scenario = "cluster brokers=3 log.dirs=a,b · topic t replicas=1,2,3/1,2,3 min.insync.replicas=2 · producer p \
+        · produce p t partition=1 value=a · lose-dir 1 b · wait 60s";
+    assert_verdict(scenario, "nothing-lost", (Kept, None));
+    assert_verdict(scenario, "online-within 5s", (Kept, None));
+}

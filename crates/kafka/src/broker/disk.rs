@@ -181,8 +181,8 @@ impl Broker {
         out.fact(Fact::DirectoryFailed { broker: self.id, directory: self.disk.directories[index].name.clone(), partitions: gone.clone() });
         for partition in gone {
             let was_leader = self.replicas.get(&partition).is_some_and(|r| r.leader_state().is_some());
-            self.offline.push(partition.clone());
             if let Some(replica) = self.replicas.get_mut(&partition) {
+                self.offline.insert(partition.clone(), (replica.topic_id, id));
                 let (from, to) = (replica.log.end_offset(), replica.log.start_offset());
                 if from > to {
                     out.fact(Fact::DataLost { partition: partition.clone(), from, to });
@@ -239,10 +239,12 @@ impl Broker {
         let image = self.image.clone();
         let mut replicas = Vec::new();
         for partition in std::mem::take(&mut self.unassigned) {
-            let Some(replica) = self.replicas.get(&partition) else { continue };
+            // The directory may have failed meanwhile. The controller then takes the replica out of the ISR.
+            let online = self.replicas.get(&partition).map(|replica| (replica.topic_id, replica.log.directory));
+            let Some((topic_id, directory)) = online.or(self.offline.get(&partition).copied()) else { continue };
             let known = image.partition(&partition).map_or(DirectoryId::UNASSIGNED, |r| r.directory(self.id));
-            if known != replica.log.directory {
-                replicas.push((partition, replica.topic_id, replica.log.directory));
+            if known != directory {
+                replicas.push((partition, topic_id, directory));
             }
         }
         if replicas.is_empty() {

@@ -162,15 +162,11 @@ impl Broker {
     ) {
         let me = self.id;
         let assigned = registration.directory(self.id);
-        if !self.replicas.contains_key(partition) {
-            // A partition in a failed log directory stays offline until it is assigned to an online directory.
-            if let Some(at) = self.offline.iter().position(|p| p == partition) {
-                if !self.disk.directories.iter().any(|d| d.online && d.id == assigned) {
-                    return;
-                }
-                self.offline.remove(at);
-            }
+        // A partition in a failed log directory stays offline, unless it belongs to a new topic (`ReplicaManager.getOrCreatePartition`).
+        if self.offline.get(partition).is_some_and(|(failed, _)| *failed == topic_id) {
+            return;
         }
+        self.offline.remove(partition);
         let replica = self.get_or_create_replica(now, partition, topic_id, assigned);
         if registration.partition_epoch < replica.partition_epoch {
             return;

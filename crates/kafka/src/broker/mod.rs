@@ -28,7 +28,7 @@ use crate::group::coordinator::GroupCoordinator;
 use crate::log::Log;
 use crate::metadata::MetadataImage;
 use crate::protocol::{BrokerEpoch, QuorumLeader, Request};
-use crate::record::{Topic, TopicPartition};
+use crate::record::{DirectoryId, Topic, TopicId, TopicPartition};
 use crate::sim::network::Ticket;
 use crate::sim::{Micros, NodeId, SortedMap};
 use crate::timer::{Alarm, BrokerTimer, Timer};
@@ -125,8 +125,8 @@ pub struct Broker {
     producer_ids: std::ops::Range<i64>,
     pending_producer_id_requests: Vec<Ticket>,
     auto_creating: BTreeSet<Topic>,
-    /// Partitions whose log directory has failed (KAFKA_STORAGE_ERROR).
-    offline: Vec<TopicPartition>,
+    /// Partitions whose log directory has failed (KAFKA_STORAGE_ERROR), each with the ids of its topic and of that directory.
+    offline: SortedMap<TopicPartition, (TopicId, DirectoryId)>,
     /// Partitions to mark as failed as soon as this broker becomes their follower.
     partitions_to_fail: BTreeSet<TopicPartition>,
     /// Replicas whose log directory has not been reported to the controller yet.
@@ -188,7 +188,7 @@ impl Broker {
             producer_ids: 0..0,
             pending_producer_id_requests: Vec::new(),
             auto_creating: BTreeSet::new(),
-            offline: Vec::new(),
+            offline: SortedMap::new(),
             partitions_to_fail: BTreeSet::new(),
             unassigned: Vec::new(),
             assignment_in_flight: false,

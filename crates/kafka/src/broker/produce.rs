@@ -171,7 +171,7 @@ impl Broker {
 
     /// The error for a partition that has no local replica: its directory failed, another broker hosts it, or it doesn't exist.
     pub fn missing_replica_error(&self, partition: &TopicPartition) -> ErrorCode {
-        if self.offline.contains(partition) {
+        if self.offline.contains_key(partition) {
             return ErrorCode::KafkaStorageError;
         }
         if self.image.partition(partition).is_some() { ErrorCode::NotLeaderOrFollower } else { ErrorCode::UnknownTopicOrPartition }

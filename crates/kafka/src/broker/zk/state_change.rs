@@ -64,7 +64,7 @@ impl Broker {
 
     fn lead_or_follow(&mut self, now: Micros, state: &PartitionState, out: &mut Effects) -> ErrorCode {
         let r = &state.registration;
-        if self.offline.contains(&state.partition) {
+        if self.offline.contains_key(&state.partition) {
             return ErrorCode::KafkaStorageError;
         }
         if let Some(replica) = self.replicas.get(&state.partition) {
