@@ -463,6 +463,9 @@ impl Evidence {
 fn are_doubts_inherent(run: &SearchRun, promise: &Promise) -> bool {
     let hits_client = |injection: &Injection| injection.fault.nodes.iter().any(|node| run.world.clients.contains_key(node));
     let is_inherent = |doubt| match doubt {
+        // Some fault always begins just before a scheduled deletion. The search also tries it earlier.
+        Finding::DeletedOffline => !run.injections.is_empty(),
+        _ if run.active.is_empty() => false,
         Finding::Unreplicated | Finding::UnreplicatedRead => true,
         Finding::HangingTransaction => {
             let ended = run.with_faults_ended();
@@ -470,7 +473,7 @@ fn are_doubts_inherent(run: &SearchRun, promise: &Promise) -> bool {
         }
         _ => run.active_faults().any(hits_client),
     };
-    !run.active.is_empty() && promise.doubts(&run.report()).all(is_inherent)
+    promise.doubts(&run.report()).all(is_inherent)
 }
 
 /// The partitions that a producer with these `acks` has written to lately, each with that producer. They can repeat. With acks=1, only a
