@@ -440,3 +440,27 @@ fn a_write_just_before_a_request_timeout_doubles_the_wait() {
         );
     }
 }
+
+#[test]
+fn stored_once_is_searched_with_two_batches_in_flight() {
+    // Why: both records shared a batch, and a restarted broker recognizes the retry of its last one.
+    for producer in ["linger.ms=20\nproduce p t", ""] {
+        let scenario = format!("cluster brokers=1\ntopic t replicas=1\nproducer p {producer}\n");
+        let (nodes, lasts) = (["1", "p"].map(|name| name.to_owned().into()).to_vec(), vec![FaultDuration::For(15 * SECOND)]);
+        let faults = spec(&scenario, &[FaultKind::CutOneWay, FaultKind::Stop], 2);
+        assert_eq!(
+            search(SearchSpec { promise: Promise::StoredOnce, nodes, lasts, ..faults }).outcome(),
+            SearchOutcome::Broken,
+            "{producer}"
+        );
+    }
+}
+
+#[test]
+fn write_within_is_searched_in_a_partition_that_is_new_to_the_producer() {
+    // Why: one that the producer had written to stood for it. Only in a new one does an overtaken batch fail (KAFKA-15591).
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3/2,3,1/3,1,2/1,2,3 min.insync.replicas=2\nproducer q\nproduce q t partition=3\n\
+        close q\nproducer p metadata.max.age.ms=5000\nproduce p t partition=0\nproduce p t partition=1\nproduce p t partition=2\n";
+    let (promise, lasts) = (Promise::WriteWithin(100 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome(), SearchOutcome::Broken);
+}

@@ -348,7 +348,7 @@ impl<'a> Classifier<'a> {
         let id = config.transactional_id.as_ref();
         // If the leader has no state for the producer, its second batch can overtake the first (KAFKA-15591).
         let state = || self.world.brokers.get(&self.world.leader(partition)?)?.log(partition)?.producers.get(client.producer_id()?);
-        let is_new_to_producer = *promise == Promise::KeyOrder && config.idempotence && id.is_none() && state().is_none();
+        let is_new_to_producer = promise.is_about_writes() && config.idempotence && id.is_none() && state().is_none();
         let replicas = replicas_of(self.world, partition);
         let transaction_coordinator = id.and_then(|id| coordinator_replica(self.world, TRANSACTION_TOPIC, id, replicas));
         let has_current_leader = client.metadata().leader(partition).map(|(leader, _)| self.world.leader(partition) == Some(leader.0));

@@ -185,14 +185,17 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
             Command::Send { producer: name(), send: SendSpec { topic, partition, key, value: Some(value.into()), count: None } }
         };
         let count = if producer.client.config().acks == 1 { RECORDS_PER_PARTITION_WITH_ACKS_1 } else { RECORDS_PER_PARTITION };
-        // Records in a single batch can't be reordered, and `flush.messages` may flush them all before their ack.
-        let needs_batches = *promise == Promise::KeyOrder || partitions.iter().any(|partition| flushes_in_groups(world, &partition.topic));
+        // Records in a single batch can't be reordered, and `flush.messages` may flush them all before their ack. A broker that
+        // has restarted recognizes the retry of only the last batch (`ProducerStateManager.writeSnapshot`).
+        let can_duplicate = *promise == Promise::StoredOnce && producer.client.config().idempotence && !is_transactional;
+        let needs_batches =
+            *promise == Promise::KeyOrder || can_duplicate || partitions.iter().any(|partition| flushes_in_groups(world, &partition.topic));
         let connects_first = needs_batches && world.ledger.recent_sends(*node).next().is_none();
         // An open transaction holds back only the records that follow it in the log.
         let followed = transactions.filter(|_| matches!(promise, Promise::ReadWithin(_)) && !is_transactional);
         let (start, first) = if connects_first || followed.is_some() { (CONNECT_DURATION, 0) } else { (0, 1) };
-        // Only separate batches can be reordered. A transaction must not wait that long, and is never reordered.
-        let linger = if *promise == Promise::KeyOrder && !is_transactional { producer.client.config().linger } else { 0 };
+        // Records that are more than `linger.ms` apart get separate batches. A transaction must not wait that long.
+        let linger = if promise.is_about_writes() && !is_transactional { producer.client.config().linger } else { 0 };
         let (count, interval) = match followed {
             Some(transactions) => (transactions as Micros, TRANSACTION_INTERVAL),
             None => (count, RECORD_INTERVAL.max(linger + LINGER_MARGIN)),

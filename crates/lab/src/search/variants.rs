@@ -95,8 +95,7 @@ fn check_period(world: &World, wait: Micros) -> Micros {
 
 /// The longest wait for an ack in a run with faults, if a longer one could break the promise.
 fn ack_wait(run: &SearchRun, promise: &Promise) -> Option<Micros> {
-    let is_about_writes = matches!(promise, Promise::StoredOnce | Promise::KeyOrder | Promise::WriteWithin(_));
-    (is_about_writes && !run.injections.is_empty()).then(|| run.report().findings.longest(Finding::WriteDelay))
+    (promise.is_about_writes() && !run.injections.is_empty()).then(|| run.report().findings.longest(Finding::WriteDelay))
 }
 
 /// Whether at another time this `wait` for an ack may reach a producer's timeout, or a topic's `message.timestamp.before.max.ms`.

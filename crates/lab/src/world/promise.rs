@@ -106,6 +106,11 @@ impl Promise {
         unknown_past.into_iter().chain(self.findings().1.iter().copied()).filter(|doubt| self.is_found(*doubt, report))
     }
 
+    /// Whether the retries and failures of a producer can break the promise.
+    pub(crate) fn is_about_writes(&self) -> bool {
+        matches!(self, Promise::StoredOnce | Promise::KeyOrder | Promise::WriteWithin(_))
+    }
+
     /// Whether the run has this finding, to a degree that matters for the promise.
     fn is_found(&self, finding: Finding, report: &ClientImpactReport) -> bool {
         let findings = &report.findings;
