@@ -6,6 +6,8 @@ use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
+use kafka_playground::text::Lang;
+use kafka_playground::text::search::untried_case_labels;
 use kafka_playground::world::command::Promise;
 
 /// Searches with single crashes of 50 s. The `lines` follow a cluster of three brokers, and are separated by `·`.
@@ -446,5 +448,15 @@ fn a_fault_is_tried_at_each_distance_from_a_waiting_line() {
         let lasts = vec![FaultDuration::For(seconds * SECOND)];
         let report = search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) });
         assert_eq!(report.outcome(), SearchOutcome::Broken, "{lines}");
+    }
+}
+
+#[test]
+fn a_search_says_that_its_distances_from_a_waiting_line_are_samples() {
+    // Why: a narrow window between two of them can be missed.
+    for (line, is_listed) in [("", false), ("after 20s stop 2\n", true)] {
+        let scenario = format!("cluster brokers=2\ntopic t replicas=1,2\nproducer p\n{line}");
+        let report = search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(&scenario, &[FaultKind::Kill], 1) });
+        assert_eq!(untried_case_labels(Lang::En, &report).iter().any(|label| label.contains("scheduled")), is_listed);
     }
 }

@@ -254,3 +254,13 @@ fn input_of_an_instance_with_another_client_id_may_have_had_no_effect() {
     assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     assert_verdict(recording, "read-all", (NotTested, Some(Finding::PossiblyDropped)));
 }
+
+#[test]
+fn a_late_start_casts_doubt_only_on_a_pipeline_that_exists() {
+    // Why: the report of a run without transactions named a reason to doubt `effect-once`.
+    let late = "producer p · topic t · consumer late topics=t,u group=late allow.auto.create.topics=false · wait 8s · produce p t \
+        · topic u · produce p u · wait 400s · produce p u · wait 2s";
+    assert_verdict(&format!("cluster brokers=3 · {late}"), "read-all", (NotTested, Some(Finding::LateStart)));
+    assert_verdict(&format!("cluster brokers=3 · {late}"), "effect-once", (NotTested, None));
+    assert_verdict(&format!("{PIPELINE} · offsets tx c1 · commit tx · {late}"), "effect-once", (NotTested, Some(Finding::LateStart)));
+}

@@ -621,6 +621,11 @@ pub fn untried_case_labels(lang: Lang, report: &SearchReport) -> Vec<String> {
         "전원이 꺼질 때 플러시되지 않은 레코드의 다른 일부가 남는 경우",
     );
     labels.extend(report.tried_kinds().contains(&FaultKind::PowerLoss).then(|| partial_losses.to_owned()));
+    let lead_times = lang.pick(
+        "other intervals between a fault and a change that the scenario has scheduled",
+        "장애와 시나리오에 예정된 변경 사이의 다른 시간 간격",
+    );
+    labels.extend(left_out.has_sampled_lead_times.then(|| lead_times.to_owned()));
     if let Promise::WriteWithin(_) = report.question.promise {
         let longer_waits = lang.pick(
             "a fault during the periodic metadata refresh, or in a transaction that stays open for more writes, where the wait can be much longer",

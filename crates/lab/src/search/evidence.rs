@@ -463,7 +463,7 @@ impl Evidence {
 fn are_doubts_inherent(run: &SearchRun, promise: &Promise) -> bool {
     let hits_client = |injection: &Injection| injection.fault.nodes.iter().any(|node| run.world.clients.contains_key(node));
     let is_inherent = |doubt| match doubt {
-        // Some fault always begins just before a scheduled deletion. The search also tries it earlier.
+        // The deletion is part of the scenario, so the outage ends there. The search also begins each fault as early as it can.
         Finding::DeletedOffline => !run.injections.is_empty(),
         _ if run.active.is_empty() => false,
         Finding::Unreplicated | Finding::UnreplicatedRead => true,

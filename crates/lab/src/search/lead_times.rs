@@ -5,8 +5,8 @@ use super::fault::FaultDuration;
 use crate::sim::{MILLISECOND, Micros};
 use std::collections::BTreeSet;
 
-/// The time for the cluster to react to a timeout, or to the end of a fault. Closer instants count as one.
-const REACTION_TIME: Micros = 300 * MILLISECOND;
+/// The time for the cluster to react to a change, a timeout, or the end of a fault. Closer instants count as one.
+pub(super) const REACTION_TIME: Micros = 300 * MILLISECOND;
 
 /// An instant ahead of a scheduled change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -154,6 +154,9 @@ pub struct LeftOut {
     /// Whether some timeout is so long that no default duration outlasts it.
     #[serde(default)]
     pub has_long_timeout: bool,
+    /// Whether faults began at only some of the times ahead of a change that the scenario has scheduled.
+    #[serde(default)]
+    pub has_sampled_lead_times: bool,
     /// The node classes that were excluded from fault injection.
     pub roles: Vec<NodeClass>,
     /// The number of brokers that do not fail, because each of their partitions is placed like one that is examined, or has nothing to lose.

@@ -1,7 +1,7 @@
 //! Turns the parameters of a search into its scope: the faults, their durations, the traffic, and the partitions whose state is followed.
 
 use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass, NodeSelector};
-use super::lead_times::{LeadTime, lead_times};
+use super::lead_times::{LeadTime, REACTION_TIME, lead_times};
 use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
 use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
@@ -23,8 +23,6 @@ use std::rc::Rc;
 const MAX_FOLLOWED_WRITES: usize = 8;
 /// The default traffic is repeated after at most this many changes of the cluster.
 const MAX_REPETITIONS: usize = 12;
-/// The time from a change of the cluster to that repetition. Changes that are closer together count as one.
-const REPETITION_DELAY: Micros = 300 * MILLISECOND;
 
 #[derive(Debug)]
 pub(super) struct Scope {
@@ -129,19 +127,6 @@ impl Scope {
             faults.extend(recoveries.into_iter().filter(is_relevant));
         }
 
-        let latest_send = |world: &World, node| world.ledger.recent_sends(node).next_back().map(|sent| sent.record);
-        let has_sent = |node| latest_send(&trial.world, node) != latest_send(world, node);
-        let stopped_producers = trial.world.producers().filter(|(node, _)| !world.is_running(node.0) && !has_sent(**node));
-        let left_out = LeftOut {
-            kinds,
-            unmatched,
-            has_long_timeout: durations::has_long_timeout(&trial.world, &spec.lasts),
-            roles,
-            brokers: nodes.iter().filter(|node| !matters(node)).count(),
-            topics: traffic::idle_topics(&trial.world, &traffic),
-            partitions: unwritten.iter().map(ToString::to_string).collect(),
-            stopped_producers: stopped_producers.map(|(_, of)| of.name.to_string()).collect(),
-        };
         let timeouts = durations::timeouts(&trial.world);
         let with_promise: BTreeSet<Micros> = timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
         let default_durations = durations::default_durations(&Vec::from_iter(with_promise));
@@ -165,6 +150,20 @@ impl Scope {
         let quiet_periods = [world.now].into_iter().chain(changes.iter().copied()).zip(&changes);
         scheduled.extend(quiet_periods.filter(|(from, to)| *to - from > world.session_timeout()).map(|(_, to)| to));
         let lead_times = lead_times(world.now, &scheduled, &[&timeouts[..], &late_writes].concat(), &lasts);
+        let latest_send = |world: &World, node| world.ledger.recent_sends(node).next_back().map(|sent| sent.record);
+        let has_sent = |node| latest_send(&trial.world, node) != latest_send(world, node);
+        let stopped_producers = trial.world.producers().filter(|(node, _)| !world.is_running(node.0) && !has_sent(**node));
+        let left_out = LeftOut {
+            has_sampled_lead_times: !lead_times.is_empty(),
+            kinds,
+            unmatched,
+            has_long_timeout: durations::has_long_timeout(&trial.world, &spec.lasts),
+            roles,
+            brokers: nodes.iter().filter(|node| !matters(node)).count(),
+            topics: traffic::idle_topics(&trial.world, &traffic),
+            partitions: unwritten.iter().map(ToString::to_string).collect(),
+            stopped_producers: stopped_producers.map(|(_, of)| of.name.to_string()).collect(),
+        };
         let needs_streams = can_repeat && spec.promise != Promise::NothingLost;
         let streams = if needs_streams { traffic::possible_streams(&trial.world, &traffic) } else { Vec::new() };
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
@@ -303,12 +302,12 @@ fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repeats: bool) -> Res
             continue;
         }
         // A write can cause a change of its own, such as an ISR that shrinks, so each repetition needs a new run.
-        let mut bursts = changes.chunk_by(|earlier, later| later - earlier < REPETITION_DELAY).filter_map(|burst| burst.last());
+        let mut bursts = changes.chunk_by(|earlier, later| later - earlier < REACTION_TIME).filter_map(|burst| burst.last());
         let next = bursts.find(|at| **at >= written_at).filter(|_| repeats).copied();
         let Some(at) = next.filter(|_| count < MAX_REPETITIONS) else {
             return Ok(Trial { run: trial, changes, has_untried_changes: next.is_some() });
         };
-        let delay = (at - base.world.now + REPETITION_DELAY) / MILLISECOND * MILLISECOND;
+        let delay = (at - base.world.now + REACTION_TIME) / MILLISECOND * MILLISECOND;
         (written_at, count) = (base.world.now + delay, count + 1);
         traffic.extend(first.iter().map(|command| traffic::repeated(command, delay, &count.to_string())));
     }

@@ -114,11 +114,10 @@ impl Promise {
     /// Whether the run has this finding, to a degree that matters for the promise.
     fn is_found(&self, finding: Finding, report: &ClientImpactReport) -> bool {
         let findings = &report.findings;
-        let is_about_loss = Finding::LOSS_DOUBTS.contains(&finding)
-            || matches!(
-                finding,
-                Finding::LostInCompaction | Finding::RemovedUnread | Finding::RemovedBeforeStart | Finding::PassedWhileDeleted
-            );
+        let is_about_loss = || {
+            let lists = [Promise::NothingLost, Promise::ReadAll].map(|promise| promise.findings());
+            lists.iter().any(|(harms, doubts)| harms.contains(&finding) || doubts.contains(&finding))
+        };
         match (self.wait_limit(), finding) {
             (Some((wait, limit)), _) if wait == finding => findings.longest(wait) > limit,
             (
@@ -132,7 +131,7 @@ impl Promise {
             ) => findings.longest(finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
             // Without a pipeline, `nothing-lost` and `read-all` alone report a possible loss.
-            _ if *self == Promise::EffectOnce && is_about_loss && self.checked_count(report) == 0 => false,
+            _ if *self == Promise::EffectOnce && self.checked_count(report) == 0 && is_about_loss() => false,
             _ => findings.count(finding) > 0,
         }
     }

@@ -197,7 +197,7 @@ impl Audit {
             Fact::ListedOffsetFetched { partition, offset } => self.partition(partition).on_lookup(node, *offset),
             Fact::PositionReset { partition, offset } => {
                 if self.resets_to_latest.get(&node) == Some(&true) {
-                    self.partition(partition).resets_to_latest.insert(when.fact);
+                    self.partition(partition).starts_with_latest.insert(when.fact);
                 }
                 self.partition(partition).on_position(node, *offset, when);
             }

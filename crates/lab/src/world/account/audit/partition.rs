@@ -55,7 +55,7 @@ pub(super) struct PartitionAudit {
     /// What each consumer outside of all groups has read. It may turn out to commit for one.
     pub(super) reads_without_group: SortedMap<NodeId, UngroupedReads>,
     /// The numbers of the facts in which a simulated consumer with `auto.offset.reset=latest` has reset its position.
-    pub(super) resets_to_latest: BTreeSet<u64>,
+    pub(super) starts_with_latest: BTreeSet<u64>,
     /// The clients that have closed, restarted or disconnected, and have not returned to the partition since.
     pub(super) departed: BTreeSet<NodeId>,
 }

@@ -52,7 +52,7 @@ impl Fates<'_> {
         // A reader that leaves out the earlier records would also have left out those that were lost by then.
         let reader = of.readers.get(client);
         let has_passed_records = !self.stored.within(0..start).without(&removed_at_start).without(&self.audit.compacted).is_empty();
-        if has_passed_records || self.audit.resets_to_latest.contains(&started_in) {
+        if has_passed_records || self.audit.starts_with_latest.contains(&started_in) {
             records = records.without(&of.history.lost_before(reader.map_or(Micros::MAX, |reader| reader.since), started_in));
         }
         records
