@@ -571,3 +571,15 @@ fn a_member_that_leaves_before_its_first_fetch_has_started_the_group() {
         assert_verdict(include_str!("runs/restart-before-first-fetch.txt"), promise, (NotTested, Some(Finding::LateStart)));
     }
 }
+
+#[test]
+fn a_former_member_may_go_on_reading_for_its_group() {
+    // Why: its lookup of the offsets was taken for that of a member, so its later reads counted for no group.
+    assert_verdict(include_str!("runs/assign-after-leaving.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
+}
+
+#[test]
+fn a_response_after_a_handover_may_have_been_dropped() {
+    // Why: the application got each record once, but the promise was reported as broken.
+    assert_verdict(include_str!("runs/fetch-answered-after-unassign.txt"), "read-once", (NotTested, Some(Finding::FetchedAgain)));
+}

@@ -265,8 +265,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%1의 컨슈머가 그룹 %3에 처음 커밋하기 전에 재시작했거나 이전 위치로 되돌아갔습니다. 그 전의 읽기와 재시작까지의 대기 시간이 이 그룹의 것일 수 있습니다.",
         ),
         Finding::FetchedAgain => (
-            "Group %3 fetched %0 uncommitted record|s again, first %1. Only your application knows whether it got them twice.",
-            "그룹 %3|이 커밋하지 않은 레코드 %0개를 다시 가져갔습니다. 첫 레코드는 %1입니다. 두 번 받았는지는 애플리케이션만 알 수 있습니다.",
+            "Group %3 fetched %0 record|s again, first %1. Only your application knows whether it got them twice.",
+            "그룹 %3|이 레코드 %0개를 다시 가져갔습니다. 첫 레코드는 %1입니다. 두 번 받았는지는 애플리케이션만 알 수 있습니다.",
         ),
         Finding::SeekOrOtherConsumer => (
             "%1 was read again after its commit. That was either a seek, or another consumer with the same `client.id`.",

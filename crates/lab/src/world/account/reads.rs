@@ -372,6 +372,8 @@ impl ClientAccounting {
         let of = self.partitions.entry(partition.clone()).or_default();
         let own = of.readers.get(&ReportedClient::Consumer(node));
         let has_gone_back = own.is_some_and(|own| first < own.read_to);
+        // The fetch may have been waiting at the broker since then.
+        let waiting_since = own.filter(|_| !has_gone_back).map(|own| own.last.map_or(own.since, |(_, at)| at));
         let connection = if let Fact::RecordsRead { connection, .. } = entry.fact { connection } else { None };
         let is_other_connection = own.and_then(|own| own.connection).is_some_and(|before| Some(before) != connection);
         // A response can arrive after the log has lost its records, and has given their offsets to others.
@@ -451,7 +453,8 @@ impl ClientAccounting {
             if (is_owner || !is_member) && std::mem::take(&mut reader.is_resuming) && first < reader.committed {
                 (reader.ignored_commit, reader.committed) = (reader.ignored_commit.max(reader.committed), first);
             }
-            let (committed, was_committed) = (reader.committed, first < reader.ignored_commit);
+            let committed = reader.committed;
+            let was_committed = first < reader.ignored_commit || (!is_member && first < committed);
             self.tallies.clients.entry(client.clone()).or_default().read += records;
             if is_primary {
                 self.tallies.partition(partition).read += records;
@@ -491,7 +494,12 @@ impl ClientAccounting {
                 } else if let Some(group) = of.presumed.get(&node).filter(|_| !is_member) {
                     self.tallies.add_restart_before_commit(at, group, partition);
                 } else {
-                    let was_delivered = !self.outside.contains(&before) || reader.was_delivered(lowest.offset);
+                    // A client drops the response to a fetch that it sent before it gave the partition up.
+                    let may_be_dropped = self.outside.contains(&node)
+                        && before != node
+                        && !(is_member && is_owner)
+                        && waiting_since.is_some_and(|since| since < before_at);
+                    let was_delivered = !may_be_dropped && (!self.outside.contains(&before) || reader.was_delivered(lowest.offset));
                     self.tallies.add_reread(&client, again, repeated.len(), was_delivered);
                 }
             }

@@ -13,11 +13,14 @@ use crate::kafka::record::{BatchRecords, RecordBatch, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, PortableHasher, SECOND, SortedMap};
 use crate::world::command::Library;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 /// The maximum number of partitions whose reads or writes are tracked per client.
 const MAX_TRACKED_PARTITIONS: usize = 1_000;
+/// How many groups are kept whose offsets a client has fetched. A monitoring tool fetches those of all groups.
+const MAX_LOOKED_UP_GROUPS: usize = 1_000;
 /// How many failed batches are kept per partition to recognize retries.
 const MAX_FAILED_BATCHES: usize = 16;
 /// How many results of `ListOffsets` are kept per partition. A paused consumer can measure its lag for ever.
@@ -43,8 +46,8 @@ pub struct OutsideNode {
     pub reads: SortedMap<TopicPartition, OutsideRead>,
     /// The group that the client consumes for.
     pub group: Option<Rc<str>>,
-    /// The group whose committed offsets the client has fetched last. A consumer with `assign` may be reading for it.
-    pub(crate) looked_up_group: Option<Rc<str>>,
+    /// The groups whose committed offsets the client has fetched, other than as a member. A consumer with `assign` may have read for them.
+    pub(crate) looked_up_groups: BTreeSet<Rc<str>>,
     /// The assigned partitions of each group member that uses this client id. There can be several members, because several programs can
     /// use the same client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
@@ -158,7 +161,7 @@ impl OutsideNode {
             last_ack: None,
             reads: SortedMap::new(),
             group: None,
-            looked_up_group: None,
+            looked_up_groups: before.map(|before| before.looked_up_groups.clone()).unwrap_or_default(),
             members: SortedMap::new(),
             failed: before.map(|before| before.failed.clone()).unwrap_or_default(),
             transactions: before.map(|before| before.transactions.clone()).unwrap_or_default(),
@@ -505,17 +508,19 @@ impl OutsideNode {
             ) if self.group.is_some() => {
                 return Some(self.on_assignment(&heartbeat.group, &heartbeat.member_id, *epoch, partitions.clone()));
             }
-            // The consumer may now begin anew from these offsets. That is no seek, even if it had read beyond them.
-            (GroupRequest::OffsetFetch { group, .. }, GroupResponse::OffsetFetch { error: ErrorCode::None, offsets })
-                if self.group.as_ref() == Some(group) =>
-            {
-                for (partition, committed) in offsets {
+            (GroupRequest::OffsetFetch { group, .. }, GroupResponse::OffsetFetch { offsets, .. }) => {
+                let is_own_group = self.group.as_ref() == Some(group);
+                let is_from_member = is_own_group && offsets.iter().all(|(partition, _)| self.has_member_for(partition));
+                if !is_from_member && self.looked_up_groups.len() < MAX_LOOKED_UP_GROUPS {
+                    self.looked_up_groups.insert(group.clone());
+                }
+                // The consumer may now begin anew from these offsets. That is no seek, even if it had read beyond them.
+                for (partition, committed) in offsets.iter().filter(|_| is_own_group) {
                     if let (Some(read), Ok(committed)) = (self.reads.get_mut(partition), committed) {
                         read.furthest = read.furthest.min(committed.as_ref().map_or(0, |committed| committed.offset) - 1);
                     }
                 }
             }
-            (GroupRequest::OffsetFetch { group, .. }, _) => self.looked_up_group = Some(group.clone()),
             // The group has removed this member. If the client rejoins, it gets a new member id.
             (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })
             | (GroupRequest::SyncGroup { member_id, .. }, GroupResponse::SyncGroup { error: ErrorCode::UnknownMemberId, .. }) => {

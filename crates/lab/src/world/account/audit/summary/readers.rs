@@ -302,7 +302,7 @@ fn has_external_member(progress: &GroupProgress, summary: &Summary) -> bool {
     progress.members.iter().chain(&progress.all_members).any(|member| summary.is_external(*member))
 }
 
-/// Whether an external consumer has last fetched the committed offsets of this group.
+/// Whether an external consumer has fetched the committed offsets of this group.
 fn has_looked_up(node: NodeId, group: &str, summary: &Summary) -> bool {
-    summary.world.outside_client(node).is_some_and(|of| of.looked_up_group.as_deref() == Some(group))
+    summary.world.outside_client(node).is_some_and(|of| of.looked_up_groups.contains(group))
 }
