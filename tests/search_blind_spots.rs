@@ -460,3 +460,31 @@ fn a_search_says_that_its_distances_from_a_waiting_line_are_samples() {
         assert_eq!(untried_case_labels(Lang::En, &report).iter().any(|label| label.contains("scheduled")), is_listed);
     }
 }
+
+#[test]
+fn a_change_of_leader_leaves_acks_1_untested() {
+    // Why: a random schedule lost a record that was written just as a paused controller returned and fenced the leader.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2\nproducer p acks=1\nwait 8s\n";
+    let (nodes, lasts) = (vec![NodeSelector::Role(NodeClass::Controllers)], vec![FaultDuration::For(15 * SECOND)]);
+    let paused = search(SearchSpec { nodes, lasts, ..spec(scenario, &[FaultKind::Pause], 1) });
+    assert_eq!(paused.outcome(), SearchOutcome::NotTested(NotTestedReason::EarlyAckRace { faults: vec!["pause 3001".into()] }));
+    let shrinking =
+        outcome("topic t replicas=1,2,3 · producer p acks=1 linger.ms=0 · produce p t · after 30s reassign t-0 1", Promise::NothingLost);
+    assert!(matches!(shrinking, SearchOutcome::NotTested(NotTestedReason::EarlyAckRace { .. })), "{shrinking:?}");
+    assert_eq!(outcome("topic t replicas=1 · producer p acks=1 · wait 8s", Promise::NothingLost), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_coordinator_also_fails_while_a_request_waits_for_its_write() {
+    // Why: nothing resets the connection then, so the wait was 30 s, while the search reported at most 10 s.
+    let scenario =
+        "cluster brokers=4 auto.leader.rebalance.enable=false offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 \
+        share.coordinator.state.topic.num.partitions=1 profile=3.4-kraft min.insync.replicas=2 replica.fetch.backoff.ms=20000 \
+        replica.socket.timeout.ms=90000 group.initial.rebalance.delay.ms=0 \
+        · topic t replicas=2,3,4 min.insync.replicas=2 message.timestamp.type=LogAppendTime max.message.bytes=100 \
+        · producer p transactional.id=x  batch.size=0 metadata.max.idle.ms=5000 · share c topics=t group=g · wait 12s \
+        · stop 3"
+            .replace(" · ", "\n");
+    let spec = of_node(&scenario, Promise::WriteWithin(23 * SECOND), FaultKind::PowerLoss, "1", 1);
+    assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
+}

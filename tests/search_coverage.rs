@@ -151,14 +151,15 @@ fn faults_in_scope(spec: &SearchSpec, world: &World) -> Vec<Fault> {
     let nodes: Vec<NodeId> = spec.nodes.iter().flat_map(class).collect();
     let name = |node: &NodeId| world.node_name(*node).to_string();
     let is_broker = |node: &NodeId| world.brokers.contains_key(&node.0);
+    let have_link =
+        |a: &NodeId, b: &NodeId| is_broker(a) || is_broker(b) || [a, b].iter().all(|node| world.controllers.contains_key(&node.0));
     let mut groups: Vec<Vec<NodeId>> = nodes.iter().map(|node| vec![*node]).collect();
     let can_fail = |rack: &Vec<NodeId>| rack.len() > 1 && rack.iter().filter(|node| is_broker(node)).all(|node| nodes.contains(node));
     groups.extend(world.racks().iter().map(|rack| world.rack_nodes(rack)).filter(can_fail));
     let mut faults = Vec::new();
     for kind in spec.kinds.iter().map(|kind| kind.name()) {
         let mut add = |begin, end, can_be_permanent| faults.push(Fault { begin, end, can_be_permanent });
-        for (a, b) in nodes.iter().flat_map(|a| nodes.iter().map(move |b| (a, b))).filter(|(a, b)| a != b && (is_broker(a) || is_broker(b)))
-        {
+        for (a, b) in nodes.iter().flat_map(|a| nodes.iter().map(move |b| (a, b))).filter(|(a, b)| a != b && have_link(a, b)) {
             let (link, usual) = (format!("{} {}", name(a), name(b)), world.network.default_link(*a, *b));
             match kind {
                 "cut" if a < b => add(vec![format!("cut {link}")], vec![format!("heal {link}")], true),

@@ -352,11 +352,11 @@ fn a_reassignment_does_not_raise_the_number_of_replicas_that_is_proposed() {
 }
 
 #[test]
-fn a_remedy_that_leaves_acks_1_is_tried_with_other_seeds_too() {
+fn a_remedy_that_leaves_acks_1_is_not_called_safe() {
     // Why: a fourth replica "saved this run", but the same run lost the record with a third of the other seeds.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1 linger.ms=30000\nwait 5s\n";
     let all = remedies_for(scenario, Promise::NothingLost, FaultKind::Isolate, 50);
-    assert!(remedy(&all, "replication.factor=4 brokers=4").breaking_seed.is_some(), "{all:?}");
+    assert!(matches!(remedy(&all, "replication.factor=4 brokers=4").search, Some(SearchOutcome::NotTested(_))), "{all:?}");
 }
 
 #[test]

@@ -401,7 +401,7 @@ fn acks_1_can_break_read_within_by_losing_a_record() {
         let (promise, lasts) = (Promise::ReadWithin(60 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
         search(SearchSpec { promise, lasts, ..spec(scenario, &[kind], 1) })
     };
-    let headline = describe_no_violation(Lang::En, &with(FaultKind::Kill));
+    let headline = describe_no_violation(Lang::En, &with(FaultKind::Cut));
     assert!(headline.contains("With acks=1") && headline.contains("The longest wait"), "{headline}");
     assert_eq!(remedy(&remedies(&with(FaultKind::Stop)), "acks=all").helps(), Some(true));
 }

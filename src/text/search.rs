@@ -387,6 +387,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "‘%0’ 뒤에 브로커들이 컨트롤러에 다시 연결하려고 경쟁했고, ack를 받은 레코드가 없는 복제본이 있었음. 타이밍이 다르면 그 복제본이 리더로 선출될 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
+        NotTestedReason::EarlyAckRace { faults } => say(
+            lang,
+            "after “%0”, a partition can change its leader. With acks=1, a record that is written at that moment can be lost",
+            "‘%0’ 뒤에 파티션의 리더가 바뀔 수 있음. acks=1이면 그 순간에 쓴 레코드가 유실될 수 있음",
+            &[Arg::Text(&format_list(faults))],
+        ),
         NotTestedReason::FlushedByChance { fault, partition } => say(
             lang,
             "with “%0”, all in-sync replicas of %1 had lost power, which happened to do no harm. Without flush.messages=1, other traffic can lose a record",

@@ -76,6 +76,10 @@ pub enum NotTestedReason {
     UncleanRace {
         faults: Vec<String>,
     },
+    /// After these faults, a partition that is written with acks=1 can change its leader. A write at that moment can be lost.
+    EarlyAckRace {
+        faults: Vec<String>,
+    },
     /// After these faults, a consumer moved its position to the end of a log. It skipped nothing only because no record was written then.
     ResetToLatest {
         faults: Vec<String>,
@@ -387,6 +391,7 @@ impl Evidence {
                 Some(NotTestedReason::FailedRecord { faults })
             }
             _ if run.has_unclean_race => Some(NotTestedReason::UncleanRace { faults }),
+            _ if run.has_early_ack_race => Some(NotTestedReason::EarlyAckRace { faults }),
             _ => match &run.shortened_logs.at_risk {
                 Some((fault, partition)) => {
                     Some(NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: partition.to_string() })

@@ -63,7 +63,7 @@ pub(super) struct InstantRecorder {
 impl InstantRecorder {
     pub(super) fn new(scope: &Scope, run: &SearchRun, every_step: bool) -> InstantRecorder {
         let nodes = scope.nodes.iter().map(|node| (*node, outline::node_hash(scope, &run.world, *node))).collect();
-        let writes_in_flight = outline::writes_in_flight(run);
+        let writes_in_flight = outline::writes_in_flight(scope, run);
         let (begin, milestones) = (run.world.when(), hash(&run.milestones));
         InstantRecorder {
             begin,
@@ -92,7 +92,7 @@ impl InstantRecorder {
         if has_changed && run.is_eventful() {
             self.changes.push(StateChange { before: When { at: world.now, steps: world.steps_now().checked_sub(1) }, after: world.when() });
         }
-        let writes = outline::writes_in_flight(run);
+        let writes = outline::writes_in_flight(scope, run);
         if run.is_eventful() && writes.iter().any(|write| !self.writes_in_flight.contains(write)) {
             self.sends.push(world.when());
         }

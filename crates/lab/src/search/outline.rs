@@ -85,7 +85,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     let mut messages: Vec<_> =
         messages(scope, world).map(|(flight, api, is_response)| (flight.from, flight.to, api, is_response, flight.held)).collect();
     messages.sort_unstable();
-    (messages, writes_in_flight(run)).hash(&mut state);
+    (messages, writes_in_flight(scope, run)).hash(&mut state);
     world.network.changed_links().for_each(|link| link.hash(&mut state));
     let mut faults = BTreeSet::new();
     for active in run.active_faults() {
@@ -104,12 +104,15 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     (scope.promise == Promise::ReadOnce)
         .then(|| [run.may_have_two_owners(), run.can_lose_session, run.has_lost_share_session])
         .hash(&mut state);
-    (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race).hash(&mut state);
+    (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race, run.has_early_ack_race)
+        .hash(&mut state);
     // A run must reach its end to be repeated at other times, so another duration can't stand for its own.
     run.timeout_race().map(|_| BTreeSet::from_iter(run.injections.iter().map(|injection| injection.lasts))).hash(&mut state);
-    // A promise with a time limit also depends on how long the clients have been waiting.
+    // A promise with a time limit also depends on how long the clients have been waiting, and on who must wait for a timeout.
     if scope.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));
+        let orphaned = world.network.orphaned_requests().filter(|(client, ..)| scope.nodes.contains(client));
+        BTreeSet::from_iter(orphaned.map(|(client, server, request)| (client, server, request.api().name()))).hash(&mut state);
     }
     state.finish()
 }
@@ -121,16 +124,23 @@ pub(super) enum WriteMessage {
     Open,
     Accept,
     OffsetCommit,
+    /// A coordinator's record on its way to a follower. The request that waits for it has arrived, so TCP does not repeat it, and its
+    /// sender notices a power loss only at its timeout.
+    CoordinatorRecord,
 }
 
 /// The produce requests that are on their way, as sender, receiver and kind. Before the first fault, also the messages that open a
 /// producer's connection, because TCP repeats those more slowly, and commits, because a stalled one holds up the consumer's heartbeats.
-pub(super) fn writes_in_flight(run: &SearchRun) -> Vec<(NodeId, NodeId, WriteMessage)> {
+/// For a promise about a time, also the records of coordinators.
+pub(super) fn writes_in_flight(scope: &Scope, run: &SearchRun) -> Vec<(NodeId, NodeId, WriteMessage)> {
     let (world, is_first) = (&run.world, run.injections.is_empty());
     let kind = |flight: &Flight<Request, Response>| match &flight.body {
         FlightBody::Request { request, .. } if matches!(**request, Request::Produce { .. }) => Some(WriteMessage::Produce),
         FlightBody::Request { request, .. } if is_first && run.follows_readers && request.api() == Api::OffsetCommit => {
             Some(WriteMessage::OffsetCommit)
+        }
+        FlightBody::Response { response: Response::Fetch(fetched), .. } if is_first && scope.promise.time_limit().is_some() => {
+            fetched.iter().any(|of| is_internal(&of.partition.topic) && !of.batches.is_empty()).then_some(WriteMessage::CoordinatorRecord)
         }
         FlightBody::Open if is_first && world.producer(flight.from).is_some() => Some(WriteMessage::Open),
         FlightBody::Accept if is_first && world.producer(flight.to).is_some() => Some(WriteMessage::Accept),

@@ -195,7 +195,7 @@ pub struct SearchReport {
 impl SearchReport {
     /// Whether a producer with acks=1 was merely lucky if no record was lost: with slower followers, one fault is enough.
     pub fn depends_on_timing(&self) -> bool {
-        self.evidence.has_early_acks && matches!(self.question.promise, Promise::NothingLost | Promise::ReadAll | Promise::ReadWithin(_))
+        self.evidence.has_early_acks && self.question.promise.is_about_loss()
     }
 
     /// Whether the promise is kept, broken or not tested. It is kept only if the search is complete and has exercised the promise.

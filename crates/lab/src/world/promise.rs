@@ -111,10 +111,15 @@ impl Promise {
         matches!(self, Promise::StoredOnce | Promise::KeyOrder | Promise::WriteWithin(_))
     }
 
+    /// Whether the loss of an acknowledged record that no consumer has read breaks the promise.
+    pub(crate) fn is_about_loss(&self) -> bool {
+        matches!(self, Promise::NothingLost | Promise::ReadAll | Promise::ReadWithin(_))
+    }
+
     /// Whether the run has this finding, to a degree that matters for the promise.
     fn is_found(&self, finding: Finding, report: &ClientImpactReport) -> bool {
         let findings = &report.findings;
-        let is_about_loss = || {
+        let is_possible_loss = || {
             let lists = [Promise::NothingLost, Promise::ReadAll].map(|promise| promise.findings());
             lists.iter().any(|(harms, doubts)| harms.contains(&finding) || doubts.contains(&finding))
         };
@@ -131,7 +136,7 @@ impl Promise {
             ) => findings.longest(finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
             // Without a pipeline, `nothing-lost` and `read-all` alone report a possible loss.
-            _ if *self == Promise::EffectOnce && self.checked_count(report) == 0 && is_about_loss() => false,
+            _ if *self == Promise::EffectOnce && self.checked_count(report) == 0 && is_possible_loss() => false,
             _ => findings.count(finding) > 0,
         }
     }

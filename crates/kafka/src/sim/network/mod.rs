@@ -208,6 +208,14 @@ impl<Q, A> Network<Q, A> {
         waiting.filter(|(_, deadline)| *deadline < NO_TIMEOUT).min_by_key(|(_, deadline)| *deadline)
     }
 
+    /// The requests that a server had received when it lost power, each with its client and that server. TCP has nothing to retransmit, so
+    /// the client does not notice the server's return.
+    pub fn orphaned_requests(&self) -> impl Iterator<Item = (NodeId, NodeId, &Q)> {
+        let stale = self.connections.iter().filter(|(_, c)| c.client_open && c.stale);
+        let silent = stale.filter(|(id, _)| self.flights().all(|flight| flight.connection != **id));
+        silent.filter_map(|(_, c)| Some((c.client, c.server, &*c.in_flight.front()?.request)))
+    }
+
     /// The arrival time of the next retransmitted message between two nodes, or `None` if there is no such message.
     pub fn next_retransmission_arrival(&self, a: NodeId, b: NodeId) -> Option<Micros> {
         let between = self.wire.flights.iter().filter(|f| [(a, b), (b, a)].contains(&(f.from, f.to)) && !f.held);
