@@ -104,7 +104,7 @@ pub enum Finding {
     UnattributedReads,
     /// An external consumer with `assign` disconnected or read records again before it first committed their partition for a group.
     RestartedBeforeCommit,
-    /// An external consumer fetched records that its group had fetched and not committed. The first copy may never have left a client's buffer.
+    /// An external consumer fetched records that its group had fetched before. One of the copies may never have left a client's buffer.
     FetchedAgain,
     /// The longest time from storing a record to another fetch of it, if an external consumer had fetched it and not committed it.
     RefetchDelay,

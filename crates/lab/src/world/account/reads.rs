@@ -372,7 +372,7 @@ impl ClientAccounting {
         let of = self.partitions.entry(partition.clone()).or_default();
         let own = of.readers.get(&ReportedClient::Consumer(node));
         let has_gone_back = own.is_some_and(|own| first < own.read_to);
-        // The fetch may have been waiting at the broker since then.
+        // The fetch may have been waiting at the broker since the consumer's previous read, or since it got its position.
         let waiting_since = own.filter(|_| !has_gone_back).map(|own| own.last.map_or(own.since, |(_, at)| at));
         let connection = if let Fact::RecordsRead { connection, .. } = entry.fact { connection } else { None };
         let is_other_connection = own.and_then(|own| own.connection).is_some_and(|before| Some(before) != connection);
