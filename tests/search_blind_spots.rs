@@ -488,3 +488,26 @@ fn a_coordinator_also_fails_while_a_request_waits_for_its_write() {
     let spec = of_node(&scenario, Promise::WriteWithin(23 * SECOND), FaultKind::PowerLoss, "1", 1);
     assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn a_wait_that_one_more_retransmission_makes_too_long_is_untested() {
+    // Why: the search reported at most 1.9 s. At another instant, TCP connected only with its third attempt, after 3 s.
+    let scenario = "cluster brokers=4 auto.leader.rebalance.enable=false offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 share.coordinator.state.topic.num.partitions=1 profile=2.3-zk truncate=hw controlled.shutdown.enable=false replica.fetch.backoff.ms=20000 \
+        · topic t replicas=1,2,3 · producer p retries=0 metadata.max.idle.ms=5000 \
+        · consumer c topics=t group=g auto.offset.reset=earliest auto.commit.interval.ms=100 process=2s · wait 12s".replace(" · ", "\n");
+    let outcome = |limit| {
+        let nodes = ["c", "4"].map(|node| NodeSelector::from(node.to_owned())).to_vec();
+        search(SearchSpec { nodes, ..of_node(&scenario, Promise::ReadWithin(limit), FaultKind::CutOneWay, "c", 1) }).outcome()
+    };
+    assert!(matches!(outcome(SECOND * 9 / 4), SearchOutcome::NotTested(NotTestedReason::LateRetransmission { .. })));
+    assert_eq!(outcome(5 * SECOND), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_controller_pause_just_below_the_session_timeout_leaves_acks_1_untested() {
+    // Why: a session counts from the last heartbeat, so such a pause can fence the leader too.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2\nproducer p acks=1\nwait 8s\n";
+    let outcome = |seconds| search(of_node(scenario, Promise::NothingLost, FaultKind::Pause, "3001", seconds)).outcome();
+    assert!(matches!(outcome(8), SearchOutcome::NotTested(NotTestedReason::EarlyAckRace { .. })));
+    assert_eq!(outcome(6), SearchOutcome::Kept);
+}

@@ -1,12 +1,14 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
+use super::fault::FaultKind;
 use super::run::{Injection, SearchRun};
 use super::traffic::LateWrite;
+use super::variants::MIN_CONNECT_TIMEOUT;
 use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::runner::ScenarioResult;
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::UnappliedCommand;
 use crate::world::World;
 use crate::world::account::{ClientStats, Finding};
@@ -18,6 +20,8 @@ use std::collections::BTreeSet;
 
 /// The search only samples the time between two faults. In one case, a time that it had not tried made the outage 6% longer.
 const CLOSE_TO_LIMIT_PERCENT: Micros = 90;
+/// How long TCP waits before it first repeats an attempt to connect (RFC 6298).
+const FIRST_CONNECT_RETRY: Micros = SECOND;
 
 /// The result of a search, or of one of its runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,6 +128,10 @@ pub enum NotTestedReason {
     },
     /// These faults together caused a wait that almost broke the promise. With another time between them, it may be longer.
     CloseToLimit {
+        faults: Vec<String>,
+    },
+    /// A client waited until these faults were over. If TCP had needed one more attempt, the wait could have broken the promise.
+    LateRetransmission {
         faults: Vec<String>,
     },
     /// With these faults, a transaction outlived its timeout, but no periodic check fell into that time.
@@ -391,7 +399,7 @@ impl Evidence {
                 Some(NotTestedReason::FailedRecord { faults })
             }
             _ if run.has_unclean_race => Some(NotTestedReason::UncleanRace { faults }),
-            _ if run.has_early_ack_race => Some(NotTestedReason::EarlyAckRace { faults }),
+            _ if run.early_acks.has_race => Some(NotTestedReason::EarlyAckRace { faults }),
             _ => match &run.shortened_logs.at_risk {
                 Some((fault, partition)) => {
                     Some(NotTestedReason::FlushedByChance { fault: fault.to_string(), partition: partition.to_string() })
@@ -537,8 +545,16 @@ fn overrun_in(run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
 }
 
 fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTestedReason> {
-    let is_close = verdict.longest_wait() > verdict.promise.time_limit()? / 100 * CLOSE_TO_LIMIT_PERCENT;
-    (is_close && run.injections.len() > 1).then(|| NotTestedReason::CloseToLimit { faults: fault_names(run) })
+    let (wait, limit) = (verdict.longest_wait(), verdict.promise.time_limit()?);
+    if run.injections.len() > 1 && wait > limit / 100 * CLOSE_TO_LIMIT_PERCENT {
+        return Some(NotTestedReason::CloseToLimit { faults: fault_names(run) });
+    }
+    let cuts = run.injections.iter().filter(|of| matches!(of.fault.kind, FaultKind::CutOneWay | FaultKind::Cut | FaultKind::Isolate));
+    // TCP doubles the time between its attempts, so the one that succeeds can come as long after a cut as the cut has lasted.
+    // During a longer cut, the client's own timeouts decide.
+    let can_exceed = |lasts| lasts < MIN_CONNECT_TIMEOUT && lasts <= wait && wait + lasts + FIRST_CONNECT_RETRY > limit;
+    let is_at_risk = !matches!(verdict.promise, Promise::OnlineWithin(_)) && cuts.filter_map(|cut| cut.lasts.finite()).any(can_exceed);
+    is_at_risk.then(|| NotTestedReason::LateRetransmission { faults: fault_names(run) })
 }
 
 fn fault_names(run: &SearchRun) -> Vec<String> {

@@ -12,6 +12,7 @@ pub mod availability;
 mod blind_spots;
 pub mod counting;
 mod durations;
+mod early_acks;
 pub mod evidence;
 pub mod fault;
 mod hash;

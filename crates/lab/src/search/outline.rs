@@ -104,7 +104,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     (scope.promise == Promise::ReadOnce)
         .then(|| [run.may_have_two_owners(), run.can_lose_session, run.has_lost_share_session])
         .hash(&mut state);
-    (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race, run.has_early_ack_race)
+    (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race, run.early_acks.has_race)
         .hash(&mut state);
     // A run must reach its end to be repeated at other times, so another duration can't stand for its own.
     run.timeout_race().map(|_| BTreeSet::from_iter(run.injections.iter().map(|injection| injection.lasts))).hash(&mut state);

@@ -1,7 +1,7 @@
 //! One run of a search: a copy of the cluster into which faults are injected. The run continues until the cluster has recovered, and the
 //! promise is then checked.
 
-use super::evidence::risky_writes;
+use super::early_acks::EarlyAcks;
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::partitions::log_size;
 use super::power_loss::{PartialLoss, ShortenedLogs};
@@ -15,7 +15,6 @@ use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::{CallPart, RequestFault};
-use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::protocol::{CallError, Request};
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -105,8 +104,7 @@ pub(super) struct SearchRun {
     pub(super) has_lost_share_session: bool,
     /// Whether a replica that lacks an acknowledged record could have been elected, and the promise depends on that.
     pub(super) has_unclean_race: bool,
-    /// Whether a partition that is written with acks=1 can change its leader after a fault, and the promise depends on that.
-    pub(super) has_early_ack_race: bool,
+    pub(super) early_acks: EarlyAcks,
     pub(super) timeout_races: TimeoutRaces,
     pub(super) retries: Retries,
     pub(super) shortened_logs: ShortenedLogs,
@@ -171,7 +169,7 @@ impl SearchRun {
             can_lose_session: false,
             has_lost_share_session: false,
             has_unclean_race: false,
-            has_early_ack_race: false,
+            early_acks: EarlyAcks::default(),
             timeout_races: TimeoutRaces::default(),
             retries: Retries::default(),
             shortened_logs: ShortenedLogs::default(),
@@ -248,7 +246,9 @@ impl SearchRun {
             self.can_lose_session |= self.is_session_at_risk(entry);
             self.has_lost_share_session |= self.ends_share_session(entry);
             self.has_unclean_race |= unclean_race::can_break(&self.promise) && unclean_race::shows_in(&self.world, &entry.fact);
-            self.has_early_ack_race |= self.can_lose_early_ack(&entry.fact);
+            if self.promise.is_about_loss() && !self.injections.is_empty() {
+                self.early_acks.on_fact(&self.world, &entry.fact);
+            }
             self.retries.on_fact(&self.world, entry);
             self.shortened_logs.on_fact(entry);
             match &entry.fact {
@@ -268,29 +268,6 @@ impl SearchRun {
             }
         }
         facts
-    }
-
-    /// The former leader acknowledges writes with acks=1 until it fails or learns of the election. The new one may never get them.
-    fn can_lose_early_ack(&self, fact: &Fact) -> bool {
-        let Fact::LeaderElected { partition, from, to, .. } = fact else { return false };
-        from != to
-            && ![*from, *to].contains(&NO_LEADER)
-            && !self.injections.is_empty()
-            && self.has_early_acks(|written| written == partition)
-    }
-
-    /// Whether a running producer writes to such a partition with acks=1, and the loss of its records would break the promise.
-    fn has_early_acks(&self, is_affected: impl Fn(&TopicPartition) -> bool) -> bool {
-        self.promise.is_about_loss() && risky_writes(&self.world, 1).any(|(node, written)| is_affected(written) && self.world.is_up(node))
-    }
-
-    /// Whether a fault that ends now has paused the active controller for longer than a session. Its check of the sessions then races
-    /// with the heartbeats that have been waiting.
-    fn can_fence_any_broker(&self, Injection { fault, when, .. }: &Injection) -> bool {
-        let world = &self.world;
-        fault.kind == FaultKind::Pause
-            && world.now - when.at > world.session_timeout()
-            && world.active_controller().is_some_and(|active| fault.nodes.contains(&world.process_of(NodeId(active.id))))
     }
 
     fn is_second_owner(&self, fact: &Fact) -> bool {
@@ -424,7 +401,9 @@ impl SearchRun {
     pub(super) fn end_fault(&mut self, index: usize) {
         self.active.retain(|active| *active != index);
         let fault = self.injections[index].fault.clone();
-        self.has_early_ack_race |= self.can_fence_any_broker(&self.injections[index]) && self.has_early_acks(|_| true);
+        if self.promise.is_about_loss() {
+            self.early_acks.before_fault_ends(&self.world, &self.injections[index]);
+        }
         let closing = fault.nodes.iter().find(|node| !self.can_end(index) && self.world.clients.contains_key(node));
         for command in &fault.end {
             let after_close =

@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The number of times within one period at which a run is tried.
 const TIMES_PER_PERIOD: Micros = 30;
 /// The shortest timeout of an attempt to connect: `socket.connection.setup.timeout.ms` less its jitter.
-const MIN_CONNECT_TIMEOUT: Micros = 8 * SECOND;
+pub(super) const MIN_CONNECT_TIMEOUT: Micros = 8 * SECOND;
 /// How often a run in which a client may have met that timeout is repeated. Neighbouring cases add their own repetitions.
 const JITTER_TRIALS: u64 = 2;
 /// How much of a request's timeout has passed at the last write before it.

@@ -96,7 +96,7 @@ impl ClientAccounting {
         // A partition can lose records from before the accounting began without any client using it since.
         for (partition, losses) in world.ledger.all_losses(world) {
             if !self.audit.covers(partition) {
-                summary.add_losses(partition, &losses);
+                summary.add_losses(partition, None, &losses);
             }
         }
         let Summary { tallies: Tallies { clients, partitions, findings, acks, reads, largest_reread }, coverage, lost, .. } = summary;
@@ -360,12 +360,12 @@ impl Summary<'_> {
     }
 
     /// Counts the records that a partition has lost since the accounting began.
-    pub(super) fn add_losses(&mut self, partition: &TopicPartition, losses: &Losses) {
+    pub(super) fn add_losses(&mut self, partition: &TopicPartition, deleted_at: Option<Micros>, losses: &Losses) {
         let (world, now, account) = (self.world, self.now, self.account);
         let before = account.lost_before.get(partition).cloned().unwrap_or_default();
         let (lost, lost_after_read) = (losses.acknowledged.without(&before.acknowledged), losses.read.without(&before.read));
         for (finding, records) in [(Finding::Lost, &lost), (Finding::LostAfterRead, &lost_after_read)] {
-            let lost_at = |first| account.partitions.get(partition).and_then(|of| of.history.lost_at(first));
+            let lost_at = |first| self.partition_account(partition, deleted_at).and_then(|of| of.history.lost_at(first));
             let case = records.lowest().map(|first| WorstCase::of_record(partition, first.offset, lost_at(first), now));
             self.tallies.findings.add(finding, records.len(), case);
         }

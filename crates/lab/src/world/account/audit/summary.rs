@@ -407,7 +407,7 @@ impl<'a> Fates<'a> {
 
     fn summarize(&self, summary: &mut Summary) {
         let Fates { partition, audit, .. } = self;
-        summary.add_losses(partition, &self.losses);
+        summary.add_losses(partition, self.deleted_at, &self.losses);
         summary.coverage.stored += self.stored.without(&self.open).len();
         summary.coverage.read += self.read.len();
         summary.coverage.uncommitted_reads += audit.read.len() - audit.read.without(&self.aborted).without(&self.open).len();

@@ -510,7 +510,8 @@ impl OutsideNode {
             }
             (GroupRequest::OffsetFetch { group, .. }, GroupResponse::OffsetFetch { offsets, .. }) => {
                 let is_own_group = self.group.as_ref() == Some(group);
-                let is_from_member = is_own_group && offsets.iter().all(|(partition, _)| self.has_member_for(partition));
+                let is_from_member =
+                    is_own_group && !self.members.is_empty() && offsets.iter().all(|(partition, _)| self.has_member_for(partition));
                 if !is_from_member && self.looked_up_groups.len() < MAX_LOOKED_UP_GROUPS {
                     self.looked_up_groups.insert(group.clone());
                 }
