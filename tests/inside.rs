@@ -359,7 +359,7 @@ fn the_share_group_view_matches_the_facts() {
                                 known.held = member.clone().map(|member| (member, entry.at));
                                 continue;
                             }
-                            ShareChange::DeadLettered => continue,
+                            ShareChange::DeadLettered | ShareChange::DeadLetterFailed => continue,
                             ShareChange::Accepted => RecordState::Acknowledged,
                             ShareChange::Rejected | ShareChange::Archived { .. } => RecordState::Archived,
                             ShareChange::Released | ShareChange::LockExpired | ShareChange::MemberGone => RecordState::Available,

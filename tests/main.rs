@@ -43,6 +43,7 @@ mod twins;
 mod verdicts;
 mod verdicts_after_later_events;
 mod verdicts_after_loss;
+mod verdicts_of_dead_letters;
 mod verdicts_of_former_leaders;
 mod verdicts_of_injected_errors;
 mod verdicts_of_keys;

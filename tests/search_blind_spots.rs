@@ -511,3 +511,86 @@ fn a_controller_pause_just_below_the_session_timeout_leaves_acks_1_untested() {
     assert!(matches!(outcome(8), SearchOutcome::NotTested(NotTestedReason::EarlyAckRace { .. })));
     assert_eq!(outcome(6), SearchOutcome::Kept);
 }
+
+#[test]
+fn a_share_consumer_that_got_no_record_is_untested() {
+    // Why: its pause seemed harmless. At another time, its fetch was served first and held a record for 30 s.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · config group=g share.auto.offset.reset=earliest \
+        · producer p \
+        · share s topics=t group=g · share u topics=t group=g · wait 15s"
+        .replace(" · ", "\n");
+    let spec = of_node(&scenario, Promise::ReadWithin(20 * SECOND), FaultKind::Pause, "u", 1);
+    assert_eq!(search(spec).outcome(), SearchOutcome::NotTested(NotTestedReason::IdleShareConsumer { consumer: "u".into() }));
+    assert_eq!(search(of_node(&scenario, Promise::ReadWithin(20 * SECOND), FaultKind::Pause, "s", 1)).outcome(), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_run_with_a_stalled_connection_is_not_taken_for_one_without() {
+    // Why: the case in which a commit exceeded `max.block.ms` was skipped as equal to a harmless one.
+    let scenario = "cluster brokers=3 seed=2 · topic t replicas=1,2,3 min.insync.replicas=2 \
+        · producer p transactional.id=x max.block.ms=3000 · wait 5s"
+        .replace(" · ", "\n");
+    let (promise, lasts) = (Promise::WriteWithin(100 * SECOND), vec![FaultDuration::For(SECOND)]);
+    assert_eq!(search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Cut], 1) }).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn later_times_span_the_check_for_expired_transactions() {
+    // Why: they spanned only half of `replica.lag.time.max.ms`, so lowering that setting looked like a remedy.
+    let scenario = "cluster brokers=3 replica.lag.time.max.ms=9000 · topic t replicas=1,2,3 · producer p \
+        request.timeout.ms=9000 \
+        · producer x transactional.id=b request.timeout.ms=9000 transaction.timeout.ms=9000 \
+        · consumer c topics=t group=g auto.offset.reset=earliest isolation.level=read_committed request.timeout.ms=9000 \
+        session.timeout.ms=9000 \
+        · wait 15s"
+        .replace(" · ", "\n");
+    assert_eq!(search(of_node(&scenario, Promise::ReadWithin(18 * SECOND), FaultKind::Kill, "x", 50)).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
+fn a_share_group_that_resets_to_latest_is_untested() {
+    // Why: its leader crashed before the first position was stored, and a write during the restart was skipped.
+    let scenario = "cluster brokers=4 controllers=3 offsets.topic.num.partitions=2 transaction.state.log.num.partitions=2 \
+        share.coordinator.state.topic.num.partitions=2 \
+        · topic t replicas=2 \
+        · producer p transactional.id=x request.timeout.ms=5000 delivery.timeout.ms=15000 metadata.recovery.strategy=none \
+        · share c0 topics=t group=g · share c1 topics=t group=g · wait 20s"
+        .replace(" · ", "\n");
+    let outcome = search(of_node(&scenario, Promise::ReadAll, FaultKind::Kill, "2", 15)).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::ResetToLatest { .. })), "{outcome:?}");
+}
+
+#[test]
+fn a_write_comes_just_before_an_attempt_to_connect_times_out() {
+    // Why: in a random schedule, such a write made the wait 12.8 s, while the search reported at most 11.8 s.
+    let scenario = "cluster brokers=4 seed=472 racks=a,a,b profile=3.9-zk zookeeper.session.timeout.ms=3000 \
+        broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=4000 request.timeout.ms=5000 replica.socket.timeout.ms=5000 \
+        offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 group.initial.rebalance.delay.ms=0 \
+        transaction.abort.timed.out.transaction.cleanup.interval.ms=1000 replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector \
+        · stop 2 · wait 834ms · start 2 · wait 3s \
+        · topic t replicas=4,3,1/2,3,1/1,2,3 min.insync.replicas=1 unclean.leader.election.enable=true \
+        · producer p enable.idempotence=false request.timeout.ms=5000 delivery.timeout.ms=14000 · wait 2s · wait \
+        1482ms".replace(" · ", "\n");
+    assert_eq!(
+        search(of_node(&scenario, Promise::WriteWithin(12 * SECOND), FaultKind::PowerLoss, "2", 20)).outcome(),
+        SearchOutcome::Broken
+    );
+}
+
+#[test]
+fn a_rack_with_two_replicas_leaves_truncation_to_the_high_watermark_untested() {
+    // Why: in a random schedule, the leader was fenced first, and the last replica truncated to follow the other dead broker.
+    let scenario = "cluster brokers=3 seed=249 racks=a,a,b broker.session.timeout.ms=3000 truncate=hw elr=off \
+        broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=4000 request.timeout.ms=5000 replica.socket.timeout.ms=5000 \
+        offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 group.initial.rebalance.delay.ms=0 \
+        transaction.abort.timed.out.transaction.cleanup.interval.ms=1000 replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector \
+        · stop 2 · wait 1885ms · start 2 · wait 3s \
+        · topic t replicas=1,2,3/3,2,1 min.insync.replicas=2 unclean.leader.election.enable=false \
+        · producer p enable.idempotence=false request.timeout.ms=5000 delivery.timeout.ms=14000 \
+        · consumer c0 topics=t group=g auto.offset.reset=earliest session.timeout.ms=6000 heartbeat.interval.ms=1000 \
+        auto.commit.interval.ms=2000 request.timeout.ms=7000 metadata.max.age.ms=10000 \
+        · wait 2s · produce p t partition=0 value=earlier · partitions t 4 · wait 2195ms".replace(" · ", "\n");
+    let (promise, lasts) = (Promise::NothingReadLost, vec![FaultDuration::For(5 * SECOND)]);
+    let outcome = search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome();
+    assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::TruncationRace { fault: "kill rack a".into() }));
+}

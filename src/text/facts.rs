@@ -249,7 +249,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             let offsets = format_list(offsets.iter().map(|(partition, offset)| format_position(partition, *offset)));
             consumer("stores the committed offsets of group %0: %1", "그룹 %0 오프셋 커밋: %1", &[Code(group), Code(&offsets)])
         }
-        Fact::SharePositionLoaded { group, partition, offset } => {
+        Fact::SharePositionLoaded { group, partition, offset, .. } => {
             leader("serves group %0 from %1", "그룹 %0에 %1부터 전달", &[Code(group), Code(&format_position(partition, *offset))])
         }
         Fact::ShareRecordsDelivered { group, partition, .. } => {
@@ -567,6 +567,7 @@ fn share_change(lang: Lang, records: &str, member: &str, change: ShareChange) ->
         ShareChange::LockExpired => say("takes back %0: its lock expired", "%0 회수: 잠금 시간 만료"),
         ShareChange::MemberGone => say("takes back %0: %1 is gone", "%0 회수: %1의 연결이 끊김"),
         ShareChange::Archived { .. } => say("gives up on %0 after %2 deliveries", "%0 포기: %2번 전달해도 처리되지 않음"),
+        ShareChange::DeadLetterFailed => say("gives up writing %0 to the dead-letter queue", "%0|을 데드 레터 큐에 쓰는 것을 포기"),
         ShareChange::DeadLettered => say("moves %0 to the dead-letter queue", "%0|을 데드 레터 큐에 넣음"),
     }
 }

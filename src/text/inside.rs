@@ -372,7 +372,7 @@ pub fn delivery_end_label(lang: Lang, change: ShareChange) -> &'static str {
         ShareChange::LockExpired => lang.pick("lock expired", "잠금 만료"),
         ShareChange::MemberGone => lang.pick("member gone", "멤버 없음"),
         ShareChange::Archived { .. } => lang.pick("archived", "보관"),
-        ShareChange::Acquired { .. } | ShareChange::Renewed | ShareChange::DeadLettered => "",
+        ShareChange::Acquired { .. } | ShareChange::Renewed | ShareChange::DeadLettered | ShareChange::DeadLetterFailed => "",
     }
 }
 

@@ -169,6 +169,14 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "실행이나 프로듀서가 끝날 때 레코드 %0개의 결과가 없었습니다. 첫 레코드는 %3|이 %1에 보낸 것입니다.",
         ),
         Finding::PendingReads => ("%3 had not read %1 when the run ended.", "실행이 끝날 때 %3|은 %1|을 아직 읽지 않았습니다."),
+        Finding::DeadLetterFailed => (
+            "A broker gave up writing %0 record|s to a dead-letter queue.",
+            "브로커가 레코드 %0개를 데드 레터 큐에 쓰는 것을 포기했습니다.",
+        ),
+        Finding::RepeatedDeadLetter => (
+            "A dead-letter queue may hold %0 record|s twice, because brokers retry these writes without idempotence.",
+            "브로커는 데드 레터 큐에 쓸 때 멱등성 없이 재시도하므로, 레코드 %0개가 중복 저장됐을 수 있습니다.",
+        ),
         Finding::OpenDuplicate => (
             "%0 record|s will be stored twice if an open transaction commits.",
             "열려 있는 트랜잭션이 커밋되면 레코드 %0개가 중복 저장됩니다.",

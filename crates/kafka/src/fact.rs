@@ -72,6 +72,8 @@ pub enum ShareChange {
     Archived { deliveries: i32 },
     /// The records were written to the dead-letter queue.
     DeadLettered,
+    /// The write to the dead-letter queue has failed for good. The records are archived anyway.
+    DeadLetterFailed,
 }
 
 /// An event that a node reports. The trace adds the event's time and cause.
@@ -98,7 +100,7 @@ pub enum Fact {
         transaction: Option<Rc<str>>,
         digests: Digests,
     },
-    /// An external client received the acknowledgement for a batch.
+    /// An external client, or a broker that writes to a dead-letter queue, received the acknowledgement for a batch.
     BatchAcknowledged {
         partition: TopicPartition,
         base_offset: i64,
@@ -201,8 +203,9 @@ pub enum Fact {
     TransactionDecided { id: Rc<str>, producer_id: i64, commit: bool, by: TransactionEndReason },
     /// The markers of a transaction were written to all its partitions.
     TransactionCompleted { id: Rc<str>, commit: bool },
-    /// A leader has loaded a share group's state of a partition. The group goes on from `offset`.
-    SharePositionLoaded { group: Rc<str>, partition: TopicPartition, offset: i64 },
+    /// A leader has loaded a share group's state of a partition. The group goes on from `offset`. `is_reset` says that no offset was
+    /// stored, so that `share.auto.offset.reset` has chosen it.
+    SharePositionLoaded { group: Rc<str>, partition: TopicPartition, offset: i64, is_reset: bool },
     /// A leader has handed these records to a member of a share group. Up to `end`, it has also passed markers and aborted records.
     ShareRecordsDelivered { group: Rc<str>, partition: TopicPartition, ranges: Rc<[OffsetRange]>, end: i64, isolation: Isolation },
     /// Records of a share group changed state at the partition leader. `member` is the group member that acquired or held the records.

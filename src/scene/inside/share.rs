@@ -242,6 +242,7 @@ fn latest_changes(past: &[RangeChange], partition: &TopicPartition) -> BTreeMap<
             match one.change {
                 ShareChange::Acquired { deliveries } => known.1 = deliveries,
                 ShareChange::DeadLettered => known.2 = true,
+                ShareChange::DeadLetterFailed => {}
                 change => known.0 = Some(change),
             }
         }
@@ -266,7 +267,7 @@ fn delivery_history(
             (ShareChange::Acquired { deliveries: number }, _) => {
                 deliveries.push(DeliveryAttempt { member: member.and_then(name), number, at: *at, ended: None });
             }
-            (ShareChange::Renewed | ShareChange::DeadLettered, _) | (_, None) => {}
+            (ShareChange::Renewed | ShareChange::DeadLettered | ShareChange::DeadLetterFailed, _) | (_, None) => {}
             (change, Some(last)) => last.ended = Some((*at, change)),
         }
     }

@@ -116,15 +116,27 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::CloseToLimit { faults } => say(
             lang,
-            "%0, the longest wait was within 10 percent of the promised time. With another time between these faults, it may be longer",
-            "%0 최장 대기 시간이 약속한 시간의 90퍼센트를 넘었음. 장애 사이의 간격이 다르면 더 길어질 수 있음",
+            "%0, the longest wait was within 10 percent of the promised time. With other timing, it may be longer",
+            "%0 최장 대기 시간이 약속한 시간의 90퍼센트를 넘었음. 타이밍이 다르면 더 길어질 수 있음",
             &[Arg::Text(&cause(faults))],
         ),
         NotTestedReason::LateRetransmission { faults } => say(
             lang,
-            "%0, a client waited until the link was back. If TCP needs one more attempt, the wait can exceed the promised time",
-            "%0 클라이언트가 링크가 복구될 때까지 기다렸음. TCP가 한 번 더 재전송하면 약속한 시간을 넘을 수 있음",
+            "%0, a client waited until the link was back. If TCP needs one more attempt, the wait can exceed the promised time or a timeout",
+            "%0 클라이언트가 링크가 복구될 때까지 기다렸음. TCP가 한 번 더 재전송하면 약속한 시간이나 타임아웃을 넘을 수 있음",
             &[Arg::Text(&cause(faults))],
+        ),
+        NotTestedReason::IdleShareConsumer { consumer } => say(
+            lang,
+            "%0 got no record, because other members of its share group took them all",
+            "공유 그룹의 다른 멤버가 레코드를 모두 가져가서 %0|은 레코드를 받지 못함",
+            &[Arg::Text(consumer)],
+        ),
+        NotTestedReason::TruncationRace { fault } => say(
+            lang,
+            "with “%0” and truncate=hw, the order in which the brokers are fenced can decide whether records are lost",
+            "truncate=hw에서 ‘%0’ 장애가 나면 브로커가 펜싱되는 순서에 따라 레코드가 유실될 수 있음",
+            &[Arg::Text(fault)],
         ),
         NotTestedReason::TransactionTooLong { faults } => say(
             lang,

@@ -61,7 +61,7 @@ impl Fact {
             Fact::TargetAssigned { group: _, epoch, assignor: _ } => *epoch = 0,
             Fact::RebalanceStarted { group: _, generation } => *generation = 0,
             Fact::GroupStable { group: _, generation, protocol: _, members: _ } => *generation = 0,
-            Fact::SharePositionLoaded { group: _, partition: _, offset } => *offset = 0,
+            Fact::SharePositionLoaded { group: _, partition: _, offset, is_reset: _ } => *offset = 0,
             Fact::ShareRecordsDelivered { group: _, partition: _, ranges, end, isolation } => {
                 (*ranges, *end, *isolation) = (Rc::default(), 0, Isolation::HighWatermark)
             }

@@ -88,7 +88,10 @@ impl RunMetrics {
         RunMetrics {
             broken_promises: with_outcome(Outcome::Broken).collect(),
             untested_promises: with_outcome(Outcome::NotTested).chain(Promise::DEFAULTS.iter().filter(is_in_doubt).cloned()).collect(),
-            failed: report.findings.count(Finding::WriteFailed) + report.findings.count(Finding::TransactionFailed),
+            failed: [Finding::WriteFailed, Finding::TransactionFailed, Finding::DeadLetterFailed]
+                .map(|of| report.findings.count(of))
+                .iter()
+                .sum(),
             coordinator_losses: report.notes.iter().map(coordinator_losses).sum(),
             unapplied: world.unapplied_commands().count() as u64,
             acknowledged: report.total(|tally| tally.acknowledged),

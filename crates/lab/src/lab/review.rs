@@ -45,6 +45,11 @@ impl RunReview {
         // Only `read-within` covers a consumer without a group.
         let unlimited = Promise::ReadWithin(Micros::MAX).evaluate(&report, world);
         other_harm.extend((unlimited.finding == Some(Finding::SkippedWithoutGroup)).then_some(unlimited));
+        // A client learns of any other failed write.
+        if let records @ 1.. = report.findings.count(Finding::DeadLetterFailed) {
+            let of_writes = Promise::WriteWithin(Micros::MAX).evaluate(&report, world);
+            other_harm.push(PromiseVerdict { finding: Some(Finding::DeadLetterFailed), records, worst: None, ..of_writes });
+        }
         let is_new = |other: &PromiseVerdict| verdicts.iter().all(|verdict| verdict.finding != other.finding);
         other_harm.retain(|other| (other.outcome == Outcome::Broken && is_new(other)) || other.missing_without_ack > 0);
         let unapplied = world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused)));

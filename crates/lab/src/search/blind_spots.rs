@@ -2,13 +2,16 @@
 //! keys of their own, and include no tombstone.
 
 use super::evidence::NotTestedReason;
+use super::partitions::replicas_of;
 use super::scope::Scope;
 use super::traffic::{send_of, user_topics, writes};
+use super::unclean_race;
+use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::clients::producer::TransactionStatus;
-use crate::kafka::record::Topic;
+use crate::kafka::record::{Topic, is_internal};
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
-use crate::world::account::ClientAccounting;
+use crate::world::account::{ClientAccounting, ReportedClient};
 use crate::world::command::{Command, Promise};
 use std::collections::BTreeSet;
 
@@ -29,6 +32,38 @@ pub(super) fn find(scope: &Scope, earlier: &ClientAccounting) -> Option<NotTeste
         _ => None,
     };
     of_promise.or_else(|| delay_near_timeout(scope)).or_else(|| open_transaction(scope))
+}
+
+/// Why a search can't test its promise, also if the traffic is the user's own.
+pub(super) fn with_any_traffic(scope: &Scope) -> Option<NotTestedReason> {
+    pending_rebalance(scope).or_else(|| idle_share_consumer(scope)).or_else(|| truncation_race(scope))
+}
+
+/// Finds a share consumer that got no record, and for which no other member can stand. Chance decides whose fetch is served first.
+fn idle_share_consumer(scope: &Scope) -> Option<NotTestedReason> {
+    let world = matches!(scope.promise, Promise::ReadOnce | Promise::ReadWithin(_)).then_some(&scope.trial.world)?;
+    let report = scope.trial.report();
+    let has_read = |node: NodeId| report.client(&ReportedClient::Consumer(node)).is_some_and(|tally| tally.read > 0);
+    let faults = |node| BTreeSet::from_iter(scope.faults.iter().filter(|fault| fault.nodes.contains(node)).map(|fault| fault.kind));
+    let (_, idle) = world.share_consumers().filter(|(node, _)| world.is_running(node.0)).find(|(node, member)| {
+        let readers = Vec::from_iter(world.share_consumers().filter(|(other, of)| of.group == member.group && has_read(**other)));
+        !readers.is_empty() && !readers.iter().any(|(other, of)| of.configs == member.configs && faults(*other).is_superset(&faults(*node)))
+    })?;
+    Some(NotTestedReason::IdleShareConsumer { consumer: idle.name.to_string() })
+}
+
+/// Finds a rack that fails with several replicas of a partition, while another one truncates to its high watermark. If the leader is fenced
+/// first, that replica truncates to follow a broker that has failed too, and is then elected without these records (KIP-101).
+fn truncation_race(scope: &Scope) -> Option<NotTestedReason> {
+    let world = unclean_race::can_break(&scope.promise).then_some(&scope.trial.world)?;
+    let truncates = |id: &i32| world.brokers.get(id).is_some_and(|of| of.settings.truncation == TruncationProtocol::HighWatermark);
+    let fault = scope.faults.iter().filter(|fault| fault.rack.is_some()).find(|fault| {
+        scope.partitions.iter().filter(|partition| !is_internal(&partition.topic)).any(|partition| {
+            let (failed, spared): (Vec<i32>, _) = replicas_of(world, partition).iter().partition(|id| fault.nodes.contains(&NodeId(**id)));
+            failed.len() > 1 && spared.iter().any(truncates)
+        })
+    })?;
+    Some(NotTestedReason::TruncationRace { fault: fault.to_string() })
 }
 
 /// Finds a transaction that the scenario has left open, if it matters when that ends. The traffic joins it, and commits it at once.
@@ -74,7 +109,7 @@ fn stale_metadata(world: &World, is_wrong: fn(i32, i32) -> bool) -> Option<NotTe
 
 /// Finds a partition that a group has yet to notice, if its rebalance can break the promise. A run waits for that only if the partition
 /// has records.
-pub(super) fn pending_rebalance(scope: &Scope) -> Option<NotTestedReason> {
+fn pending_rebalance(scope: &Scope) -> Option<NotTestedReason> {
     let world = (scope.promise == Promise::ReadOnce).then_some(&scope.trial.world)?;
     let members = || world.consumers().map(|(_, of)| of).filter(|of| of.client.membership().is_some());
     members().filter_map(|member| member.group.as_ref()).find_map(|group| {

@@ -18,7 +18,7 @@ use crate::world::promise::{Outcome, PromiseVerdict};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The search only samples the time between two faults. In one case, a time that it had not tried made the outage 6% longer.
+/// The search only samples the times of writes, and the time between two faults. Times that it had not tried made waits 6% and 9% longer.
 const CLOSE_TO_LIMIT_PERCENT: Micros = 90;
 /// How long TCP waits before it first repeats an attempt to connect (RFC 6298).
 const FIRST_CONNECT_RETRY: Micros = SECOND;
@@ -104,6 +104,14 @@ pub enum NotTestedReason {
     ShareSessionLost {
         faults: Vec<String>,
     },
+    /// Other members of this share consumer's group got all records of the search.
+    IdleShareConsumer {
+        consumer: String,
+    },
+    /// With this fault of a rack and `truncate=hw`, the order in which its brokers are fenced decides whether records are lost.
+    TruncationRace {
+        fault: String,
+    },
     /// This share consumer still holds records at the end of a run. Once their locks expire, the next member that fetches gets them again.
     UnacknowledgedRecords {
         consumer: String,
@@ -126,7 +134,7 @@ pub enum NotTestedReason {
         faults: Vec<String>,
         setting: String,
     },
-    /// These faults together caused a wait that almost broke the promise. With another time between them, it may be longer.
+    /// These faults caused a wait that almost broke the promise. With other timing, it may be longer.
     CloseToLimit {
         faults: Vec<String>,
     },
@@ -546,15 +554,26 @@ fn overrun_in(run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
 
 fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTestedReason> {
     let (wait, limit) = (verdict.longest_wait(), verdict.promise.time_limit()?);
-    if run.injections.len() > 1 && wait > limit / 100 * CLOSE_TO_LIMIT_PERCENT {
+    let depends_on_traffic = !matches!(verdict.promise, Promise::OnlineWithin(_));
+    if (depends_on_traffic || run.injections.len() > 1) && wait > limit / 100 * CLOSE_TO_LIMIT_PERCENT {
         return Some(NotTestedReason::CloseToLimit { faults: fault_names(run) });
     }
+    // A write also fails if it exceeds a timeout of its producer.
+    let timeouts = write_timeouts(&run.world).filter(|_| matches!(verdict.promise, Promise::WriteWithin(_)));
+    let limit = timeouts.fold(limit, Micros::min);
     let cuts = run.injections.iter().filter(|of| matches!(of.fault.kind, FaultKind::CutOneWay | FaultKind::Cut | FaultKind::Isolate));
     // TCP doubles the time between its attempts, so the one that succeeds can come as long after a cut as the cut has lasted.
     // During a longer cut, the client's own timeouts decide.
     let can_exceed = |lasts| lasts < MIN_CONNECT_TIMEOUT && lasts <= wait && wait + lasts + FIRST_CONNECT_RETRY > limit;
-    let is_at_risk = !matches!(verdict.promise, Promise::OnlineWithin(_)) && cuts.filter_map(|cut| cut.lasts.finite()).any(can_exceed);
+    let is_at_risk = depends_on_traffic && cuts.filter_map(|cut| cut.lasts.finite()).any(can_exceed);
     is_at_risk.then(|| NotTestedReason::LateRetransmission { faults: fault_names(run) })
+}
+
+fn write_timeouts(world: &World) -> impl Iterator<Item = Micros> {
+    world.producers().map(|(_, producer)| producer.client.config()).map(|config| match config.transactional_id {
+        Some(_) => config.delivery_timeout.min(config.max_block).min(config.transaction_timeout),
+        None => config.delivery_timeout,
+    })
 }
 
 fn fault_names(run: &SearchRun) -> Vec<String> {

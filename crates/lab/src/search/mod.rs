@@ -192,7 +192,7 @@ impl FaultSearch {
             evidence.blind_spot = blind_spots::find(&scope, &earlier);
             evidence.batching_wait = blind_spots::longest_batching_wait(&scope);
         }
-        evidence.blind_spot = evidence.blind_spot.or_else(|| blind_spots::pending_rebalance(&scope));
+        evidence.blind_spot = evidence.blind_spot.or_else(|| blind_spots::with_any_traffic(&scope));
         evidence.has_untried_changes = scope.has_untried_changes;
         let late_node = scope.late_node(&question).map(|node| NotTestedReason::LateNode(scope.trial.world.name(node).to_string()));
         let late_producer = scope.late_producer().filter(|_| question.meanwhile.is_empty());

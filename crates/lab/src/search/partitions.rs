@@ -502,7 +502,7 @@ pub(super) fn brokers_of<'a>(world: &World, partitions: impl IntoIterator<Item =
     partitions.into_iter().flat_map(|partition| replicas_of(world, partition)).copied().map(NodeId).collect()
 }
 
-fn replicas_of<'a>(world: &'a World, partition: &TopicPartition) -> &'a [i32] {
+pub(super) fn replicas_of<'a>(world: &'a World, partition: &TopicPartition) -> &'a [i32] {
     world.metadata().and_then(|image| image.partition(partition)).map_or(&[], |state| &state.replicas)
 }
 

@@ -15,6 +15,7 @@ use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::{CallPart, RequestFault};
+use crate::kafka::metadata::ConfigResource;
 use crate::kafka::protocol::{CallError, Request};
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -302,6 +303,11 @@ impl SearchRun {
     }
 
     fn is_risky_reset(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
+        if let Fact::SharePositionLoaded { group, is_reset: true, .. } = fact {
+            let group = ConfigResource::Group(group.clone());
+            let reset = self.world.brokers.get(&node.0).and_then(|broker| broker.image.config(&group, "share.auto.offset.reset"));
+            return self.risky_reset == Some(OffsetReset::Latest) && reset.is_none_or(|reset| reset == "latest");
+        }
         let (Fact::PositionReset { partition, offset }, world) = (fact, &self.world) else { return false };
         let reset = world.consumer(*node).map(|consumer| consumer.client.config().auto_offset_reset);
         // A consumer also resets its position to the offset at which the log was truncated.

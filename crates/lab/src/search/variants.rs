@@ -87,10 +87,16 @@ pub(super) fn with_final_transactions(scope: &Scope, run: &SearchRun, schedule: 
     })
 }
 
-/// By how much the time of a fault can prolong a `wait`. The slowest check runs every half of `replica.lag.time.max.ms`, and no check is
-/// slower than the timeout that it serves.
+/// By how much the time of a fault can prolong a `wait`: the period of the slowest check that can end it.
 fn check_period(world: &World, wait: Micros) -> Micros {
-    world.brokers.values().map(|broker| broker.settings.replica_lag_time_max / 2).max().unwrap_or(0).min(wait)
+    let brokers = || world.brokers.values().map(|broker| &broker.settings);
+    // These checks are no slower than the timeouts that they serve.
+    let of_brokers = brokers().flat_map(|of| [of.replica_lag_time_max / 2, of.heartbeat_interval + world.session_timeout() / 8]);
+    let of_consumers = world.consumers().map(|(_, consumer)| consumer.client.config().heartbeat_interval);
+    let period = of_brokers.chain(of_consumers).max().unwrap_or(0).min(wait);
+    let mut producers = world.producers().map(|(_, producer)| producer.client.config());
+    let may_await_abort = producers.any(|of| of.transactional_id.is_some() && of.transaction_timeout <= wait + period);
+    brokers().filter(|_| may_await_abort).map(|of| of.transactions.abort_interval).fold(period, Micros::max)
 }
 
 /// The longest wait for an ack in a run with faults, if a longer one could break the promise.
@@ -154,8 +160,8 @@ impl VariantTrials {
             .concat()
     }
 
-    /// Returns variants of a single fault in which the traffic comes again just before a request times out. The new batch wakes the
-    /// producer, which then sleeps for another `request.timeout.ms` before it notices the timeout.
+    /// Returns variants of a single fault in which the traffic comes again just before a request, or an attempt to connect, times out.
+    /// The new batch wakes the producer, which then sleeps for another `request.timeout.ms` before it notices the timeout.
     fn with_write_before_timeout(&mut self, scope: &Scope, run: &SearchRun, schedule: &Schedule, wait: Micros) -> Vec<Schedule> {
         let [injection] = &schedule.injections[..] else { return Vec::new() };
         // A transactional producer sends nothing while it waits for its commit.
@@ -165,7 +171,8 @@ impl VariantTrials {
         if sends.is_empty() || injection.late_write.is_some() || scope.late_writes_after(&injection.fault).is_empty() {
             return Vec::new();
         }
-        let timeouts = expired_request_timeouts(&run.world, wait).into_iter();
+        let of_connect = (wait >= MIN_CONNECT_TIMEOUT).then_some(MIN_CONNECT_TIMEOUT);
+        let timeouts = expired_request_timeouts(&run.world, wait).into_iter().chain(of_connect);
         let untried =
             timeouts.filter(|timeout| self.last_moment_writes.insert(hash((injection.fault.to_string(), injection.lasts, timeout))));
         // A write to the restarted broker resets the old connection and ends the wait, so also try writing only to another leader.

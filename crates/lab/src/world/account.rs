@@ -6,6 +6,7 @@
 
 mod audit;
 mod coordinator_state;
+mod dead_letters;
 mod earlier_run;
 mod finding;
 mod history;
@@ -38,6 +39,7 @@ use crate::kafka::record::{RecordId, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SortedMap};
 use audit::Audit;
 use coordinator_state::CoordinatorState;
+use dead_letters::DeadLetters;
 use history::{FactAt, History};
 use holes::Holes;
 use leaders::Leaders;
@@ -125,6 +127,7 @@ pub struct ClientAccounting {
     audit: Audit,
     leaders: Leaders,
     coordinator_state: CoordinatorState,
+    dead_letters: DeadLetters,
     holes: Holes,
     topic_ids: TopicIds,
     partitions: SortedMap<TopicPartition, PartitionAccount>,
@@ -385,6 +388,7 @@ impl ClientAccounting {
         self.holes.on_fact(number, entry);
         self.leaders.on_fact(when, entry);
         self.coordinator_state.on_fact(&entry.fact);
+        self.dead_letters.on_fact(&entry.fact);
         let first_sent = self.audit.on_fact(when, entry);
         self.on_write_fact(when, entry, first_sent);
         self.count_fault(when, entry);
@@ -471,7 +475,7 @@ impl ClientAccounting {
             Fact::MemberJoined { group, .. } => _ = self.empty_groups.remove(group),
             Fact::ResetRequested { group, offsets } => self.on_reset_requested(group, offsets),
             Fact::OffsetsCommitted { group, offsets, producer_id } => self.on_committed(at, group, offsets, producer_id.is_some()),
-            Fact::SharePositionLoaded { group, partition, offset } => self.on_share_position(at, group, partition, *offset, true),
+            Fact::SharePositionLoaded { group, partition, offset, .. } => self.on_share_position(at, group, partition, *offset, true),
             Fact::ShareRecordsDelivered { group, partition, end, .. } => self.on_share_position(at, group, partition, *end, false),
             Fact::PartitionsAssigned { group, partitions, .. } => self.on_assigned(at, node, group, partitions),
             Fact::ReadsForGroup { group, partitions } => self.on_reads_for_group(at, node, group, partitions),

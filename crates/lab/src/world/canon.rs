@@ -151,7 +151,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             let offsets: Vec<String> = offsets.iter().map(|(p, o)| format!("{p}@{o}")).collect();
             write!(f, "OffsetsCommitted group={group} offsets={}", offsets.join(","))
         }
-        Fact::SharePositionLoaded { group, partition, offset } => {
+        Fact::SharePositionLoaded { group, partition, offset, .. } => {
             write!(f, "SharePositionLoaded {partition} group={group} offset={offset}")
         }
         Fact::ShareRecordsDelivered { group, partition, .. } => write!(f, "ShareRecordsDelivered {partition} group={group}"),
@@ -170,6 +170,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
                 ShareChange::MemberGone => write!(f, " change=memberGone"),
                 ShareChange::Archived { deliveries } => write!(f, " change=archived deliveries={deliveries}"),
                 ShareChange::DeadLettered => write!(f, " change=deadLettered"),
+                ShareChange::DeadLetterFailed => write!(f, " change=deadLetterFailed"),
             }
         }
         Fact::BatchAssumedStored { partition, records, .. } => write!(f, "BatchAssumedStored {partition} records={records}"),

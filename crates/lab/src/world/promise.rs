@@ -157,7 +157,7 @@ impl Promise {
                     F::HangingTransaction,
                 ],
             ),
-            Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::UnknownContents]),
+            Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::OpenDuplicate, F::RepeatedDeadLetter, F::UnknownContents]),
             Promise::KeyOrder => (
                 &[F::Gap, F::OutOfOrder],
                 &[F::Overtaken, F::OldValueRepeated, F::PossibleGap, F::UncertainOrder, F::OlderTimestamp, F::KeyInSeveralPartitions],
@@ -224,7 +224,7 @@ impl Promise {
                 ],
             ),
             Promise::WriteWithin(_) => (
-                &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed],
+                &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed, F::DeadLetterFailed],
                 &[F::HiddenWait, F::DelayedStart, F::HeldBack, F::OpenTransaction, F::PendingWrites],
             ),
             Promise::ReadWithin(_) => (

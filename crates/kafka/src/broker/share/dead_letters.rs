@@ -6,9 +6,9 @@ use super::retries::Retries;
 use crate::config::is_true;
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
-use crate::fact::ShareChange;
+use crate::fact::{Fact, ShareChange};
 use crate::metadata::registration::NO_LEADER;
-use crate::protocol::{Request, Response};
+use crate::protocol::{ProducedPartition, Request, Response};
 use crate::record::share::{ShareKey, StateBatch};
 use crate::record::{Record, RecordBatch, Topic, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
@@ -35,7 +35,9 @@ impl Broker {
     /// Writes records to the group's dead-letter topic. If that is not possible, they are archived without being written.
     pub(super) fn send_dead_letter(&mut self, now: Micros, key: &ShareKey, batch: StateBatch, attempts: u32, out: &mut Effects) {
         let letter = DeadLetter { key: key.clone(), batch, attempts };
-        let Some(topic) = self.dead_letter_topic(&key.group) else { return self.archive_dead_letter(now, &letter, out) };
+        let Some(topic) = self.dead_letter_topic(&key.group) else {
+            return self.archive_dead_letter(now, &letter, ShareChange::DeadLetterFailed, out);
+        };
         let Some(image) = self.image.topics.get(&topic) else {
             let configs = vec![("errors.deadletterqueue.group.enable".into(), "true".into())];
             self.auto_create_topic(now, &topic, configs, out);
@@ -88,7 +90,7 @@ impl Broker {
 
     fn send_dead_letter_later(&mut self, now: Micros, letter: DeadLetter, out: &mut Effects) {
         if let Err(letter) = self.share.dead_letters.retries.add(now, letter.attempts, letter) {
-            self.archive_dead_letter(now, &letter, out);
+            self.archive_dead_letter(now, &letter, ShareChange::DeadLetterFailed, out);
         }
     }
 
@@ -101,24 +103,32 @@ impl Broker {
     /// Handles the reply to a Produce request for a dead-letter topic.
     pub(in crate::broker) fn on_dead_letter_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let Some(letter) = self.share.dead_letters.sent.remove(&reply.call) else { return };
-        let error = match &reply.result {
-            Ok(Response::Produce(produced)) => produced.first().map_or(ErrorCode::UnknownServerError, |produced| produced.error),
-            _ => ErrorCode::NotLeaderOrFollower,
-        };
-        match error {
-            ErrorCode::None => {
-                let (key, batch) = (&letter.key, letter.batch);
-                self.report_share_change(key, None, batch.first, batch.last, ShareChange::DeadLettered, out);
-                self.archive_dead_letter(now, &letter, out);
-            }
-            ErrorCode::NotLeaderOrFollower => self.send_dead_letter_later(now, letter, out),
-            _ => self.archive_dead_letter(now, &letter, out),
+        match &reply.result {
+            Ok(Response::Produce(produced)) => match produced.first() {
+                Some(ProducedPartition { partition, error: ErrorCode::None, base_offset, leader_epoch, .. }) => {
+                    out.fact(Fact::BatchAcknowledged {
+                        partition: partition.clone(),
+                        base_offset: *base_offset,
+                        last_offset: base_offset + letter.batch.last - letter.batch.first,
+                        leader_epoch: *leader_epoch,
+                        acks: -1,
+                        transaction: None,
+                        digests: None,
+                        is_implicit: false,
+                    });
+                    self.archive_dead_letter(now, &letter, ShareChange::DeadLettered, out);
+                }
+                Some(ProducedPartition { error: ErrorCode::NotLeaderOrFollower, .. }) => self.send_dead_letter_later(now, letter, out),
+                _ => self.archive_dead_letter(now, &letter, ShareChange::DeadLetterFailed, out),
+            },
+            _ => self.send_dead_letter_later(now, letter, out),
         }
         self.set_share_timer(out);
     }
 
-    /// Archives the records and writes the new state to the share coordinator.
-    fn archive_dead_letter(&mut self, now: Micros, letter: &DeadLetter, out: &mut Effects) {
+    /// Reports the outcome of the write, archives the records, and writes the new state to the share coordinator.
+    fn archive_dead_letter(&mut self, now: Micros, letter: &DeadLetter, outcome: ShareChange, out: &mut Effects) {
+        self.report_share_change(&letter.key, None, letter.batch.first, letter.batch.last, outcome, out);
         let Some(shared) = self.share.partitions.get_mut(&letter.key) else { return };
         let changes = shared.archive(letter.batch.first, letter.batch.last);
         if !changes.is_empty() {

@@ -342,7 +342,12 @@ impl Broker {
         });
         match (start, state, self.share.partitions.get_mut(key)) {
             (Ok(start), Ok(state), Some(shared)) => {
-                out.fact(Fact::SharePositionLoaded { group: key.group.clone(), partition: key.partition.clone(), offset: start });
+                out.fact(Fact::SharePositionLoaded {
+                    group: key.group.clone(),
+                    partition: key.partition.clone(),
+                    offset: start,
+                    is_reset: state.start_offset == -1,
+                });
                 for batch in shared.load(state, start) {
                     self.send_dead_letter(now, key, batch, 0, out);
                 }

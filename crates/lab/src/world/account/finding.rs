@@ -40,6 +40,8 @@ pub enum Finding {
     RetryReadAgain,
     /// A producer gave up on records.
     WriteFailed,
+    /// A broker gave up writing a record to a dead-letter queue.
+    DeadLetterFailed,
     /// Transactions failed or timed out.
     TransactionFailed,
     /// A pipeline's committed output was lost.
@@ -80,6 +82,8 @@ pub enum Finding {
     EqualContents,
     /// Records are stored twice if a transaction that is still open commits.
     OpenDuplicate,
+    /// More records were appended to dead-letter queues than distinct ones were acknowledged.
+    RepeatedDeadLetter,
     /// The contents of an external client's records were not recorded.
     UnknownContents,
     /// A compacted partition has records whose keys were not recorded, and a new leader, which may have missed a tombstone or a marker.

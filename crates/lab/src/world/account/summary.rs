@@ -89,6 +89,8 @@ impl ClientAccounting {
             let case = at_risk.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
             tallies.findings.add(Finding::Unreplicated, at_risk.len(), case);
         }
+        tallies.findings.add(Finding::RepeatedDeadLetter, self.dead_letters.possible_duplicates(), None);
+        tallies.findings.add(Finding::DeadLetterFailed, self.dead_letters.failures(), None);
 
         let mut summary = Summary { account: self, world, now, tallies, coverage, lost: Vec::new() };
         self.audit.summarize(&mut summary);

@@ -124,6 +124,10 @@ impl ClientAccounting {
                 }
                 writes.waits_since.get_or_insert(since);
             }
+            // A broker has written to a dead-letter queue. No client waits for that.
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } if !self.outside.contains(&node) => {
+                self.tallies.count(partition, None, |tally| tally.acknowledged += (last_offset - base_offset + 1) as u64);
+            }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, is_implicit, digests, .. } => {
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 let timestamp = if *is_implicit { None } else { writes.on_response() };

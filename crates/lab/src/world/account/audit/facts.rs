@@ -219,7 +219,7 @@ impl Audit {
                     of.and_then(|of| of.groups.get_mut(group)).into_iter().for_each(|progress| progress.on_reset_requested(*offset));
                 }
             }
-            Fact::SharePositionLoaded { group, partition, offset } => self.group(group, partition).on_share_position(*offset, when),
+            Fact::SharePositionLoaded { group, partition, offset, .. } => self.group(group, partition).on_share_position(*offset, when),
             Fact::ShareRecordsDelivered { group, partition, ranges, end, isolation } => {
                 if ranges.iter().any(|range| self.group(group, partition).read.overlaps(*range)) {
                     self.last_trouble = when.fact;
