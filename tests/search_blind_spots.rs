@@ -594,3 +594,18 @@ fn a_rack_with_two_replicas_leaves_truncation_to_the_high_watermark_untested() {
     let outcome = search(SearchSpec { promise, lasts, ..spec(&scenario, &[FaultKind::Kill], 1) }).outcome();
     assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::TruncationRace { fault: "kill rack a".into() }));
 }
+
+#[test]
+fn a_leader_that_cannot_write_share_state_leaves_the_wait_untested() {
+    // Why: the search reported 44 s. At another time, a record was acquired for the stalled fetch and waited for the whole cut.
+    let scenario = "cluster brokers=3 · topic t replicas=1,3 · producer p · config group=g share.auto.offset.reset=earliest \
+        · share c topics=t group=g · share d topics=t group=g · wait 15s · produce p t value=z · wait \
+        7s"
+    .replace(" · ", "\n");
+    let outcome = |seconds: i64| {
+        let nodes = ["1", "2"].map(|node| NodeSelector::from(node.to_owned())).to_vec();
+        search(SearchSpec { nodes, ..of_node(&scenario, Promise::ReadWithin(seconds * SECOND), FaultKind::Cut, "1", 150) }).outcome()
+    };
+    assert_eq!(outcome(80), SearchOutcome::NotTested(NotTestedReason::ShareFetchStalled { faults: vec!["cut 1 2".into()] }));
+    assert_eq!(outcome(300), SearchOutcome::Kept);
+}

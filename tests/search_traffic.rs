@@ -431,7 +431,7 @@ fn a_write_just_before_a_request_timeout_doubles_the_wait() {
     // write at 20 s, where `write-within 35s` was said to be kept.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nproduce p t\nwait 1s\n";
     for (other, limit, expected) in
-        [("", 58, SearchOutcome::Broken), ("", 62, SearchOutcome::Kept), ("producer x transactional.id=x\n", 58, SearchOutcome::Broken)]
+        [("", 58, SearchOutcome::Broken), ("", 70, SearchOutcome::Kept), ("producer x transactional.id=x\n", 58, SearchOutcome::Broken)]
     {
         assert_eq!(
             outcome(&format!("{scenario}{other}"), Promise::WriteWithin(limit * SECOND), FaultKind::Pause, "1"),

@@ -6,16 +6,16 @@ use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
 const CLUSTER: &str = "cluster brokers=4 · topic t replicas=1,2,3 · topic dlq.x replicas=4 errors.deadletterqueue.group.enable=true \
     · config group=g errors.deadletterqueue.topic.name=dlq.x · producer p · share s topics=t group=g share.acknowledgement.mode=explicit \
-    · consumer c topics=dlq.x group=repair auto.offset.reset=earliest · wait 20s · produce p t count=2 · wait 1s";
+    · consumer c topics=dlq.x group=repair auto.offset.reset=earliest · wait 20s · produce p t · wait 1s";
 const REJECT: &str = "acknowledge s all reject · wait 60s";
 
 #[test]
 fn an_acknowledged_dead_letter_can_be_lost() {
     // Why: only the acks of clients counted, so a destroyed dead-letter topic kept all promises.
     let scenario = format!("{CLUSTER} · kill c · {REJECT} · power-loss 4 · start 4 · start c · wait 60s");
-    assert_eq!(assert_verdict(&scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 2);
+    assert_eq!(assert_verdict(&scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
     assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped)));
-    assert_eq!(assert_verdict(&format!("{CLUSTER} · {REJECT}"), "nothing-lost", (Kept, None)), 4);
+    assert_eq!(assert_verdict(&format!("{CLUSTER} · {REJECT}"), "nothing-lost", (Kept, None)), 2);
 }
 
 #[test]

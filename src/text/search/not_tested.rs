@@ -126,6 +126,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0 클라이언트가 링크가 복구될 때까지 기다렸음. TCP가 한 번 더 재전송하면 약속한 시간이나 타임아웃을 넘을 수 있음",
             &[Arg::Text(&cause(faults))],
         ),
+        NotTestedReason::ShareFetchStalled { faults } => say(
+            lang,
+            "%0, a leader left a share consumer's fetch unanswered. With other timing, a record can stay locked until the fault ends",
+            "%0 리더가 공유 컨슈머의 Fetch에 응답하지 않음. 타이밍이 다르면 장애가 끝날 때까지 레코드가 잠겨 있을 수 있음",
+            &[Arg::Text(&cause(faults))],
+        ),
         NotTestedReason::IdleShareConsumer { consumer } => say(
             lang,
             "%0 got no record, because other members of its share group took them all",
@@ -135,7 +141,7 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         NotTestedReason::TruncationRace { fault } => say(
             lang,
             "with “%0” and truncate=hw, the order in which the brokers are fenced can decide whether records are lost",
-            "truncate=hw에서 ‘%0’ 장애가 나면 브로커가 펜싱되는 순서에 따라 레코드가 유실될 수 있음",
+            "truncate=hw에서 ‘%0’ 장애가 나면 브로커가 차단되는 순서에 따라 레코드가 유실될 수 있음",
             &[Arg::Text(fault)],
         ),
         NotTestedReason::TransactionTooLong { faults } => say(

@@ -1,5 +1,6 @@
 //! What the result of a search rests on. A search that finds nothing is an all-clear only if records were at risk and faults struck.
 
+use super::durations::outlasting;
 use super::fault::FaultKind;
 use super::run::{Injection, SearchRun};
 use super::traffic::LateWrite;
@@ -102,6 +103,10 @@ pub enum NotTestedReason {
     },
     /// After these faults, a share consumer lost its session with a leader. It had no unacknowledged record then only by chance.
     ShareSessionLost {
+        faults: Vec<String>,
+    },
+    /// With these faults, a leader left a share consumer's fetch unanswered. A record that it acquires for one can wait until they end.
+    ShareFetchStalled {
         faults: Vec<String>,
     },
     /// Other members of this share consumer's group got all records of the search.
@@ -397,6 +402,9 @@ impl Evidence {
             Promise::ReadAll | Promise::ReadWithin(_) if count_lost_after_read(run) > self.initial_losses => {
                 Some(NotTestedReason::LostAfterRead { faults })
             }
+            Promise::ReadWithin(limit) if run.has_stalled_share_fetch && can_outlast(run, *limit) => {
+                Some(NotTestedReason::ShareFetchStalled { faults })
+            }
             Promise::WriteWithin(_) if run.retries.is_near_limit => Some(NotTestedReason::FewRetriesLeft { faults }),
             Promise::WriteWithin(_) if run.retries.can_be_refused => Some(NotTestedReason::BelowMinIsr { faults }),
             Promise::EffectOnce if run.may_repeat_input() => Some(NotTestedReason::CoordinatorStateLost { faults }),
@@ -567,6 +575,11 @@ fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTested
     let can_exceed = |lasts| lasts < MIN_CONNECT_TIMEOUT && lasts <= wait && wait + lasts + FIRST_CONNECT_RETRY > limit;
     let is_at_risk = depends_on_traffic && cuts.filter_map(|cut| cut.lasts.finite()).any(can_exceed);
     is_at_risk.then(|| NotTestedReason::LateRetransmission { faults: fault_names(run) })
+}
+
+/// Whether a wait that ends only after a fault of the run can exceed `limit`.
+fn can_outlast(run: &SearchRun, limit: Micros) -> bool {
+    run.injections.iter().any(|injection| injection.lasts.finite().is_none_or(|lasts| outlasting(lasts) > limit))
 }
 
 fn write_timeouts(world: &World) -> impl Iterator<Item = Micros> {

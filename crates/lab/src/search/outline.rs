@@ -111,10 +111,12 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     // A promise with a time limit also depends on how long the clients have been waiting, and on who must wait for a timeout.
     if scope.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));
-        // After a cut, TCP can take seconds to repeat an attempt to connect.
+        // TCP repeats an attempt to connect after 1, 3 and 7 seconds, so its age decides how long it outlasts a cut.
         let attempts = scope.nodes.iter().flat_map(|from| world.network.connection_attempts(*from).map(move |attempt| (from, attempt)));
         let stalled = attempts.filter(|(_, (_, since))| world.now - since > IMMINENT);
-        BTreeSet::from_iter(stalled.map(|(from, (to, _))| (from, to))).hash(&mut state);
+        BTreeSet::from_iter(stalled.map(|(from, (to, since))| (from, to, world.now.abs_diff(since).div_ceil(SECOND as u64))))
+            .hash(&mut state);
+        run.has_stalled_share_fetch.hash(&mut state);
         let orphaned = world.network.orphaned_requests().filter(|(client, ..)| scope.nodes.contains(client));
         BTreeSet::from_iter(orphaned.map(|(client, server, request)| (client, server, request.api().name()))).hash(&mut state);
     }

@@ -103,6 +103,8 @@ pub(super) struct SearchRun {
     pub(super) can_lose_session: bool,
     /// Whether a share consumer has lost a leader, or its connection to one.
     pub(super) has_lost_share_session: bool,
+    /// Whether a leader that a share consumer can reach has let its request time out, as it does while it can't write the group's state.
+    pub(super) has_stalled_share_fetch: bool,
     /// Whether a replica that lacks an acknowledged record could have been elected, and the promise depends on that.
     pub(super) has_unclean_race: bool,
     pub(super) early_acks: EarlyAcks,
@@ -169,6 +171,7 @@ impl SearchRun {
             has_had_two_owners: false,
             can_lose_session: false,
             has_lost_share_session: false,
+            has_stalled_share_fetch: false,
             has_unclean_race: false,
             early_acks: EarlyAcks::default(),
             timeout_races: TimeoutRaces::default(),
@@ -246,6 +249,7 @@ impl SearchRun {
             self.has_had_two_owners |= self.is_second_owner(&entry.fact);
             self.can_lose_session |= self.is_session_at_risk(entry);
             self.has_lost_share_session |= self.ends_share_session(entry);
+            self.has_stalled_share_fetch |= self.is_stalled_share_fetch(entry);
             self.has_unclean_race |= unclean_race::can_break(&self.promise) && unclean_race::shows_in(&self.world, &entry.fact);
             if self.promise.is_about_loss() && !self.injections.is_empty() {
                 self.early_acks.on_fact(&self.world, &entry.fact);
@@ -300,6 +304,13 @@ impl SearchRun {
             Fact::ConnectionLost { to, .. } => assigned.any(|(member, partition)| member == node && world.leader(partition) == Some(to.0)),
             _ => false,
         }
+    }
+
+    fn is_stalled_share_fetch(&self, entry: &TraceEntry) -> bool {
+        let Fact::ConnectionLost { to, why: CallError::TimedOut } = entry.fact else { return false };
+        self.ends_share_session(entry)
+            && self.active_faults().all(|active| !active.fault.nodes.contains(&entry.node))
+            && self.world.is_running(to.0)
     }
 
     fn is_risky_reset(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
