@@ -583,3 +583,11 @@ fn a_response_after_a_handover_may_have_been_dropped() {
     // Why: the application got each record once, but the promise was reported as broken.
     assert_verdict(include_str!("runs/fetch-answered-after-unassign.txt"), "read-once", (NotTested, Some(Finding::FetchedAgain)));
 }
+
+#[test]
+fn a_skip_in_a_partition_without_a_commit_is_no_all_clear() {
+    // Why: librdkafka commits no partition from which it got no record, so that partition counted for no group.
+    for promise in ["read-all", "read-within 3s"] {
+        assert_verdict(include_str!("runs/skip-in-uncommitted-partition.txt"), promise, (NotTested, Some(Finding::PassedWithoutCommit)));
+    }
+}

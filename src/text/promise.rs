@@ -177,6 +177,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "A dead-letter queue may hold %0 record|s twice, because brokers retry these writes without idempotence.",
             "브로커는 데드 레터 큐에 쓸 때 멱등성 없이 재시도하므로, 레코드 %0개가 중복 저장됐을 수 있습니다.",
         ),
+        Finding::PassedWithoutCommit => (
+            "A consumer with `assign` missed %0 record|s, such as %1. It committed only other partitions, so the cluster can't tell whether it read this one for its group.",
+            "`assign`을 쓰는 컨슈머가 레코드 %0개를 읽지 못했습니다(예: %1). 다른 파티션만 커밋했으므로, 이 파티션을 그룹을 위해 읽었는지 클러스터는 알 수 없습니다.",
+        ),
         Finding::OpenDuplicate => (
             "%0 record|s will be stored twice if an open transaction commits.",
             "열려 있는 트랜잭션이 커밋되면 레코드 %0개가 중복 저장됩니다.",

@@ -118,6 +118,8 @@ pub enum Finding {
     PossibleRestart,
     /// A group began after records that an external consumer with an unknown group had not reached.
     PossibleSkipAtRestart,
+    /// An external consumer with `assign` has passed records of a partition, and has committed only other partitions.
+    PassedWithoutCommit,
     /// A consumer got records after their topic had been replaced. Neither their delay nor an earlier read of them is known.
     ReadOfFormerTopic,
     /// A group passed records that only an external consumer with an unknown group has read.

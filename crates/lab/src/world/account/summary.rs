@@ -387,6 +387,11 @@ impl Summary<'_> {
         self.account.outside.contains(&node)
     }
 
+    /// The group in which an external consumer with `assign` has last committed offsets.
+    pub(super) fn offset_group(&self, node: NodeId) -> Option<Rc<str>> {
+        self.account.offset_groups.get(&node).filter(|_| self.is_external(node)).cloned()
+    }
+
     pub(super) fn application_end(&self) -> Option<Micros> {
         self.account.application_end(self.world)
     }

@@ -15,6 +15,7 @@ impl Fates<'_> {
     /// Finds the records that consumers without a group have missed. An external one may have meant to leave them out.
     pub(super) fn summarize_readers_without_group(&self, summary: &mut Summary) {
         let world = summary.world;
+        self.summarize_readers_without_commit(summary);
         for (node, UngroupedReads { records: read, first_position, position, passed, jumps, .. }) in &self.audit.reads_without_group {
             let assignment = summary.partition_account(&self.partition, self.deleted_at).and_then(|of| of.without_group.get(node)).copied();
             let finding = match world.consumer(*node) {
@@ -35,6 +36,24 @@ impl Fates<'_> {
             summary.tallies.findings.add(finding, missed.len(), case);
             if finding == Finding::SkippedWithoutGroup && !missed.is_empty() {
                 summary.tallies.count(&self.partition, Some(ReportedClient::Consumer(*node)), |tally| tally.skipped += missed.len());
+            }
+        }
+    }
+
+    /// Finds the records that an external consumer with `assign` has missed, if it has committed only other partitions. librdkafka commits
+    /// no partition from which it got no record.
+    fn summarize_readers_without_commit(&self, summary: &mut Summary) {
+        for (node, reads) in &self.audit.reads_without_group {
+            let Some((group, (start, when))) = summary.offset_group(*node).zip(reads.first_position) else { continue };
+            let (client, group_start) = (ReportedClient::Group(group.clone()), self.audit.groups.get(&group).and_then(|of| of.start));
+            let unread = |records: RecordSet| records.within(start..group_start.unwrap_or(i64::MAX).max(start)).without(&reads.records);
+            let stored = unread(self.expected_among(&self.stored, summary).without(&self.audit.removed_before(when.fact)));
+            let mut passed = stored.within(0..group_start.max(reads.position).unwrap_or(0));
+            passed.add_all(&unread(self.unreadable(&client, Some((start, when.fact)), summary)));
+            let behind = stored.intersection(&self.acknowledged).without(&passed);
+            for (finding, records) in [(Finding::PassedWithoutCommit, passed), (Finding::Unread, behind)] {
+                let case = records.lowest().map(|first| WorstCase::of_record(&self.partition, first.offset, None, summary.now));
+                summary.tallies.findings.add(finding, records.len(), case.map(|case| WorstCase { client: Some(client.clone()), ..case }));
             }
         }
     }
