@@ -609,3 +609,13 @@ fn a_leader_that_cannot_write_share_state_leaves_the_wait_untested() {
     assert_eq!(outcome(80), SearchOutcome::NotTested(NotTestedReason::ShareFetchStalled { faults: vec!["cut 1 2".into()] }));
     assert_eq!(outcome(300), SearchOutcome::Kept);
 }
+
+#[test]
+fn transactions_also_come_while_the_brokers_return_to_a_controller() {
+    // Why: they came only in the first 300 ms after its isolation, and waited 157 ms. One second later, the wait was 12 s.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p transactional.id=x · wait \
+        15s"
+    .replace(" · ", "\n");
+    let spec = of_node(&scenario, Promise::WriteWithin(5 * SECOND), FaultKind::Isolate, "3001", 1);
+    assert_eq!(search(SearchSpec { lasts: Vec::new(), ..spec }).outcome(), SearchOutcome::Broken);
+}

@@ -26,8 +26,8 @@ pub(super) const MIN_CONNECT_TIMEOUT: Micros = 8 * SECOND;
 const JITTER_TRIALS: u64 = 2;
 /// How much of a request's timeout has passed at the last write before it.
 const LAST_MOMENT_PERCENT: Micros = 99;
-/// The times after the end of a fault at which its broker may still have outdated metadata.
-const RECOVERY_WRITE_DELAYS: [Micros; 2] = [MILLISECOND, 300 * MILLISECOND];
+/// The times after the end of a fault at which its broker may still have outdated metadata, or the brokers reconnect to a controller.
+const RECOVERY_WRITE_DELAYS: [Micros; 4] = [MILLISECOND, 300 * MILLISECOND, 2 * SECOND, 4 * SECOND];
 /// With Kafka's defaults, a broker misses the session of a controller that had lost power in about one run in fifteen.
 const RECONNECT_TRIALS: Micros = 150;
 /// Controllers with empty disks win about one election in twenty against the one that still has the metadata.
