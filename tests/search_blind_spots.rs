@@ -619,3 +619,14 @@ fn transactions_also_come_while_the_brokers_return_to_a_controller() {
     let spec = of_node(&scenario, Promise::WriteWithin(5 * SECOND), FaultKind::Isolate, "3001", 1);
     assert_eq!(search(SearchSpec { lasts: Vec::new(), ..spec }).outcome(), SearchOutcome::Broken);
 }
+
+#[test]
+fn an_expired_session_leaves_read_once_untested() {
+    // Why: the consumer had just committed all of its reads. At another time, it read one of them again.
+    let scenario = "cluster brokers=3 seed=6 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p \
+        · consumer c group=g topics=t session.timeout.ms=10000 auto.offset.reset=earliest · wait 15s"
+        .replace(" · ", "\n");
+    let nodes = ["1", "3001"].map(|node| NodeSelector::from(node.to_owned())).to_vec();
+    let outcome = search(SearchSpec { nodes, ..of_node(&scenario, Promise::ReadOnce, FaultKind::Cut, "1", 15) }).outcome();
+    assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::SessionAtRisk { faults: vec!["cut 1 3001".into()] }));
+}

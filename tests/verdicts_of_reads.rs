@@ -591,3 +591,13 @@ fn a_skip_in_a_partition_without_a_commit_is_no_all_clear() {
         assert_verdict(include_str!("runs/skip-in-uncommitted-partition.txt"), promise, (NotTested, Some(Finding::PassedWithoutCommit)));
     }
 }
+
+#[test]
+fn input_that_a_pipeline_passes_without_a_commit_is_no_all_clear() {
+    // Why: only input below a committed offset counted, although the group will never read this record again.
+    assert_verdict(
+        include_str!("runs/aborted-input-passed-without-commit.txt"),
+        "effect-once",
+        (NotTested, Some(Finding::UncertainEffect)),
+    );
+}

@@ -188,8 +188,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::SessionAtRisk { faults } => say(
             lang,
-            "after “%0”, a consumer’s request timed out. Its session timeout is not above its request.timeout.ms, so with other timing it may lose its session and read records again",
-            "‘%0’ 뒤에 컨슈머의 요청이 타임아웃됨. 세션 타임아웃이 request.timeout.ms 이하여서, 타이밍이 다르면 세션을 잃고 레코드를 다시 읽을 수 있음",
+            "after “%0”, a consumer’s session expired, or a request timed out that can outlast it. With other timing, its group may read records again",
+            "‘%0’ 뒤에 컨슈머의 세션이 만료됐거나, 세션보다 오래 걸릴 수 있는 요청이 타임아웃됨. 타이밍이 다르면 그룹이 레코드를 다시 읽을 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
         NotTestedReason::ShareSessionLost { faults } => say(

@@ -97,7 +97,7 @@ pub enum NotTestedReason {
     TwoOwners {
         faults: Vec<String>,
     },
-    /// After these faults, a member's request timed out. With other timing, its session may expire before it commits.
+    /// After these faults, a member's request or session timed out. With other timing, its session may expire before it commits.
     SessionAtRisk {
         faults: Vec<String>,
     },

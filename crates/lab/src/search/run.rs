@@ -99,7 +99,7 @@ pub(super) struct SearchRun {
     pub(super) risky_resets: u32,
     /// Whether a partition was assigned to a consumer while another one of its group still had it.
     has_had_two_owners: bool,
-    /// Whether a broker has left a group member without a response, and one such wait can outlast the member's session.
+    /// Whether a live group member has lost its session, or was left without a response although one such wait can outlast it.
     pub(super) can_lose_session: bool,
     /// Whether a share consumer has lost a leader, or its connection to one.
     pub(super) has_lost_share_session: bool,
@@ -285,6 +285,12 @@ impl SearchRun {
     /// A member that looks for its coordinator may ask the silent broker (`NetworkClient.leastLoadedNode`), and then wait for as long as
     /// `request.timeout.ms`.
     fn is_session_at_risk(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
+        if let Fact::MemberLeft { member, expired: true, .. } = fact {
+            return self
+                .world
+                .consumers()
+                .any(|(node, of)| self.world.is_up(*node) && of.client.member_id().is_some_and(|id| *id == **member));
+        }
         matches!(fact, Fact::ConnectionLost { why: CallError::TimedOut, .. })
             && self.world.consumer(*node).filter(|consumer| consumer.group.is_some()).is_some_and(|member| {
                 let config = member.client.config();

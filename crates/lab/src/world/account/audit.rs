@@ -186,6 +186,15 @@ impl Audit {
         }
     }
 
+    /// Whether a transaction has committed an offset of this group in any partition.
+    pub(super) fn has_transactional_commit(&self, group: &Rc<str>) -> bool {
+        let topics = self.topics.values().chain(self.deleted.iter().map(|(.., topic)| topic));
+        topics
+            .flat_map(|topic| topic.partitions.values())
+            .filter_map(|of| of.groups.get(group))
+            .any(|progress| !progress.transactional_commits.is_empty())
+    }
+
     /// Handles an operator's reset that has taken effect.
     pub(super) fn on_reset(&mut self, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
         let progress = self.group(group, partition);

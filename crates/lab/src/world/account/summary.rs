@@ -392,6 +392,10 @@ impl Summary<'_> {
         self.account.offset_groups.get(&node).filter(|_| self.is_external(node)).cloned()
     }
 
+    pub(super) fn is_pipeline(&self, group: &Rc<str>) -> bool {
+        self.account.audit.has_transactional_commit(group)
+    }
+
     pub(super) fn application_end(&self) -> Option<Micros> {
         self.account.application_end(self.world)
     }

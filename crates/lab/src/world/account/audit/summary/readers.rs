@@ -209,6 +209,15 @@ impl Fates<'_> {
         summary.coverage.read_by_groups += progress.read.without(&undelivered).without(&self.aborted).without(&self.open).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
         summary.coverage.transactional_inputs += expected.within(0..committed).len();
+        // A pipeline can also pass input that no later commit in this partition covers.
+        let mut passed =
+            if has_external_member(progress, summary) { self.passed_after_rejoin(progress, summary) } else { RecordSet::default() };
+        passed.add_all(&skipped);
+        passed.add_all(&progress.fetched_before_restart.map(|offset| expected.within(offset..offset + 1)).unwrap_or_default());
+        let passed = passed.within(committed..i64::MAX);
+        if !passed.is_empty() && summary.is_pipeline(group) {
+            summary.tallies.findings.add(Finding::UncertainEffect, passed.len(), case(&passed, &jump));
+        }
         let aborted = self.aborted.intersection(&progress.read).within(0..committed);
         summary.tallies.findings.add(Finding::AbortedInput, aborted.len(), case(&aborted, &|_| None));
     }
@@ -227,11 +236,7 @@ impl Fates<'_> {
 
     /// Finds the records that an external consumer has fetched before it ended or moved, and that its group has not fetched again.
     fn summarize_abandoned_reads(&self, group: &ReportedClient, progress: &GroupProgress, summary: &mut Summary) {
-        let fetched = self.abandoned_records(progress, summary);
-        let mut passed = RecordSet::default();
-        for of in progress.prefetch.abandoned.iter().filter(|of| of.interruption >= Interruption::Rejoined) {
-            passed.add_all(&fetched.within(of.passed()));
-        }
+        let passed = self.passed_after_rejoin(progress, summary);
         let owner = progress.members.last().filter(|_| self.deleted_at.is_none()).and_then(|owner| summary.world.outside_client(*owner));
         let pending = progress.pending_refetch(owner.and_then(|owner| owner.reads.get(&self.partition)?.next));
         let pending = self.expected_among(&pending, summary);
@@ -241,6 +246,16 @@ impl Fates<'_> {
             let case = shown.map(|shown| WorstCase::of_record(&self.partition, shown.offset, None, summary.now));
             summary.tallies.findings.add(finding, count, case.map(|case| WorstCase { client: Some(group.clone()), ..case }));
         }
+    }
+
+    /// The abandoned records whose interruption was at least a rejoin.
+    fn passed_after_rejoin(&self, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+        let fetched = self.abandoned_records(progress, summary);
+        let mut passed = RecordSet::default();
+        for of in progress.prefetch.abandoned.iter().filter(|of| of.interruption >= Interruption::Rejoined) {
+            passed.add_all(&fetched.within(of.passed()));
+        }
+        passed
     }
 
     /// The stored records that the group fetched before an interruption, and then passed without another fetch.
