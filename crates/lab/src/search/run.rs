@@ -99,7 +99,7 @@ pub(super) struct SearchRun {
     pub(super) risky_resets: u32,
     /// Whether a partition was assigned to a consumer while another one of its group still had it.
     has_had_two_owners: bool,
-    /// Whether a live group member has lost its session, or was left without a response although one such wait can outlast it.
+    /// Whether a request or the session of a live group member has timed out, and one request can outlast that session.
     pub(super) can_lose_session: bool,
     /// Whether a share consumer has lost a leader, or its connection to one.
     pub(super) has_lost_share_session: bool,
@@ -285,19 +285,20 @@ impl SearchRun {
     /// A member that looks for its coordinator may ask the silent broker (`NetworkClient.leastLoadedNode`), and then wait for as long as
     /// `request.timeout.ms`.
     fn is_session_at_risk(&self, TraceEntry { node, fact, .. }: &TraceEntry) -> bool {
-        if let Fact::MemberLeft { member, expired: true, .. } = fact {
-            return self
-                .world
-                .consumers()
-                .any(|(node, of)| self.world.is_up(*node) && of.client.member_id().is_some_and(|id| *id == **member));
-        }
-        matches!(fact, Fact::ConnectionLost { why: CallError::TimedOut, .. })
-            && self.world.consumer(*node).filter(|consumer| consumer.group.is_some()).is_some_and(|member| {
-                let config = member.client.config();
-                durations::session_timeouts(&self.world, config, member.group.as_ref())
-                    .iter()
-                    .any(|session| *session <= config.client.request_timeout)
-            })
+        let world = &self.world;
+        let affected = match fact {
+            Fact::ConnectionLost { why: CallError::TimedOut, .. } => world.consumer(*node),
+            Fact::MemberLeft { member, expired: true, .. } => {
+                world.consumers().find(|(node, of)| world.is_up(**node) && of.client.member_id().as_ref() == Some(member)).map(|(_, of)| of)
+            }
+            _ => None,
+        };
+        affected.filter(|consumer| consumer.group.is_some()).is_some_and(|member| {
+            let config = member.client.config();
+            durations::session_timeouts(world, config, member.group.as_ref())
+                .iter()
+                .any(|session| *session <= config.client.request_timeout)
+        })
     }
 
     /// A leader keeps acquired records only in memory, and releases them when the consumer disconnects (KIP-932).
