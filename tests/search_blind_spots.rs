@@ -491,7 +491,7 @@ fn a_coordinator_also_fails_while_a_request_waits_for_its_write() {
 
 #[test]
 fn a_wait_that_one_more_retransmission_makes_too_long_is_untested() {
-    // Why: the search reported at most 1.9 s. At another instant, TCP connected only with its third attempt, after 3 s.
+    // Why: the search reported at most 1.9 s. With the same cut at another instant, the wait was 3 s.
     let scenario = "cluster brokers=4 auto.leader.rebalance.enable=false offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 share.coordinator.state.topic.num.partitions=1 profile=2.3-zk truncate=hw controlled.shutdown.enable=false replica.fetch.backoff.ms=20000 \
         · topic t replicas=1,2,3 · producer p retries=0 metadata.max.idle.ms=5000 \
         · consumer c topics=t group=g auto.offset.reset=earliest auto.commit.interval.ms=100 process=2s · wait 12s".replace(" · ", "\n");
@@ -622,7 +622,7 @@ fn transactions_also_come_while_the_brokers_return_to_a_controller() {
 
 #[test]
 fn an_expired_session_leaves_read_once_untested() {
-    // Why: the consumer had just committed all of its reads. At another time, it read one of them again.
+    // Why: the search found nothing. With the same cut at another time, the consumer lost its session and read a record again.
     let scenario = "cluster brokers=3 seed=6 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p \
         · consumer c group=g topics=t session.timeout.ms=10000 auto.offset.reset=earliest · wait 15s"
         .replace(" · ", "\n");

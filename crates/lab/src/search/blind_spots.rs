@@ -1,5 +1,5 @@
-//! Finds the risks of a scenario that the search's default traffic can't show, because its records are few, name their partitions, have
-//! keys of their own, and include no tombstone.
+//! Finds the risks of a scenario that a search can't show, mostly because the records of its default traffic are few, name their
+//! partitions, have keys of their own, and include no tombstone.
 
 use super::evidence::NotTestedReason;
 use super::partitions::replicas_of;

@@ -103,7 +103,7 @@ pub(super) struct SearchRun {
     pub(super) can_lose_session: bool,
     /// Whether a share consumer has lost a leader, or its connection to one.
     pub(super) has_lost_share_session: bool,
-    /// Whether a leader that a share consumer can reach has let its request time out, as it does while it can't write the group's state.
+    /// Whether a running leader has let a share consumer's request time out, as it does while it can't write the group's state.
     pub(super) has_stalled_share_fetch: bool,
     /// Whether a replica that lacks an acknowledged record could have been elected, and the promise depends on that.
     pub(super) has_unclean_race: bool,
