@@ -24,6 +24,7 @@ mod search_coverage;
 mod search_odds;
 mod search_order;
 mod search_power_loss;
+mod search_random;
 mod search_readers;
 mod search_remedies;
 mod search_scope;

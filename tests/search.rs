@@ -28,7 +28,7 @@ fn commands(lines: &[&str]) -> Vec<Command> {
 /// Faults have all default durations if there is one per run. Two faults have a single duration, which is many times faster.
 fn search_spec(scenario: &str, kinds: &[FaultKind], faults: usize) -> SearchSpec {
     let lasts = if faults > 1 { vec![FaultDuration::For(5 * SECOND)] } else { Vec::new() };
-    SearchSpec { kinds: kinds.to_vec(), faults, lasts, ..SearchSpec::new(scenario) }
+    SearchSpec { kinds: kinds.to_vec(), faults, lasts, random_within_scope: 0, ..SearchSpec::new(scenario) }
 }
 
 /// Runs the search to its end, or until it finds the first broken promise.

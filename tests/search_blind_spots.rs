@@ -1,14 +1,19 @@
 //! Tests that a search gives no all-clear if its own few records bypass what ordinary traffic would run into.
 
 use crate::search_scope::of_node;
-use crate::search_verdicts::{search, spec};
+use crate::search_verdicts::{self, spec};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
-use kafka_playground::search::report::SearchSpec;
+use kafka_playground::search::report::{SearchReport, SearchSpec};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::untried_case_labels;
 use kafka_playground::world::command::Promise;
+
+/// Searches without random runs. They find most of this harm, but the doubts must also hold when they miss it.
+fn search(spec: SearchSpec) -> SearchReport {
+    search_verdicts::search(SearchSpec { random_within_scope: 0, ..spec })
+}
 
 /// Searches with single crashes of 50 s. The `lines` follow a cluster of three brokers, and are separated by `·`.
 fn outcome(lines: &str, promise: Promise) -> SearchOutcome {

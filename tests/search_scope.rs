@@ -155,8 +155,9 @@ fn a_partition_that_is_added_late_is_no_all_clear() {
     // Why: it got no record, so the minutes until the consumer finds it did not show.
     let scenario =
         format!("{CLUSTER}producer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 10s\nafter 1s partitions t 2\n");
-    let outcome = search(of_node(&scenario, Promise::ReadWithin(100 * SECOND), FaultKind::Pause, "3", 1)).outcome();
-    assert_eq!(outcome, NotTested(NotTestedReason::LatePartition("t-1".into())));
+    let within = of_node(&scenario, Promise::ReadWithin(100 * SECOND), FaultKind::Pause, "3", 1);
+    assert_eq!(search(within.clone()).outcome(), Broken, "a random stream reaches it");
+    assert_eq!(search(SearchSpec { random_within_scope: 0, ..within }).outcome(), NotTested(NotTestedReason::LatePartition("t-1".into())));
     let scenario = format!("{}after 3s send p t partition=1 value=a\n", scenario.replace("partitions t 2", "partitions t 3"));
     let outcome = search(of_node(&scenario, Promise::ReadWithin(400 * SECOND), FaultKind::Pause, "3", 1)).outcome();
     assert_eq!(outcome, NotTested(NotTestedReason::LatePartition("t-2".into())));

@@ -15,8 +15,9 @@ pub(crate) const SAFE: &str = "cluster brokers=3\ntopic orders replicas=1,2,3 mi
 pub(crate) const UNCLEAN: &str = "cluster brokers=2\ntopic orders replicas=1,2 unclean.leader.election.enable=true\nproducer p1\nwait 8s\n";
 pub(crate) const ONE_REPLICA: &str = "cluster brokers=1\ntopic orders replicas=1\nproducer p1\nwait 8s\n";
 
+/// A search with few random runs, because they take longer than the systematic cases.
 pub(crate) fn spec(scenario: &str, kinds: &[FaultKind], faults: usize) -> SearchSpec {
-    SearchSpec { kinds: kinds.to_vec(), faults, ..SearchSpec::new(scenario) }
+    SearchSpec { kinds: kinds.to_vec(), faults, random_within_scope: 12, ..SearchSpec::new(scenario) }
 }
 
 /// Runs the search to its end, or until it finds the first broken promise.

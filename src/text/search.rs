@@ -93,6 +93,16 @@ pub fn describe_late_writes(lang: Lang, report: &SearchReport) -> Option<Rich> {
     (!delays.is_empty()).then(|| Rich::join_sentences([say(lang, en, ko, &[Arg::Text(&delays)])].into_iter().chain(split)))
 }
 
+/// Says what the clients write in the random runs within the scope. Returns `None` if that is the search's usual traffic.
+pub fn describe_random_traffic(lang: Lang, report: &SearchReport) -> Option<&'static str> {
+    report.evidence.has_random_traffic.then(|| {
+        lang.pick(
+            "In random runs, the producers send streams and bursts of records before, during and after the faults.",
+            "무작위 실행에서는 장애 전후와 도중에 레코드를 꾸준히 보내거나 몰아서 보냅니다.",
+        )
+    })
+}
+
 /// Describes what a producer sends while faults are injected.
 pub fn describe_search_traffic(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
     let args = [Arg::Name(&producer), Arg::Code(&format_list(partitions))];

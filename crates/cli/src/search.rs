@@ -20,9 +20,9 @@ use kafka_playground::text::odds::{
 };
 use kafka_playground::text::report::{describe_note, format_cause_step};
 use kafka_playground::text::search::{
-    describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_remedy_cost,
-    describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_violation_evidence, early_acks_warning,
-    fault_duration_label, time_left_label, untried_case_labels, untried_topic_label,
+    describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_random_traffic,
+    describe_remedy_cost, describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_violation_evidence,
+    early_acks_warning, fault_duration_label, time_left_label, untried_case_labels, untried_topic_label,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
@@ -79,7 +79,7 @@ pub(crate) struct SearchArgs {
     /// records]
     #[arg(long, value_name = "COMMAND")]
     meanwhile: Vec<String>,
-    /// Number of random runs after the systematic search, with more faults, slower links and different traffic
+    /// Number of additional random runs with more faults, other durations and slower links
     #[arg(long, value_name = "N", default_value_t = 0)]
     random: usize,
     /// Stop after this much real time, such as 5m. A search that is cut short has not tested the promise
@@ -412,7 +412,9 @@ fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Resu
         while let Some(at) = open.iter().copied().min_by_key(|at| stage(&searches[*at])).filter(|_| worker.goes_on(|| reports(&searches))) {
             let search = &mut searches[at];
             let is_done = stage(search) > broken_by.load(Ordering::Relaxed) || !search.advance(STEPS_PER_SLICE);
-            if search.level().tally.broken + search.report().random.broken > 0 {
+            // All shards finish their runs within the scope, so that the result does not depend on which thread is faster.
+            let report = search.report();
+            if search.level().tally.broken > 0 || (report.random.broken > 0 && report.question.random > 0) {
                 broken_by.fetch_min(search.level().faults, Ordering::Relaxed);
             }
             open.retain(|other| !is_done || *other != at);
@@ -513,11 +515,12 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     writeln!(out, "Each lasts: {}", describe_durations(Lang::En, &report.durations))?;
     writeln!(out, "Traffic: {}", or_none(format_list(&report.traffic)))?;
     describe_late_writes(Lang::En, report).iter().try_for_each(|late| writeln!(out, "  {}", late.text()))?;
+    describe_random_traffic(Lang::En, report).iter().try_for_each(|random| writeln!(out, "  {random}"))?;
     for level in &report.levels {
         let unfinished = if level.is_done { "" } else { " so far" };
         writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried_count(), level.tally.broken))?;
     }
-    if question.random > 0 {
+    if question.random > 0 || report.random.run > 0 {
         writeln!(
             out,
             "  {} of {} random runs, {} break the promise",
@@ -530,15 +533,16 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
         let shares: Vec<String> = report.shares.iter().map(|share| format!("{}/{}", share.index + 1, share.of)).collect();
         writeln!(out, "These results cover only the shards {}.", shares.join(", "))?;
     }
-    // Random runs slow links down, whatever the kinds.
-    let is_tried = |kind: &FaultKind| report.tried_kinds().contains(kind) || (*kind == FaultKind::Slow && report.random.run > 0);
+    // Random runs beyond the scope slow links down, whatever the kinds.
+    let is_tried = |kind: &FaultKind| report.tried_kinds().contains(kind) || (*kind == FaultKind::Slow && report.has_runs_beyond_scope());
     let left_out = FaultKind::ALL.iter().filter(|(_, kind)| !is_tried(kind)).map(|(name, _)| name.to_string());
     let spared = |name: &String| if name.starts_with("rack ") { format!("{name} as a whole") } else { name.clone() };
     let mut left_out: Vec<String> = left_out.chain(question.spared.iter().map(spared)).collect();
     left_out.extend(report.left_out.roles.iter().map(|role| format!("faults of {}", role.name())));
     left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| untried_topic_label(Lang::En, name)));
     let latest = report.squares.iter().map(|square| square.at).max().filter(|_| report.found.is_none());
-    left_out.extend(latest.map(|at| format!("a first fault after {}", format_clock(at))));
+    let exception = if report.random.run > 0 { ", except in random runs" } else { "" };
+    left_out.extend(latest.map(|at| format!("a first fault after {}{exception}", format_clock(at))));
     left_out.extend(untried_case_labels(Lang::En, report));
     left_out.push("harm after the cluster has recovered, such as from the automatic return to preferred leaders".into());
     left_out.push("another `seed=`, which moves the active controller, the coordinators and random timers".into());

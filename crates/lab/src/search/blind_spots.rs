@@ -10,9 +10,9 @@ use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::record::{Topic, is_internal};
 use crate::sim::{MILLISECOND, Micros, NodeId};
-use crate::world::World;
 use crate::world::account::{ClientAccounting, ReportedClient};
 use crate::world::command::{Command, Promise};
+use crate::world::{ShareNode, World};
 use std::collections::BTreeSet;
 
 /// Under steady traffic, a follower counts as caught up only as of its previous fetch (`Replica.updateFetchStateOrThrow`), so its lag can
@@ -46,8 +46,10 @@ fn idle_share_consumer(scope: &Scope) -> Option<NotTestedReason> {
     let has_read = |node: NodeId| report.client(&ReportedClient::Consumer(node)).is_some_and(|tally| tally.read > 0);
     let faults = |node| BTreeSet::from_iter(scope.faults.iter().filter(|fault| fault.nodes.contains(node)).map(|fault| fault.kind));
     let (_, idle) = world.share_consumers().filter(|(node, _)| world.is_running(node.0)).find(|(node, member)| {
-        let readers = Vec::from_iter(world.share_consumers().filter(|(other, of)| of.group == member.group && has_read(**other)));
-        !readers.is_empty() && !readers.iter().any(|(other, of)| of.configs == member.configs && faults(*other).is_superset(&faults(*node)))
+        let competes = |of: &ShareNode| of.group == member.group && of.topics.iter().any(|topic| member.topics.contains(topic));
+        let readers = Vec::from_iter(world.share_consumers().filter(|(other, of)| competes(of) && has_read(**other)));
+        let is_alike = |of: &ShareNode| (&of.configs, &of.topics) == (&member.configs, &member.topics);
+        !readers.is_empty() && !readers.iter().any(|(other, of)| is_alike(of) && faults(*other).is_superset(&faults(*node)))
     })?;
     Some(NotTestedReason::IdleShareConsumer { consumer: idle.name.to_string() })
 }

@@ -280,6 +280,9 @@ pub struct Evidence {
     /// Whether a steady stream followed the fault in some runs.
     #[serde(default)]
     pub has_streams: bool,
+    /// Whether some random runs within the scope had streams and bursts of their own.
+    #[serde(default)]
+    pub has_random_traffic: bool,
     /// The `on` and `after` lines of the scenario that have had no effect in any run.
     idle_lines: Vec<String>,
     /// The number of simulated runs with faults that kept the promise.
@@ -430,6 +433,7 @@ impl Evidence {
         self.struck.extend(other.struck);
         self.late_writes.extend(other.late_writes);
         self.has_streams |= other.has_streams;
+        self.has_random_traffic |= other.has_random_traffic;
         self.undecided = self.undecided.take().or(other.undecided);
         self.near_miss = self.near_miss.take().or(other.near_miss);
         self.has_election_race |= other.has_election_race;

@@ -2,7 +2,7 @@
 //! instant where it can make a difference.
 //!
 //! The search proceeds in levels: first a run without faults, then all runs with one fault, then with two, and so on. Each finished level
-//! is a result on its own. Random runs can follow.
+//! is a result on its own. Random runs follow, with other times and other traffic.
 //!
 //! A level is a tree of runs. A run forks wherever another fault can begin, and wherever a fault has lasted one of its possible durations:
 //! there, the fault ends in one fork and goes on in the other. A fork whose outline was seen before is skipped, so runs that converge are
@@ -24,6 +24,7 @@ mod outline;
 mod partitions;
 mod power_loss;
 mod random;
+mod random_traffic;
 pub mod remedy;
 pub mod report;
 mod retries;
@@ -201,6 +202,7 @@ impl FaultSearch {
         let run = scope.with_traffic.clone();
         let instants = Some(InstantRecorder::new(&scope, &run, question.every_step));
         let report = SearchReport {
+            random_within_scope: random::count_within_scope(&scope, &question),
             question,
             shares: vec![share],
             faults: scope.faults.iter().map(ToString::to_string).collect(),
@@ -526,8 +528,12 @@ impl FaultSearch {
 
     /// The schedule of this shard's next random run, or `None` if all have been run.
     fn random_schedule(&self) -> Option<Schedule> {
-        let number = self.shard.range(self.report.question.random).nth(self.report.random.run as usize)?;
-        Some(random::random_schedule(&self.scope, number as u64))
+        let (spec, done) = (&self.report.question, self.report.random.run as usize);
+        let within = self.shard.range(self.report.random_within_scope);
+        Some(match done.checked_sub(within.len()) {
+            None => random::within_scope(&self.scope, spec, (within.start + done) as u64),
+            Some(further) => random::beyond_scope(&self.scope, self.shard.range(spec.random).nth(further)? as u64),
+        })
     }
 
     fn begin_random(&mut self) -> bool {
@@ -542,6 +548,7 @@ impl FaultSearch {
     fn on_random_run(&mut self, run: &SearchRun) {
         let struck = run.injections.iter().filter_map(|injection| self.scope.faults.iter().position(|fault| *fault == injection.fault));
         self.report.evidence.struck.extend(struck);
+        self.report.evidence.has_random_traffic = self.report.random_within_scope > 0 && random_traffic::is_possible(&self.scope);
         let is_broken = self.judge(run, |search| search.random_schedule().unwrap_or_default());
         self.report.random.add(CaseTally { run: 1, broken: u64::from(is_broken), ..CaseTally::default() });
         if is_broken {

@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 
 /// A number of random runs so large that the search continues until the user stops it.
 pub const UNLIMITED_RANDOM_RUNS: usize = u32::MAX as usize;
+/// With Kafka's default timeouts, three brokers and a group, this many runs take about ten seconds on one core.
+const DEFAULT_RANDOM_RUNS_WITHIN_SCOPE: usize = 400;
 
 /// The parameters of a search.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,7 +38,10 @@ pub struct SearchSpec {
     pub topic: Option<String>,
     /// The maximum number of faults in one run.
     pub faults: usize,
-    /// The number of random runs after the exhaustive search.
+    /// The maximum number of random runs after the systematic cases that have the same faults, but other times and other traffic.
+    #[serde(default)]
+    pub random_within_scope: usize,
+    /// The number of further random runs, which also have more faults, other durations and slower links.
     pub random: usize,
     /// Whether to inject faults at every simulation step, and not only where a node's state changes. This slow mode verifies that the
     /// normal search skips no relevant case.
@@ -58,6 +63,7 @@ impl SearchSpec {
             meanwhile: Vec::new(),
             topic: None,
             faults: 2,
+            random_within_scope: DEFAULT_RANDOM_RUNS_WITHIN_SCOPE,
             random: 0,
             every_step: false,
             equal_states: false,
@@ -185,6 +191,10 @@ pub struct SearchReport {
     pub evidence: Evidence,
     pub levels: Vec<SearchLevel>,
     pub squares: Vec<FirstFaultCase>,
+    /// The number of random runs within the scope in all shards together. Some searches make fewer than the question allows.
+    #[serde(default)]
+    pub random_within_scope: usize,
+    /// The results of all random runs. Those within the scope come first.
     pub random: CaseTally,
     /// The mildest run within the scope that breaks the promise.
     pub found: Option<ReportedRun>,
@@ -205,7 +215,8 @@ impl SearchReport {
         }
         let is_started = self.levels.first().is_some_and(|level| level.is_done);
         let reason = self.evidence.traffic_gap(&self.question.promise).filter(|_| is_started);
-        let is_cut_short = self.question.random != UNLIMITED_RANDOM_RUNS && self.random.run < self.planned_random_runs();
+        let optional = if self.question.random == UNLIMITED_RANDOM_RUNS { self.own_share(self.question.random) } else { 0 };
+        let is_cut_short = self.random.run < self.planned_random_runs() - optional;
         let reason = reason.or((!self.is_finished() || is_cut_short).then_some(NotTestedReason::Unfinished));
         let reason = reason.or((!self.covers_all_shards()).then_some(NotTestedReason::OtherShards));
         reason.or_else(|| self.evidence.fault_gap()).map_or(SearchOutcome::Kept, SearchOutcome::NotTested)
@@ -218,7 +229,17 @@ impl SearchReport {
 
     /// The number of random runs that belong to this report's shards.
     pub fn planned_random_runs(&self) -> u64 {
-        self.shares.iter().map(|share| share.range(self.question.random).len() as u64).sum()
+        self.own_share(self.random_within_scope) + self.own_share(self.question.random)
+    }
+
+    /// Whether a random run has gone beyond the scope.
+    pub fn has_runs_beyond_scope(&self) -> bool {
+        self.random.run > self.own_share(self.random_within_scope)
+    }
+
+    /// How many of `count` runs belong to this report's shards.
+    fn own_share(&self, count: usize) -> u64 {
+        self.shares.iter().map(|share| share.range(count).len() as u64).sum()
     }
 
     /// The kinds of the search's faults.

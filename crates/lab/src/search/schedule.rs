@@ -12,6 +12,7 @@ use crate::world::command::{Command, When};
 use crate::world::script;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write;
+use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,10 +106,13 @@ impl Schedule {
 
     /// Replaces the schedule by one of its `variants` for as long as one of them still `breaks` the promise.
     pub(super) fn shrink(mut self, variants: impl Fn(&Schedule) -> Vec<Schedule>, breaks: impl Fn(&Schedule) -> bool) -> Schedule {
-        while let Some(variant) = variants(&self).into_iter().find(&breaks) {
-            self = variant;
+        // The variants before the latest successful one have just failed, so they are tried last.
+        let mut first = 0;
+        loop {
+            let mut all = variants(&self);
+            let Some(index) = (first..all.len()).chain(0..first.min(all.len())).find(|index| breaks(&all[*index])) else { return self };
+            (self, first) = (all.swap_remove(index), index);
         }
-        self
     }
 
     fn changed(&self, change: impl FnOnce(&mut Schedule)) -> Schedule {
@@ -130,7 +134,7 @@ impl Schedule {
         })
     }
 
-    /// Returns the schedules with one fault, send or late write removed, one fault shortened, or one injection time rounded up to a
+    /// Returns the schedules with one fault, transaction, send or late write removed, one fault shortened, or one injection time rounded up to a
     /// millisecond.
     pub(super) fn simpler(&self, scope: &Scope) -> Vec<Schedule> {
         let mut simpler = Vec::new();
@@ -145,7 +149,9 @@ impl Schedule {
                 schedule.injections.remove(at);
             }));
         }
-        let is_optional = |command: &Command| send_of(command).is_some() || matches!(command, Command::Reseed(_));
+        simpler.extend(self.transactions().map(|range| self.changed(|schedule| _ = schedule.meanwhile.drain(range))));
+        let is_optional =
+            |command: &Command| send_of(command).is_some() || matches!(command.undeferred(), Command::Reseed(_) | Command::RateOff { .. });
         let sends = (0..self.meanwhile.len()).filter(|at| is_optional(&self.meanwhile[*at]));
         simpler.extend(sends.map(|at| self.changed(|schedule| _ = schedule.meanwhile.remove(at))));
         for (at, injection) in self.injections.iter().enumerate() {
@@ -158,6 +164,19 @@ impl Schedule {
             }
         }
         simpler
+    }
+
+    /// The ranges of `meanwhile` that are one whole transaction each.
+    fn transactions(&self) -> impl Iterator<Item = RangeInclusive<usize>> {
+        self.meanwhile.iter().enumerate().filter_map(|(first, command)| {
+            let Command::Begin { producer } = command.undeferred() else { return None };
+            let is_own_send = |command: &Command| send_of(command).is_some_and(|(sender, _)| sender == producer);
+            let last = (first + 1..self.meanwhile.len()).find(|at| !is_own_send(&self.meanwhile[*at]))?;
+            let (Command::Commit { client: ended } | Command::Abort { producer: ended }) = self.meanwhile[last].undeferred() else {
+                return None;
+            };
+            (ended == producer).then_some(first..=last)
+        })
     }
 
     /// Returns the schedules in which one fault is of a milder kind, whether or not that kind is in the search's scope.

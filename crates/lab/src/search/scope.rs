@@ -191,6 +191,11 @@ impl Scope {
         })
     }
 
+    /// Whether the traffic is only sends and their transactions, and more of them leave the meaning of the promise unchanged.
+    pub(super) fn can_repeat(&self) -> bool {
+        !self.late_writes.is_empty()
+    }
+
     /// How many of the lead times have passed at `at`. Faults that begin with different counts meet a scheduled change in different stages.
     pub(super) fn passed_lead_times(&self, at: Micros) -> usize {
         self.lead_times.partition_point(|of| of.at <= at)

@@ -13,15 +13,15 @@ use std::rc::Rc;
 
 /// The delay between the records that a producer sends by default. It is long enough to make a batch of each, and short enough for two
 /// batches to be in flight at once.
-const RECORD_INTERVAL: Micros = 10 * MILLISECOND;
+pub(super) const RECORD_INTERVAL: Micros = 10 * MILLISECOND;
 /// With a longer `linger.ms`, the delay between records exceeds it by this much.
 const LINGER_MARGIN: Micros = 5 * MILLISECOND;
 /// How long a new producer needs to connect. It puts the records that it gets meanwhile into one batch, where they cannot be reordered.
-const CONNECT_DURATION: Micros = 100 * MILLISECOND;
+pub(super) const CONNECT_DURATION: Micros = 100 * MILLISECOND;
 /// An estimate, with a margin, of the consecutive messages between a new producer's first connection and its first ack.
 const MESSAGES_PER_FIRST_WRITE: Micros = 16;
 /// The time from the beginning of a producer's transaction to that of its next one. Without a fault, the first is complete by then.
-const TRANSACTION_INTERVAL: Micros = 250 * MILLISECOND;
+pub(super) const TRANSACTION_INTERVAL: Micros = 250 * MILLISECOND;
 const RECORDS_PER_PARTITION: Micros = 2;
 /// With acks=1, each record is a race between its ack and its replication, so two records often show only one order.
 const RECORDS_PER_PARTITION_WITH_ACKS_1: Micros = 6;
@@ -32,7 +32,7 @@ const MAX_PARTITIONS_PER_PRODUCER: usize = 6;
 /// The time between the records of a stream that follows a fault, unless a consumer is too slow for that.
 const LATE_STREAM_INTERVAL: Micros = SECOND;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
-const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
+pub(super) const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
 
 /// The writes that follow a fault, after the search's own traffic is over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -69,13 +69,8 @@ impl LateWrite {
 /// Returns a steady stream for each producer of `traffic`, to the one of its destinations with this index. A stream has no transactions, and
 /// replaces one that the producer has already.
 fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command> {
-    let (transactional, mut destinations) = (transactional_producers(world), SortedMap::<&Rc<str>, Vec<SendSpec>>::new());
-    for (producer, send) in traffic.iter().filter_map(send_of).filter(|(producer, _)| !transactional.contains(producer)) {
-        // Without a partition, the key selects it.
-        let destination = SendSpec { key: send.partition.map(own_key).or(send.key.clone()), value: None, count: None, ..send.clone() };
-        let known = destinations.entry(producer).or_default();
-        known.extend((!known.contains(&destination)).then_some(destination));
-    }
+    let (transactional, mut destinations) = (transactional_producers(world), destinations(traffic));
+    destinations.retain(|producer, _| !transactional.contains(producer));
     // A consumer that falls behind even without a fault would show nothing about the fault.
     let count = destinations.values().filter(|of| index < of.len()).count() as Micros;
     let per = LATE_STREAM_INTERVAL.max(slowest_processing(world).saturating_mul(2 * count));
@@ -86,20 +81,36 @@ fn late_streams(world: &World, traffic: &[Command], index: usize) -> Vec<Command
     destinations.into_iter().filter_map(stream).collect()
 }
 
+/// The partitions or keys that each producer of `traffic` writes to.
+pub(super) fn destinations(traffic: &[Command]) -> SortedMap<&Rc<str>, Vec<SendSpec>> {
+    let mut destinations = SortedMap::<&Rc<str>, Vec<SendSpec>>::new();
+    for (producer, send) in traffic.iter().filter_map(send_of) {
+        // Without a partition, the key selects it.
+        let destination = SendSpec { key: send.partition.map(own_key).or(send.key.clone()), value: None, count: None, ..send.clone() };
+        let known = destinations.entry(producer).or_default();
+        known.extend((!known.contains(&destination)).then_some(destination));
+    }
+    destinations
+}
+
 /// The key of the search's records in a partition. A key that is also in another partition would put `key-order` in doubt.
 pub(super) fn own_key(partition: i32) -> Rc<str> {
     format!("search-{partition}").into()
 }
 
 /// The longest time that a consumer spends on a record.
-fn slowest_processing(world: &World) -> Micros {
+pub(super) fn slowest_processing(world: &World) -> Micros {
     world.consumers().filter_map(|(_, consumer)| consumer.process).max().unwrap_or_default()
 }
 
-/// Returns the late streams that can be tried with this traffic. There are none if a slow consumer already has a stream to keep up with.
+/// Whether the search can add streams. It can't if a slow consumer already has one to keep up with.
+pub(super) fn has_room(world: &World) -> bool {
+    slowest_processing(world) == 0 || !has_stream(world)
+}
+
+/// Returns the late streams that can be tried with this traffic.
 pub(super) fn possible_streams(world: &World, traffic: &[Command]) -> Vec<LateWrite> {
-    let has_room = slowest_processing(world) == 0 || !has_stream(world);
-    (0..).take_while(|index| has_room && !late_streams(world, traffic, *index).is_empty()).map(LateWrite::Stream).collect()
+    (0..).take_while(|index| has_room(world) && !late_streams(world, traffic, *index).is_empty()).map(LateWrite::Stream).collect()
 }
 
 /// Returns one `rate` command for each pair of a producer and a topic. Each producer sends `count` records per second, spread over the

@@ -121,8 +121,8 @@ impl Trial {
     /// Repeats the `found` run with another seed, and may begin a search with that seed.
     fn try_seed(&mut self, found: &Schedule, seed: u64) {
         let spec = &self.search.report().question;
-        let reseeded =
-            |scenario| FaultSearch::new(SearchSpec { scenario, faults: spec.faults.min(1), random: 0, ..spec.clone() }, Shard::ALL).ok();
+        let single_faults = SearchSpec { faults: spec.faults.min(1), random_within_scope: 0, random: 0, ..spec.clone() };
+        let reseeded = |scenario| FaultSearch::new(SearchSpec { scenario, ..single_faults }, Shard::ALL).ok();
         let search = with_seed(&spec.scenario, seed).and_then(reseeded);
         let breaks = |search: &FaultSearch| found.for_scope(&search.scope, |command| self.remedy.apply_to(command)).breaks(&search.scope);
         if search.as_ref().is_some_and(breaks) {

@@ -14,10 +14,11 @@ use kafka_playground::search::trials::RemedyResult;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{
     describe_cases_tried, describe_fault_steps, describe_fault_times, describe_interim_violation, describe_late_writes, describe_level,
-    describe_milder_form, describe_no_violation, describe_no_violation_so_far, describe_random_runs, describe_remedy_cost,
-    describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_search_start, describe_search_traffic,
-    describe_tried_faults, fault_count_label, fault_kind_label, found_in_copy_note, max_faults_label, more_untried_topics_label,
-    node_class_label, time_left_label, untested_topics_warning, untried_case_labels, untried_faults_label, untried_topic_label,
+    describe_milder_form, describe_no_violation, describe_no_violation_so_far, describe_random_runs, describe_random_traffic,
+    describe_remedy_cost, describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_search_start,
+    describe_search_traffic, describe_tried_faults, fault_count_label, fault_kind_label, found_in_copy_note, max_faults_label,
+    more_untried_topics_label, node_class_label, time_left_label, untested_topics_warning, untried_case_labels, untried_faults_label,
+    untried_topic_label,
 };
 use kafka_playground::text::{Word, format_clock, format_list};
 use kafka_playground::world::command::Promise;
@@ -312,6 +313,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
         all => all.iter().map(|(producer, to)| html! { <div>{ rich(&describe_search_traffic(ui.lang, producer, to)) }</div> }).collect(),
     };
     let late_writes = describe_late_writes(ui.lang, report).map(|late| html! { <div>{ rich(&late) }</div> });
+    let random_writes = describe_random_traffic(ui.lang, report).map(|random| html! { <div>{ random }</div> });
     let others = FaultKind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind));
     html! {
         <>
@@ -321,7 +323,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
                 { pair(Word::SearchWho, html! { format_list(asked.roles.iter().map(|of| node_class_label(ui.lang, *of))) }) }
                 { pair(Word::SearchMany, html! { max_faults_label(ui.lang, most) }) }
                 { pair(Word::SearchWhen, html! { describe_fault_times(ui.lang, times.len(), [&ends[0], &ends[1]]) }) }
-                { pair(Word::SearchMeanwhile, html! { <>{ meanwhile }{ late_writes }</> }) }
+                { pair(Word::SearchMeanwhile, html! { <>{ meanwhile }{ late_writes }{ random_writes }</> }) }
             </dl>
             <h3>{ ui.translate(Word::NotTried) }</h3>
             <ul class="search-next" aria-label={ui.translate(Word::NotTried)}>
@@ -340,7 +342,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
                 }
                 if report.found.is_none() {
                     { next(fault_count_label(ui.lang, most + 1), more(&|asked| asked.faults += 1)) }
-                    if report.random.run == 0 {
+                    if !report.has_runs_beyond_scope() {
                         { next(ui.translate(Word::MoreAtRandom).to_owned(), SearchAct::AtRandom) }
                     }
                 }
