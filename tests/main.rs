@@ -2,6 +2,7 @@
 
 mod attribution;
 mod captions;
+mod causes;
 mod grammar;
 mod incident;
 mod incident_random;

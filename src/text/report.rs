@@ -87,7 +87,8 @@ pub fn verdict_lines(lang: Lang, verdict: &PromiseVerdict, world: &World) -> Vec
 /// Formats a step of a cause chain as a line with its time.
 pub fn format_cause_step(lang: Lang, world: &World, step: &CauseStep) -> String {
     let told = describe_cause_step(lang, world, step);
-    format!("{}  {} {}", format_clock(step.at - EPOCH), told.who, told.said.text())
+    let doubt = if step.is_uncertain { lang.pick(" (may be unrelated)", " (무관할 수 있음)") } else { "" };
+    format!("{}  {} {}{doubt}", format_clock(step.at - EPOCH), told.who, told.said.text())
 }
 
 /// A line that injected no fault, with the reason if it was refused.

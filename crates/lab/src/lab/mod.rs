@@ -2,6 +2,7 @@
 
 pub mod alternatives;
 mod busy_clients;
+mod causes;
 pub mod change;
 pub mod comparison;
 pub mod draft;

@@ -1,6 +1,6 @@
 //! Evaluates a whole run: which promises were kept or broken, and what the clients experienced.
 
-use super::why::{CauseStep, WhyTarget, combined_cause_chain};
+use super::why::WhyTarget;
 use super::{Lab, RecordedCommand, Replay};
 use crate::kafka::record::TopicPartition;
 use crate::sim::Micros;
@@ -12,9 +12,6 @@ use crate::world::promise::{Outcome, PromiseVerdict};
 use crate::world::trace::TraceEntry;
 use std::ops::Range;
 use std::rc::Rc;
-
-/// How many of the preceding faults are shown for a harm that cannot be traced to one of them.
-const MAX_PRECEDING_FAULTS: usize = 3;
 
 /// The verdicts on a run's promises, and the report on its clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,19 +96,6 @@ impl RunReview {
     /// Returns the verdict of the first broken promise that has a known violation time.
     pub fn first_timed_violation(&self) -> Option<&PromiseVerdict> {
         self.verdicts.iter().filter(|verdict| verdict.outcome == Outcome::Broken).find(|verdict| verdict.worst_case_time().is_some())
-    }
-
-    /// The events that led to the first broken promise, oldest first. If they include no fault, the latest faults before it are added.
-    pub fn causes(&self, lab: &Lab) -> Vec<CauseStep> {
-        let Some(verdict) = self.first_timed_violation() else { return Vec::new() };
-        let mut targets = Vec::from_iter(self.why_target(&verdict.promise, [&World::new(), lab.world()]));
-        let chain = combined_cause_chain(lab, &targets);
-        if chain.iter().any(CauseStep::is_fault) {
-            return chain;
-        }
-        let earlier = self.report.faults.iter().rev().filter(|fault| Some(fault.at) <= verdict.worst_case_time());
-        targets.extend(earlier.take(MAX_PRECEDING_FAULTS).map(|fault| WhyTarget::Fact(fault.fact)));
-        combined_cause_chain(lab, &targets)
     }
 }
 

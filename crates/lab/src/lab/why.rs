@@ -38,6 +38,8 @@ pub struct CauseStep {
     pub acks: Option<Rc<str>>,
     /// The running replicas that an unclean election skipped. The controller elected the last known leader without comparing logs.
     pub passed_over: Vec<i32>,
+    /// Whether the step is a fault that came before the harm, but is not known to have caused it.
+    pub is_uncertain: bool,
 }
 
 impl CauseStep {
@@ -48,7 +50,7 @@ impl CauseStep {
             Command::Outside(input) => CauseKind::Outside(client(lab, input), input.clone()),
             _ => CauseKind::Command(recorded.command.clone()),
         };
-        CauseStep { at: recorded.when.at, what, acks, passed_over: Vec::new() }
+        CauseStep { at: recorded.when.at, what, acks, passed_over: Vec::new(), is_uncertain: false }
     }
 
     /// Whether the step is a fault, or the command that injects one.
@@ -135,7 +137,7 @@ pub fn combined_cause_chain(lab: &Lab, questions: &[WhyTarget]) -> Vec<CauseStep
                     _ => None,
                 };
                 let (what, passed_over) = (CauseKind::Fact(entry.clone()), search.passed_over((number, entry)).unwrap_or_default());
-                shown.insert(sort_key(entry, order), CauseStep { at: entry.at, what, acks, passed_over });
+                shown.insert(sort_key(entry, order), CauseStep { at: entry.at, what, acks, passed_over, is_uncertain: false });
             }
             let (causes, root) = search.causes((number, entry));
             next.extend(causes);
@@ -151,7 +153,7 @@ pub fn combined_cause_chain(lab: &Lab, questions: &[WhyTarget]) -> Vec<CauseStep
                     let what = CauseKind::Timer(entry.node, timer);
                     shown.insert(
                         sort_key(entry, Order::Timer(number)),
-                        CauseStep { at: entry.at, what, acks: None, passed_over: Vec::new() },
+                        CauseStep { at: entry.at, what, acks: None, passed_over: Vec::new(), is_uncertain: false },
                     );
                 }
                 None => {}
@@ -311,6 +313,7 @@ impl<'a> CauseSearch<'a> {
                 | Fact::LinkCut { .. }
                 | Fact::LinkSlowed { .. }
                 | Fact::LinkHealed { .. }
+                | Fact::ReplicaFailed { .. }
         );
         // An `on` command gives only a pattern for requests, so keep the fact that says which request was affected.
         let is_named = || match entry.origin {

@@ -29,7 +29,7 @@ use super::command::SubscriptionSpec;
 use super::fate::{Losses, OffsetAndEpoch};
 use super::overwrite::Overwrite;
 use super::topic_ids::TopicIds;
-use super::trace::TraceEntry;
+use super::trace::{TraceCause, TraceEntry};
 use super::{FIRST_CLIENT, FIRST_CONTROLLER, World};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
@@ -577,7 +577,11 @@ impl ClientAccounting {
 
     /// Notes the first fact of a fault. One command, such as `isolate`, can cause several facts.
     fn count_fault(&mut self, when: FactAt, entry: &TraceEntry) {
-        let is_fault = entry.fact.kind() == FactKind::Fault || (entry.fact == Fact::Stopped && entry.node.0 < FIRST_CLIENT);
+        let is_fault = match entry.fact {
+            Fact::Stopped => entry.node.0 < FIRST_CLIENT,
+            Fact::ReplicaFailed { .. } => entry.cause == TraceCause::Command,
+            _ => entry.fact.kind() == FactKind::Fault,
+        };
         let is_same = self.last_fault_origin == Some(entry.origin) && self.faults.last().is_some_and(|last| last.at == when.at);
         if let Fact::LinkCut { from, to, .. } | Fact::LinkSlowed { from, to, .. } = entry.fact {
             let verb = if matches!(entry.fact, Fact::LinkCut { .. }) { "cut" } else { "slow" };
