@@ -141,6 +141,19 @@ fn a_named_application_is_restarted() {
 }
 
 #[test]
+fn an_application_that_never_gets_going_fails_the_run() {
+    // Why: the test's own writes kept every promise, although the application under test had never run.
+    let folder = folder("no-start");
+    let with_app =
+        |app| run(&folder, &format!("serve,cluster.txt,--page,0,--app,{app}"), "sh write seed; until [ -e twice ]; do sleep 0.1; done");
+    let (code, said) = with_app("sh -c '[ -e once ] && touch twice; touch once; exit 2'");
+    assert!(code == Some(1) && said.contains("The application exited with code 2, and was never seen to connect"), "{said}");
+    ["once", "twice"].into_iter().for_each(|file| fs::remove_file(folder.join(file)).unwrap());
+    let (code, said) = with_app("sh -c 'sh write app app app app app; [ -e once ] && touch twice; touch once; exit 2'");
+    assert_eq!(code, Some(0), "{said}");
+}
+
+#[test]
 fn an_application_that_does_not_come_back_after_its_restart_is_a_finding() {
     // Why: this one stumbles over its own lock. That was excused as if nothing had restarted it.
     let folder = folder("stale-lock");

@@ -63,6 +63,9 @@ struct Shared {
     /// Whether the application must be restarted even if it exits successfully.
     is_app_stopping: bool,
     was_app_restarted: bool,
+    /// The latest exit code other than 0 of the application, and whether one of its processes was seen to connect.
+    app_failure: Option<i32>,
+    has_app_connected: bool,
     is_over: bool,
     /// The first two processes that have connected to the cluster.
     connected: BTreeSet<Pid>,
@@ -113,6 +116,14 @@ impl Processes {
 
     /// Notes which process has opened a connection.
     pub(super) fn on_connection(&self, socket: Socket) {
+        if self.supervisor.is_some() && !lock(&self.shared).has_app_connected {
+            let shared = self.shared.clone();
+            self.runtime.spawn_blocking(move || {
+                let app = lock(&shared).app;
+                let is_owner = !system::owners(&ProcessTree::read().family(app), &[socket]).is_empty();
+                lock(&shared).has_app_connected |= is_owner;
+            });
+        }
         if lock(&self.shared).connected.len() < 2 {
             let shared = self.shared.clone();
             self.runtime.spawn_blocking(move || {
@@ -136,6 +147,12 @@ impl Processes {
 
     pub(super) fn was_app_restarted(&self) -> bool {
         lock(&self.shared).was_app_restarted
+    }
+
+    /// The exit code of an application that has failed, and was never seen to connect. Only Linux shows who owns a connection.
+    pub(super) fn failed_app_start(&self) -> Option<i32> {
+        let shared = lock(&self.shared);
+        shared.app_failure.filter(|_| !shared.has_app_connected && cfg!(target_os = "linux"))
     }
 
     /// Whether the test or one of its children owns these sockets.
@@ -203,8 +220,11 @@ async fn supervise(mut child: Child, mut command: Command, shared: Arc<Mutex<Sha
     loop {
         let code = child.wait().await.ok().and_then(|status| status.code());
         let has_finished = code == Some(0);
-        if let Some(code) = code.filter(|_| reports_failures && !has_finished) {
-            eprintln!("The application exited with code {code}, and is started again.");
+        if let Some(code) = code.filter(|_| !has_finished) {
+            lock(&shared).app_failure = Some(code);
+            if reports_failures {
+                eprintln!("The application exited with code {code}, and is started again.");
+            }
         }
         lock(&shared).app = None;
         if !std::mem::take(&mut lock(&shared).is_app_stopping) && has_finished {
