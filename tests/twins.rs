@@ -490,7 +490,7 @@ fn a_change_that_kafka_refuses_is_not_compared() {
 
 #[test]
 fn a_fault_does_not_wait_for_a_slower_client() {
-    // Why: the producer outlived its `kill` until the network had healed, and then committed.
+    // Why: the producer outlived its `kill` until the network had healed, and then committed. Later, its restart waited for that commit.
     let lab = run_scenario(
         "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p transactional.id=t\nbegin p\nproduce p t\nslow p 1 latency=1ms\ncommit p\nkill p\n\
          wait 20s\nheal\nstart p\nwait 10s\nbegin p\nproduce p t\ncommit p\nwait 5s\n",

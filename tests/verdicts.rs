@@ -6,7 +6,7 @@ use kafka_playground::kafka::protocol::group::{GroupRequest, OffsetAndMetadata};
 use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::comparison::DifferenceKind;
+use kafka_playground::lab::comparison::{DifferenceKind, RunDigest};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
 use kafka_playground::search::odds::{Disruption, OddsPlan};
@@ -804,4 +804,13 @@ fn work_that_is_left_undone_is_no_all_clear() {
     let again = "kill c1 · consumer c2 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest · wait 1m · begin tx";
     let twice = format!("{PIPELINE} · commit tx · {again} · produce tx out value=A · offsets tx c2 · commit tx · wait 1s");
     assert_verdict(&twice, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+}
+
+#[test]
+fn a_comparison_counts_acknowledged_records_as_the_report_does() {
+    // Why: it included those of an open transaction, so half of the records seemed to have survived the loss of all logs.
+    let transactions = "begin p · produce p t value=1 · commit p · begin p · produce p t value=2 count=3 · wait 5s";
+    let lab = run(&format!("cluster brokers=3 · topic t replicas=1,2,3 · producer p transactional.id=t · {transactions}"));
+    assert_says(&lab, &["1 record acknowledged"]);
+    assert_eq!(RunDigest::from_run(&lab).metrics().acknowledged, 1);
 }

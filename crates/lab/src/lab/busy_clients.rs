@@ -17,6 +17,13 @@ struct BlockingCommand {
     held: VecDeque<usize>,
 }
 
+impl BlockingCommand {
+    /// A call of a client that was killed never returns.
+    fn blocks(&self, client: &str, twin: &World) -> bool {
+        twin.is_pending(self.in_twin) && twin.client(client).is_some_and(|node| twin.is_up(node))
+    }
+}
+
 /// The latest blocking command of each client, by the client's name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct BusyClients(SortedMap<Rc<str>, BlockingCommand>);
@@ -43,21 +50,17 @@ impl BusyClients {
     /// Holds back the command of `run` at `index` if its client is busy in the `twin`, and was not in `run`. Returns whether it does.
     pub(super) fn hold(&mut self, run: &Lab, index: usize, twin: &World) -> bool {
         let client = run.commands().get(index).and_then(|recorded| client_of(&recorded.command));
-        let Some(blocking) = client.and_then(|client| self.0.get_mut(&client)) else { return false };
+        let Some((blocking, client)) = client.and_then(|client| Some((self.0.get_mut(&client)?, client))) else { return false };
         let was_ready = || run.world_before(index).is_some_and(|original| !original.is_pending(blocking.in_original));
-        let must_wait = !blocking.held.is_empty() || (twin.is_pending(blocking.in_twin) && was_ready());
+        let must_wait = !blocking.held.is_empty() || (blocking.blocks(&client, twin) && was_ready());
         blocking.held.extend(must_wait.then_some(index));
         must_wait
     }
 
     /// Takes the index of a held command whose client is ready for it.
     pub(super) fn take_ready(&mut self, twin: &World) -> Option<usize> {
-        self.0
-            .iter_mut()
-            .map(|(_, blocking)| blocking)
-            .find(|blocking| !blocking.held.is_empty() && !twin.is_pending(blocking.in_twin))?
-            .held
-            .pop_front()
+        let (_, ready) = self.0.iter_mut().find(|(client, blocking)| !blocking.held.is_empty() && !blocking.blocks(client, twin))?;
+        ready.held.pop_front()
     }
 }
 

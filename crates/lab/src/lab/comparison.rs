@@ -44,6 +44,7 @@ pub struct RunMetrics {
     /// The declared promises that are not tested. If the run declares none, these are the default promises with a doubt that suggests
     /// harm, except the doubts that `maybe_lost` counts.
     pub untested_promises: Vec<Promise>,
+    /// As in the report, the records of a transaction count once it is committed.
     pub acknowledged: u64,
     pub read: u64,
     /// Acknowledged records that were lost.
@@ -94,7 +95,7 @@ impl RunMetrics {
                 .sum(),
             coordinator_losses: report.notes.iter().map(coordinator_losses).sum(),
             unapplied: world.unapplied_commands().count() as u64,
-            acknowledged: report.total(|tally| tally.acknowledged),
+            acknowledged: report.coverage.acknowledged,
             read: report.total(|tally| tally.read),
             lost: report.lost_count(),
             maybe_lost: report.maybe_lost_count(),
