@@ -196,3 +196,11 @@ fn a_loss_keeps_its_time_when_the_topic_is_deleted() {
     let time = |then| run(&format!("{loss} · {then} · promise nothing-lost")).review().verdicts[0].worst_case_time().expect("a loss");
     assert_eq!(time("delete t · wait 5s"), time("wait 5s"));
 }
+
+#[test]
+fn a_leader_that_only_its_clients_cannot_reach_puts_no_record_at_risk() {
+    // Why: the run failed with "the leader was down or cut off", although only the producer was.
+    let scenario = "cluster brokers=3 · topic o replicas=1,2,3 min.insync.replicas=2 · producer p · stop 3 · produce p o value=1";
+    assert_verdict(&format!("{scenario} · isolate p · wait 10s"), "nothing-lost", (Kept, None));
+    assert_verdict(&format!("{scenario} · isolate 1 · wait 1s"), "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+}

@@ -1,6 +1,6 @@
 //! Tests the verdicts on transactional pipelines of simulated clients.
 
-use crate::verdicts::{assert_verdict, report, run};
+use crate::verdicts::{assert_says, assert_verdict, report, run};
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
@@ -263,4 +263,18 @@ fn a_late_start_casts_doubt_only_on_a_pipeline_that_exists() {
     assert_verdict(&format!("cluster brokers=3 · {late}"), "read-all", (NotTested, Some(Finding::LateStart)));
     assert_verdict(&format!("cluster brokers=3 · {late}"), "effect-once", (NotTested, None));
     assert_verdict(&format!("{PIPELINE} · offsets tx c1 · commit tx · {late}"), "effect-once", (NotTested, Some(Finding::LateStart)));
+}
+
+#[test]
+fn a_key_that_comes_again_after_a_restart_is_no_sign_of_harm_with_one_output_per_input() {
+    // Why: this pipeline is correct, and failed its run because the first instance had fetched ahead.
+    let recording = include_str!("runs/key-again-after-restart.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert!(run(recording).review().has_passed());
+}
+
+#[test]
+fn a_doubt_names_the_input_whose_offset_was_committed_twice() {
+    // Why: it named the first input of the run, which was in order.
+    assert_says(&run(include_str!("runs/transaction-from-memory.txt")), &["may have processed in-0@3 twice"]);
 }

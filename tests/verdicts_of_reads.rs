@@ -601,3 +601,19 @@ fn input_that_a_pipeline_passes_without_a_commit_is_no_all_clear() {
         (NotTested, Some(Finding::UncertainEffect)),
     );
 }
+
+#[test]
+fn a_reset_by_a_member_that_never_reads_excuses_a_second_read() {
+    // Why: the admin client of KafkaJS has to join the group for its reset, and the replay was reported as a lost commit.
+    let recording = include_str!("runs/reset-by-member.txt");
+    assert_verdict(recording, "read-once", (Kept, None));
+    assert_verdict(&recording.replace("connect ops", "connect shop"), "read-once", (Broken, Some(Finding::ReadTwice)));
+}
+
+#[test]
+fn a_consumer_whose_group_has_another_type_has_never_started() {
+    // Why: the reads of the consumer group hid that the share group with its name could not even form.
+    let both = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g auto.offset.reset=earliest · wait 8s \
+        · share s topics=t group=g · produce p t value=a · wait 20s";
+    assert_verdict(both, "read-all", (NotTested, Some(Finding::NeverStarted)));
+}

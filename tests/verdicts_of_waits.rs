@@ -436,3 +436,11 @@ fn a_paused_client_does_not_keep_a_partition_online() {
     let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · produce p t · producer q · pause q · cut 1 p · wait 100s";
     assert_verdict(scenario, "online-within 30s", (Broken, Some(Finding::Offline)));
 }
+
+#[test]
+fn a_client_that_has_not_come_yet_sees_no_outage() {
+    // Why: its name in a `cut` made it the only client, so the time that the test took to start broke the promise.
+    assert_verdict(include_str!("runs/cut-before-first-client.txt"), "online-within 3s", (Kept, None));
+    let simulated = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · cut 1 p · send p t value=a · wait 10s";
+    assert_verdict(simulated, "online-within 3s", (Broken, Some(Finding::Offline)));
+}

@@ -229,8 +229,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%1|은 ack를 받았지만 사라졌고, 내용이 같은 레코드가 저장돼 있습니다. 둘이 같은 레코드가 아니라면 유실입니다. 레코드마다 값을 다르게 하세요.",
         ),
         Finding::EqualContents => (
-            "The key and value of %0 record|s equal those of an earlier one, such as %1. The clients also repeat records without any failure, so these need not be duplicates. Give each record a unique value.",
-            "레코드 %0개의 키와 값이 앞선 레코드와 같습니다(예: %1). 클라이언트가 장애 없이도 같은 레코드를 보내므로 중복인지 알 수 없습니다. 레코드마다 고유한 값을 주세요.",
+            "The key and value of %0 record|s equal those of an earlier one, such as %1. The clients may have meant to write them again, as with a second tombstone, so they need not be duplicates. Give each record a unique value.",
+            "레코드 %0개의 키와 값이 앞선 레코드와 같습니다(예: %1). 두 번째 툼스톤처럼 클라이언트가 일부러 다시 보냈을 수 있으므로 중복인지 알 수 없습니다. 레코드마다 고유한 값을 주세요.",
         ),
         Finding::UnknownContents | Finding::UnknownKeys => (
             "The contents of %0 record|s were not recorded. Serve with a test command or with `--save`.",

@@ -195,6 +195,11 @@ impl Audit {
             .any(|progress| !progress.transactional_commits.is_empty())
     }
 
+    /// Whether the group's latest commit was a reset by a member that does not read.
+    pub(super) fn is_reset_by_member(&mut self, group: &Rc<str>, partition: &TopicPartition) -> bool {
+        self.group(group, partition).is_reset_by_member
+    }
+
     /// Handles an operator's reset that has taken effect.
     pub(super) fn on_reset(&mut self, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
         let progress = self.group(group, partition);

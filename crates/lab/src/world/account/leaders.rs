@@ -41,6 +41,9 @@ pub(super) struct Leaders {
     partitions: SortedMap<TopicPartition, PartitionLeader>,
     reachability: Reachability,
     known_clients: BTreeSet<NodeId>,
+    /// The clients that are known only from a fault of their links. A simulated one is running, but an external one has yet to come.
+    named_clients: BTreeSet<NodeId>,
+    has_external_clients: bool,
     deleted_count: u64,
     /// The longest outage that has ended.
     longest: Findings,
@@ -152,12 +155,21 @@ impl Leaders {
     }
 
     pub(super) fn on_fact(&mut self, now: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) {
+        if *fact == Fact::Connected && !std::mem::replace(&mut self.has_external_clients, true) {
+            self.forget_named_clients();
+        }
         // Only brokers report their start. A client is known from its first fact on.
         let named = if let Fact::LinkCut { to, .. } = fact { *to } else { *node };
         for client in [*node, named].into_iter().filter(|node| node.0 >= FIRST_CLIENT) {
             // The link of a client that is down can fail too.
             let is_link = matches!(fact, Fact::LinkCut { .. } | Fact::LinkSlowed { .. } | Fact::LinkHealed { .. });
-            if (self.known_clients.insert(client) || !is_link) && self.reachability.running.insert(client) {
+            let is_named = self.known_clients.insert(client) && is_link && !self.has_external_clients;
+            if is_named {
+                self.named_clients.insert(client);
+            } else if !is_link {
+                self.named_clients.remove(&client);
+            }
+            if (is_named || !is_link) && self.reachability.running.insert(client) {
                 self.update_all(now);
             }
         }
@@ -235,6 +247,15 @@ impl Leaders {
             _ => return,
         }
         self.update_all(now);
+    }
+
+    /// Takes the named clients for external ones, and so forgets the ongoing outages that only they would have seen.
+    fn forget_named_clients(&mut self) {
+        let named = std::mem::take(&mut self.named_clients);
+        self.reachability.running.retain(|node| !named.contains(node));
+        for (_, leader) in self.partitions.iter_mut() {
+            leader.offline_since.take_if(|_| leader.broker.is_some_and(|broker| self.reachability.is_reachable(broker)));
+        }
     }
 
     /// Whether a partition was offline at some time from `at` on.

@@ -8,7 +8,7 @@ use super::history::FactAt;
 use super::report::{ClientWait, ReportedClient, Reread};
 use super::{ClientAccounting, Tallies};
 use crate::kafka::fact::Fact;
-use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition};
+use crate::kafka::record::{OffsetRange, RecordId, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use crate::world::trace::TraceEntry;
@@ -221,9 +221,13 @@ impl ClientAccounting {
 
     /// Handles a commit. After an operator has moved the offset back, the group is meant to read the records again.
     pub(super) fn on_committed(&mut self, at: Micros, group: &Rc<str>, offsets: &[(TopicPartition, i64)], is_transactional: bool) {
-        // The coordinator refuses a reset while the group has members.
+        // The coordinator refuses a reset from outside while the group has members.
         let is_memberless = self.empty_groups.contains(group) || self.offset_groups.values().any(|other| other == group);
+        let has_one_member = self.groups.values().filter(|groups| groups.contains(group)).count() == 1;
+        // After a loss of commits, an ordinary member can also commit an earlier offset.
+        let may_be_tool = has_one_member && !self.has_lost_coordinator_state();
         for (partition, offset) in offsets {
+            let is_reset_by_member = may_be_tool && !is_internal(&partition.topic) && self.audit.is_reset_by_member(group, partition);
             let before = self.partitions.get_mut(partition).and_then(|of| of.committed.insert(group.clone(), *offset));
             let Some(reader) = self.group_reader(group, partition) else { continue };
             // A member can join while the reset is being replicated, but it gets its assignment only afterwards.
@@ -232,8 +236,9 @@ impl ClientAccounting {
             reader.committed = reader.committed.max(*offset);
             if is_reset && before.is_some_and(|before| before <= *offset) {
                 reader.cancel_replay_below(*offset);
-            } else if is_reset {
-                self.reset_group(at, group, partition, *offset);
+            } else if is_reset || is_reset_by_member {
+                // KafkaJS commits -2 for the start of the log.
+                self.reset_group(at, group, partition, (*offset).max(0));
             }
         }
     }

@@ -14,10 +14,10 @@ use crate::kafka::record::{Topic, TopicPartition};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::network::NetworkLink;
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
-use crate::world::World;
 use crate::world::command::SubscriptionSpec;
 use crate::world::fate::{Losses, OffsetAndEpoch};
 use crate::world::record_set::RecordSet;
+use crate::world::{FIRST_CLIENT, World};
 use std::borrow::Cow;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -73,8 +73,9 @@ impl ClientAccounting {
             Some(world.brokers.get(&leader)?.replicas.get(partition)?.high_watermark)
         };
         // A leader with a cut link may be about to be replaced. Its uncommitted records are at risk then.
-        let cut_off = self.partitions.keys().filter(|of| !offline.contains(of)).filter_map(|of| Some((of, cut_leader(of)?)));
-        for (partition, from) in offline.iter().map(|partition| (partition, 0)).chain(cut_off) {
+        let failed = Vec::from_iter(offline.iter().filter(|partition| !has_connected_leader(world, partition)));
+        let cut_off = self.partitions.keys().filter(|of| !failed.contains(of)).filter_map(|of| Some((of, cut_leader(of)?)));
+        for (partition, from) in failed.iter().map(|partition| (*partition, 0)).chain(cut_off) {
             let [at_risk, read] = world.ledger.unreplicated(world, partition).map(|records| records.within(from..i64::MAX));
             let case = read.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
             tallies.findings.add(Finding::UnreplicatedRead, read.len(), case);
@@ -82,7 +83,7 @@ impl ClientAccounting {
                 self.partitions.get(partition).and_then(|of| of.history.stored_at(offset)).is_some_and(|stored| now - stored.at < SECOND)
             };
             let can_replicate =
-                !offline.contains(partition) && reaches_follower(world, partition) && !is_about_to_be_deposed(world, partition);
+                !failed.contains(&partition) && reaches_follower(world, partition) && !is_about_to_be_deposed(world, partition);
             if can_replicate && at_risk.lowest().is_some_and(|first| is_in_flight(first.offset)) {
                 continue;
             }
@@ -263,6 +264,8 @@ impl ClientAccounting {
             world.share_consumers().map(|(node, of)| (node, Cow::Owned(SubscriptionSpec::Topics(of.topics.clone())), Some(&of.group)));
         for (node, subscription, group) in plain.chain(shared) {
             let client = match (&*subscription, group) {
+                // What a group of another type reads under the same name is of no use to this consumer.
+                _ if world.has_group_type_conflict(*node) => ReportedClient::Consumer(*node),
                 (_, Some(group)) => ReportedClient::Group(group.clone()),
                 (SubscriptionSpec::Partitions(_), None) => ReportedClient::Consumer(*node),
                 (SubscriptionSpec::Topics(_), None) => continue,
@@ -339,6 +342,14 @@ fn is_about_to_be_deposed(world: &World, partition: &TopicPartition) -> bool {
     let leader = NodeId(state.leader);
     let lost = || world.controllers.iter().filter(|(id, _)| are_apart(world, leader, NodeId(**id)));
     are_apart(world, leader, ZOOKEEPER) || lost().any(|(_, of)| of.is_active) || lost().count() * 2 > world.controllers.len()
+}
+
+/// Whether a partition's leader is running and reaches all other servers. It then keeps its office, also if no client can reach it.
+fn has_connected_leader(world: &World, partition: &TopicPartition) -> bool {
+    let leads = |id: &i32| world.brokers.get(id).and_then(|broker| broker.replicas.get(partition)?.leader_state()).is_some();
+    let Some(leader) = world.leader(partition).filter(|id| world.is_running(*id) && leads(id)).map(NodeId) else { return false };
+    let mut blocked = world.network.changed_links().filter(|(_, link)| is_blocked(link));
+    !blocked.any(|((a, b), _)| [*a, *b].contains(&leader) && a.max(b).0 < FIRST_CLIENT)
 }
 
 /// Whether the links between a partition's leader and one of its followers work.

@@ -30,6 +30,12 @@ pub(super) struct TransactionalCommit {
 }
 
 impl TransactionalCommit {
+    /// The first record that the commit passes. If it passes none, this is the one before its offset, which may have been processed again.
+    pub(super) fn first_input(&self) -> Range<i64> {
+        let first = if self.offsets.is_empty() { (self.offsets.end - 1).max(0) } else { self.offsets.start };
+        first..first + 1
+    }
+
     /// Whether this commit is about the input that the `earlier` one has passed: it goes no further, or the group has read that again.
     pub(super) fn takes_up(&self, earlier: &TransactionalCommit, progress: &GroupProgress) -> bool {
         let has_gone_back = || progress.rewinds.iter().any(|rewind| (earlier.when.fact..self.when.fact).contains(rewind));
@@ -208,6 +214,9 @@ pub(super) struct GroupProgress {
     pub(super) plain_commits: Vec<TransactionalCommit>,
     /// The offset that an operator has asked to commit while the group had no consumer.
     requested_reset: Option<i64>,
+    /// Whether the latest commit moved the offset back, and came from the only member before that had ever fetched. The admin client of
+    /// KafkaJS resets offsets in that way.
+    pub(super) is_reset_by_member: bool,
     /// Whether the owner has disconnected since its latest read.
     is_owner_gone: bool,
     /// Whether the owner has not shown its position since its latest assignment.
@@ -452,6 +461,8 @@ impl GroupProgress {
     }
 
     pub(super) fn on_commit(&mut self, offset: i64, producer_id: Option<i64>, when: FactAt) {
+        let is_new_member = self.last_read.is_some_and(|(reader, _)| self.members.last() != Some(&reader));
+        self.is_reset_by_member = producer_id.is_none() && self.awaits_position && is_new_member && Some(offset) < self.stored_commit;
         if !self.was_assigned {
             *self = GroupProgress { started_in: when.fact, ..GroupProgress::starting_at(offset) };
         } else if offset > self.position || self.start.is_none() {

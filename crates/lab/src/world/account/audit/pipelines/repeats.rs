@@ -55,12 +55,13 @@ impl<'a> Pipelines<'a> {
             };
             let mut commits = input.progress.transactional_commits.iter().filter(is_suspect);
             let after_rewind = commits.clone().find(|commit| input.progress.rewinds.first().is_some_and(|at| *at < commit.when.fact));
-            suspects.extend(after_rewind.or_else(|| commits.next()).map(|commit| (input, commit)));
+            let idle = commits.clone().find(|commit| !advancing.contains(&commit.when.fact));
+            suspects.extend(after_rewind.or(idle).or_else(|| commits.next()).map(|commit| (input, commit)));
         }
         // The report should name a partition that was read again, if there is one.
         let has_gone_back = suspects.iter().any(|(input, _)| input.progress.has_gone_back());
         for (input, commit) in suspects.into_iter().filter(|(input, _)| input.progress.has_gone_back() == has_gone_back) {
-            input.report(findings, Finding::UncertainEffect, commit.offsets.start..commit.offsets.start + 1, commit);
+            input.report(findings, Finding::UncertainEffect, commit.first_input(), commit);
         }
         for group in self.inputs.iter().map(|input| input.group).collect::<BTreeSet<_>>() {
             let inputs: Vec<_> = self.inputs.iter().filter(|input| input.group == group).collect();
@@ -80,19 +81,24 @@ impl<'a> Pipelines<'a> {
             (contents, inputs.iter().all(|input| !input.records.has_repeated_content)),
             (keys, inputs.iter().all(|input| !input.records.has_repeated_key)),
         ];
+        let has_advanced = |batch| self.commit_of(batch).map(|commit| advancing.contains(&commit));
         let cause = |first: &'a TransactionalBatch, again: &'a TransactionalBatch| {
             // A punctuator of Kafka Streams also repeats its output without new input, but it keeps doing so.
-            let has_advanced = |batch| self.commit_of(batch).map(|commit| advancing.contains(&commit));
             let is_idle = has_advanced(first) == Some(true) && has_advanced(again) == Some(false);
             inputs.iter().find(|input| is_idle || input.has_gone_back_in(first.appended.fact..again.appended.fact))
         };
         for (repeats, _) in candidates.into_iter().filter(|(_, are_inputs_distinct)| *are_inputs_distinct) {
+            // The group also goes back over what it had only fetched ahead, and then each input still has one output.
+            let are_all_advancing =
+                repeats.iter().all(|(_, first, again)| [first, again].map(|batch| has_advanced(batch)) == [Some(true); 2]);
+            let is_one_to_one = inputs.iter().flat_map(|input| &input.producers).all(|producer| self.sizes.is_one_to_one(*producer));
+            let finding = if are_all_advancing && is_one_to_one { Finding::UncertainEffect } else { Finding::PossibleRepeat };
             let causes: Option<Vec<_>> =
                 repeats.iter().map(|(_, first, again)| Some((again.appended.fact, cause(first, again)?))).collect();
             let Some((repeated_in, input)) = causes.into_iter().flatten().min_by_key(|(fact, _)| *fact) else { continue };
             let commits = &input.progress.transactional_commits;
             if let Some(commit) = commits.iter().find(|commit| commit.when.fact > repeated_in).or(commits.last()) {
-                return input.report(findings, Finding::PossibleRepeat, commit.offsets.start..commit.offsets.start + 1, commit);
+                return input.report(findings, finding, commit.first_input(), commit);
             }
         }
     }
@@ -115,7 +121,7 @@ impl<'a> Pipelines<'a> {
         let aborts = self.batches(TransactionOutcome::Aborted).filter(|batch| is_own(batch) && !self.is_sent_again(batch));
         let Some(trouble) = rewinds.chain(aborts.map(|batch| batch.appended.fact)).min() else { return };
         if let Some((input, commit)) = commits().min_by_key(|(_, commit)| commit.when.fact.abs_diff(trouble)) {
-            input.report(findings, Finding::SeparateCommit, commit.offsets.start..commit.offsets.start + 1, commit);
+            input.report(findings, Finding::SeparateCommit, commit.first_input(), commit);
         }
     }
 

@@ -61,6 +61,11 @@ impl TransactionSizes {
         own.any(|size| self.0.values().any(|other| other.outputs > 0 && size.outputs * other.inputs > other.outputs * size.inputs))
     }
 
+    /// Whether each transaction of this producer has as many outputs as inputs.
+    pub(super) fn is_one_to_one(&self, producer: i64) -> bool {
+        self.0.range((producer, 0)..(producer, u64::MAX)).all(|(_, size)| size.outputs == size.inputs)
+    }
+
     /// Whether a transaction has more outputs than inputs, if `repeated` of those are left out.
     pub(super) fn exceeds_new_input(&self, commit: &TransactionalCommit, repeated: u64) -> bool {
         self.0.get(&(commit.producer_id, commit.when.fact)).is_none_or(|size| size.outputs + repeated > size.inputs)
