@@ -19,6 +19,7 @@ mod paste;
 mod questions;
 mod scene;
 mod search;
+mod search_application;
 mod search_blind_spots;
 mod search_classes;
 mod search_coverage;

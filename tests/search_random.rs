@@ -35,6 +35,16 @@ fn a_stream_that_runs_before_a_fault_is_tried() {
 }
 
 #[test]
+fn two_faults_are_tried_in_other_phases_of_a_session() {
+    // Why: a pause of 15 s ends a session of 18 s only if it begins late enough after a ping, and the loss needs that twice.
+    let scenario = "cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p\n\
+        produce p t value=a\nwait 5s\n";
+    let nodes = ["1", "2"].map(|node| NodeSelector::from(node.to_owned())).into();
+    let spec = SearchSpec { nodes, faults: 2, ..narrow(scenario, Promise::NothingLost, FaultKind::Pause, "1", 15) };
+    assert_eq!(search(spec).outcome(), SearchOutcome::Broken);
+}
+
+#[test]
 fn harm_that_the_usual_traffic_bypasses_is_found() {
     // Why: the search could only doubt these, so it showed no run and tried no remedy.
     let stale = "topic t partitions=6 replication=3\nproducer p\nproduce p t\ndelete t\ntopic t replicas=1,2,3\nwait 5s";

@@ -8,6 +8,7 @@
 //! there, the fault ends in one fork and goes on in the other. A fork whose outline was seen before is skipped, so runs that converge are
 //! simulated only once.
 
+mod application;
 pub mod availability;
 mod blind_spots;
 pub mod counting;
@@ -47,6 +48,7 @@ use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
 use crate::world::promise::Outcome;
+use application::Application;
 use evidence::{Evidence, NotTestedReason, SearchOutcome};
 use fault::FaultDuration;
 use hash::hash;
@@ -176,7 +178,8 @@ impl FaultSearch {
         let scenario = runner::run(&question.scenario);
         let (mut evidence, earlier) = (Evidence::of_scenario(&scenario), scenario.account());
         evidence.unsimulated = earlier.unsimulated_configs();
-        let (mut base, promise) = (SearchRun::new(scenario.into_world()?, &question.promise), &question.promise);
+        let (application, promise) = (Application::new(&scenario, &question), &question.promise);
+        let mut base = SearchRun::new(scenario.into_world()?, promise, application);
         // An answer is only about the state at the end of a run.
         if !matches!(promise, Promise::Answer { .. }) {
             let so_far = earlier.report(&base.world);

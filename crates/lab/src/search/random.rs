@@ -27,8 +27,8 @@ pub(super) fn count_within_scope(scope: &Scope, spec: &SearchSpec) -> usize {
     match scope.base.world.brokers.len() {
         _ if spec.faults == 0 || scope.faults.is_empty() => 0,
         LARGE_CLUSTER_BROKERS.. => spec.random_within_scope.min(MAX_RUNS_OF_LARGE_CLUSTER),
-        // The fate of a record depends only on the state that it meets, and the systematic cases cover most of these.
-        _ if spec.promise == Promise::NothingLost => spec.random_within_scope.div_ceil(4),
+        // The fate of a record depends only on the state that it meets, and the systematic cases cover those after a single fault.
+        _ if spec.promise == Promise::NothingLost && spec.faults == 1 => spec.random_within_scope.div_ceil(4),
         _ => spec.random_within_scope,
     }
 }

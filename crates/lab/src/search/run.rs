@@ -1,6 +1,7 @@
 //! One run of a search: a copy of the cluster into which faults are injected. The run continues until the cluster has recovered, and the
 //! promise is then checked.
 
+use super::application::Application;
 use super::early_acks::EarlyAcks;
 use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::partitions::log_size;
@@ -88,6 +89,7 @@ pub(super) struct ClientMilestones {
 pub(super) struct SearchRun {
     pub(super) world: World,
     promise: Rc<Promise>,
+    pub(super) application: Rc<Application>,
     account: ClientAccounting,
     /// How many of the records that the promise is checked for were there before the search began.
     checked_before: u64,
@@ -149,7 +151,7 @@ pub(super) struct SearchRun {
 
 impl SearchRun {
     /// Creates a run that starts at the world's current time.
-    pub(super) fn new(world: World, promise: &Promise) -> SearchRun {
+    pub(super) fn new(world: World, promise: &Promise, application: Application) -> SearchRun {
         // Consumers cannot affect whether an acknowledged record is stored. Ignoring them makes more states equal.
         let follows_readers = *promise != Promise::NothingLost;
         let longest = durations::timeouts(&world).last().copied().max(promise.time_limit()).unwrap_or_default();
@@ -158,6 +160,7 @@ impl SearchRun {
         let min_duration = consumers.map(|config| config.auto_commit_interval.max(config.heartbeat_interval)).max().unwrap_or_default();
         SearchRun {
             promise: Rc::new(promise.clone()),
+            application: Rc::new(application),
             account: ClientAccounting::begin(&world),
             checked_before: 0,
             follows_readers,
@@ -238,6 +241,18 @@ impl SearchRun {
     fn on_change(&mut self) {
         self.changed_at = self.world.now;
         self.prolonged.clear();
+    }
+
+    /// Collects the facts of the last step, and lets the clients react to them. A reaction does not prolong the run.
+    fn finish_step(&mut self) -> Vec<TraceEntry> {
+        let facts = self.collect_facts();
+        let mut reactions = Vec::from_iter(facts.iter().filter_map(|entry| self.application.reaction(&self.world, entry)));
+        reactions.dedup();
+        for command in reactions {
+            let when = self.world.when();
+            self.commands.extend(self.world.apply(&command).is_ok().then_some((when, command)));
+        }
+        facts
     }
 
     /// Drains the world's new facts, passes them to the account, and returns them.
@@ -345,7 +360,7 @@ impl SearchRun {
     fn step_to(&mut self, when: When) {
         while self.world.is_due_before(when) {
             self.world.step();
-            self.collect_facts();
+            self.finish_step();
         }
         self.world.idle_to(when.at);
     }
@@ -361,6 +376,9 @@ impl SearchRun {
         }
         if *self.promise == Promise::ReadOnce && fault.kind == FaultKind::Kill {
             self.lose_unsent_share_acks(&fault.nodes);
+        }
+        if let (FaultKind::Stop, [node]) = (fault.kind, &fault.nodes[..]) {
+            self.application.confirmation(&self.world, *node).iter().for_each(|before_close| _ = self.apply(before_close));
         }
         if fault.kind == FaultKind::PowerLoss {
             self.shortened_logs.before_power_loss(&self.world, fault, &self.promise);
@@ -437,8 +455,12 @@ impl SearchRun {
     }
 
     /// If `command` starts a broker that is still shutting down, or whose session ZooKeeper still holds, returns a command that starts it
-    /// as early as that can succeed. A service manager would repeat the start until then.
+    /// as early as that can succeed. A service manager would repeat the start until then. The start of a transactional producer is deferred
+    /// too, because only then do its scheduled transactions wait for `initTransactions`.
     fn postponed_start(&self, command: &Command) -> Option<Command> {
+        if matches!(command, Command::Producer { .. }) && command.setting("transactional.id").is_some() {
+            return Some(traffic::after(MILLISECOND, command.clone()));
+        }
         let Command::Start { node, .. } = command else { return None };
         let id: i32 = node.to_string().parse().ok()?;
         if let Some(postponed) = self.world.start_after_shutdown(command) {
@@ -473,7 +495,7 @@ impl SearchRun {
         for _ in 0..steps {
             let until = next_end.map_or(Micros::MAX, |(at, _)| at).min(self.checked_at + SECOND).max(self.world.now);
             if self.world.step_until(until) {
-                let facts = self.collect_facts();
+                let facts = self.finish_step();
                 watch(self, &facts);
                 continue;
             }

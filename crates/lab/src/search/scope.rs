@@ -98,7 +98,7 @@ impl Scope {
         let allows_repetition = !matches!(spec.promise, Promise::Answer { .. } | Promise::EffectOnce);
         let is_default = spec.meanwhile.is_empty();
         let Traffic { commands: mut traffic, left_out: unwritten } = match is_default {
-            true => traffic::default_traffic(world, &classifier, spec.topic.as_deref(), &spec.promise),
+            true => traffic::default_traffic(&base, &classifier, spec.topic.as_deref(), &spec.promise),
             false => Traffic { commands: spec.meanwhile.clone(), left_out: BTreeSet::new() },
         };
         // The traffic may create topics, and the partitioner chooses partitions, so only a run shows what is written.

@@ -3,9 +3,10 @@
 use super::hash::hash;
 pub use super::partitions::user_topics;
 use super::partitions::{Classifier, PartitionClass};
+use super::run::SearchRun;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
-use crate::world::command::{Command, Promise, Rate, SendSpec};
+use crate::world::command::{Acknowledgement, Command, Promise, Rate, SendSpec};
 use crate::world::{ProducerNode, World};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -169,13 +170,16 @@ pub(super) struct Traffic {
 
 /// Returns the default traffic: each running producer sends a few records to one partition of each class, in a transaction for each if it
 /// is transactional. Of several producers with the same configuration, only one writes to a class.
-pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> Traffic {
-    let mut traffic = Traffic::default();
+pub(super) fn default_traffic(base: &SearchRun, classifier: &Classifier, topic: Option<&str>, promise: &Promise) -> Traffic {
+    let (world, mut traffic) = (&base.world, Traffic::default());
     let mut written = BTreeSet::new();
     let transactional = transactional_producers(world).into_iter().filter_map(|name| world.client(&name));
     let transactions =
         transactional.map(|node| target_classes(world, classifier, node, topic, promise).len().min(MAX_PARTITIONS_PER_PRODUCER)).max();
-    for (node, producer) in world.producers().filter(|(node, _)| world.is_running(node.0)) {
+    let is_compacted_later = world.deferred_lines().any(|line| line.undeferred().setting("cleanup.policy").is_some());
+    for (node, producer) in
+        world.producers().filter(|(node, _)| world.is_running(node.0) && !base.application.fenced_producers.contains(node))
+    {
         let is_transactional = producer.client.config().transactional_id.is_some();
         // The transactional id is part of this, because it selects the coordinator.
         let settings: BTreeSet<u64> = producer.configs.iter().filter(|(name, _)| &**name != "client.id").map(hash).collect();
@@ -190,8 +194,8 @@ pub(super) fn default_traffic(world: &World, classifier: &Classifier, topic: Opt
             // latest record had no key, these get none either, so that the search shows the refusal.
             let latest = world.ledger.recent_sends(*node).rfind(|sent| sent.partition.topic == partition.topic);
             let has_keys = latest.is_none_or(|sent| sent.key.is_some());
-            let key =
-                ((has_keys && world.is_compacted(&partition.topic)) || *promise == Promise::KeyOrder).then(|| own_key(partition.partition));
+            let key = ((has_keys && (is_compacted_later || world.is_compacted(&partition.topic))) || *promise == Promise::KeyOrder)
+                .then(|| own_key(partition.partition));
             let (topic, partition) = (partition.topic.clone(), Some(partition.partition));
             Command::Send { producer: name(), send: SendSpec { topic, partition, key, value: Some(value.into()), count: None } }
         };
@@ -277,10 +281,11 @@ pub(super) fn repeated(command: &Command, delay: Micros, suffix: &str) -> Comman
     Command::After { delay, command: Rc::new(command) }
 }
 
-/// Whether a command is a send, or a transaction's begin or end, now or later.
+/// Whether a command is a send, a transaction's begin or end, or a consumer's confirmation of all that it has read, now or later.
 pub(super) fn is_repeatable(command: &Command) -> bool {
     match command {
         Command::After { command, .. } => is_repeatable(command),
+        Command::Acknowledge { records: None, answer: Acknowledgement::Accept, .. } => true,
         _ => matches!(command, Command::Send { .. } | Command::Begin { .. } | Command::Commit { .. } | Command::Abort { .. }),
     }
 }

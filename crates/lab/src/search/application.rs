@@ -1,0 +1,74 @@
+//! Makes the calls that a correct application adds to the traffic of a search. Without them, the search would blame the cluster for an
+//! application that never commits, acknowledges or aborts.
+
+use super::report::SearchSpec;
+use super::traffic::after;
+use crate::kafka::fact::Fact;
+use crate::lab::runner::ScenarioResult;
+use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use crate::world::command::{Acknowledgement, Command, Promise};
+use crate::world::trace::TraceEntry;
+use crate::world::{ClientNode, World};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// The time between an event and the call that follows it. A client can fail in between.
+const REACTION_DELAY: Micros = MILLISECOND;
+
+/// What the scenario shows about its application.
+#[derive(Debug, Default)]
+pub(super) struct Application {
+    /// The groups in which the scenario commits offsets or accepts records by hand.
+    manual_groups: BTreeSet<Rc<str>>,
+    /// Whether a failed transaction is aborted. Otherwise it holds back readers until it times out.
+    aborts: bool,
+    /// The producers whose transactional id a later one has taken over.
+    pub(super) fenced_producers: BTreeSet<NodeId>,
+}
+
+impl Application {
+    /// With traffic of their own, the user decides about all calls.
+    pub(super) fn new(ScenarioResult { script, facts, world, .. }: &ScenarioResult, spec: &SearchSpec) -> Application {
+        if !spec.meanwhile.is_empty() {
+            return Application::default();
+        }
+        let group_of = |command: &Command| match command.undeferred() {
+            Command::Commit { client } | Command::Acknowledge { consumer: client, answer: Acknowledgement::Accept, .. } => {
+                world.clients.get(&world.client(client)?)?.group().cloned()
+            }
+            _ => None,
+        };
+        let matters = matches!(spec.promise, Promise::ReadAll | Promise::ReadOnce | Promise::ReadWithin(_));
+        let steps = script.iter().flat_map(|script| &script.steps).filter(|_| matters);
+        let (mut owners, mut fenced_producers) = (SortedMap::new(), BTreeSet::new());
+        for TraceEntry { node, fact, .. } in facts {
+            if let Fact::ProducerIdAssigned { producer_id, .. } = fact {
+                fenced_producers.extend(owners.insert(*producer_id, *node));
+                fenced_producers.remove(node);
+            }
+        }
+        let aborts = matches!(spec.promise, Promise::ReadWithin(_));
+        Application { manual_groups: steps.filter_map(|step| group_of(&step.command)).collect(), aborts, fenced_producers }
+    }
+
+    /// The deferred call with which a client reacts to a fact of its own.
+    pub(super) fn reaction(&self, world: &World, TraceEntry { node, fact, .. }: &TraceEntry) -> Option<Command> {
+        let call = match fact {
+            Fact::RecordsRead { .. } => self.confirmation(world, *node)?,
+            Fact::TransactionFailed { fatal: false, .. } if self.aborts => Command::Abort { producer: world.producer(*node)?.name.clone() },
+            _ => return None,
+        };
+        Some(after(REACTION_DELAY, call))
+    }
+
+    /// The call with which a consumer confirms what it has read, unless its client does that by itself.
+    pub(super) fn confirmation(&self, world: &World, node: NodeId) -> Option<Command> {
+        match world.clients.get(&node).filter(|client| client.group().is_some_and(|group| self.manual_groups.contains(group)))? {
+            ClientNode::Consumer(of) if !of.client.config().auto_commit => Some(Command::Commit { client: of.name.clone() }),
+            ClientNode::Share(of) if of.client.uses_explicit_acknowledgement() => {
+                Some(Command::Acknowledge { consumer: of.name.clone(), records: None, answer: Acknowledgement::Accept })
+            }
+            _ => None,
+        }
+    }
+}
