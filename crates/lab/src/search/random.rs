@@ -40,14 +40,17 @@ pub(super) fn within_scope(scope: &Scope, spec: &SearchSpec, number: u64) -> Sch
     let mut start = if rng.ratio(1, 4) { random_delay(&mut rng, window) } else { rng.up_to(window) };
     // The times at which a fault begins, ends, or is noticed.
     let (mut injections, mut moments) = (Vec::new(), Vec::new());
-    for _ in 0..=rng.below(spec.faults as u64) {
+    let count = if spec.promise == Promise::NothingLost { spec.faults as u64 } else { 1 + rng.below(spec.faults as u64) };
+    for _ in 0..count {
         let fault = pick(&mut rng, &scope.faults);
         let lasts = pick(&mut rng, &Vec::from_iter(scope.durations.iter().copied().filter(|lasts| scope.can_last(&fault, *lasts))));
         let timeouts = [world.session_timeout(), pick(&mut rng, &scope.timeouts)];
         let expired = timeouts.into_iter().filter(|timeout| FaultDuration::For(*timeout) < lasts);
         moments.extend([0].into_iter().chain(expired).chain(lasts.finite()).map(|age| start + age));
         injections.push(Injection::new(When { at: world.now + start, steps: None }, fault, lasts));
-        start = pick(&mut rng, &moments) + random_delay(&mut rng, scope.noticeable_duration());
+        let near_moment = pick(&mut rng, &moments) + random_delay(&mut rng, scope.noticeable_duration());
+        let overlap = lasts.finite().filter(|_| injections.len() < spec.faults && rng.ratio(1, 2));
+        start = overlap.map_or(near_moment, |lasts| start + rng.up_to(lasts));
     }
     injections.sort_by_cached_key(|injection| sort_key(injection.when));
     let traffic =

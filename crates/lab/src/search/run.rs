@@ -459,7 +459,7 @@ impl SearchRun {
     /// too, because only then do its scheduled transactions wait for `initTransactions`.
     fn postponed_start(&self, command: &Command) -> Option<Command> {
         if matches!(command, Command::Producer { .. }) && command.setting("transactional.id").is_some() {
-            return Some(traffic::after(MILLISECOND, command.clone()));
+            return Some(Command::After { delay: 0, command: Rc::new(command.clone()) });
         }
         let Command::Start { node, .. } = command else { return None };
         let id: i32 = node.to_string().parse().ok()?;
