@@ -63,8 +63,9 @@ struct Shared {
     /// Whether the application must be restarted even if it exits successfully.
     is_app_stopping: bool,
     was_app_restarted: bool,
-    /// The latest exit code other than 0 of the application, and whether one of its processes was seen to connect.
+    /// The application's latest exit code other than 0.
     app_failure: Option<i32>,
+    /// Whether one of the application's processes was seen to connect.
     has_app_connected: bool,
     is_over: bool,
     /// The first two processes that have connected to the cluster.

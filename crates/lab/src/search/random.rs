@@ -17,7 +17,7 @@ use std::rc::Rc;
 
 const MAX_FAULTS_PER_RUN: u64 = 5;
 const MAX_SLOW_LINKS: u64 = 3;
-/// A run of a large cluster takes about as long as a whole search of a small one.
+/// Each run of a large cluster is slow, because it simulates all brokers and partitions.
 const MAX_RUNS_OF_LARGE_CLUSTER: usize = 8;
 /// Within this time, each periodic check of Kafka's defaults that can end or prolong an outage comes at least once.
 const MIN_START_WINDOW: Micros = 15 * SECOND;
@@ -27,7 +27,7 @@ pub(super) fn count_within_scope(scope: &Scope, spec: &SearchSpec) -> usize {
     match scope.base.world.brokers.len() {
         _ if spec.faults == 0 || scope.faults.is_empty() => 0,
         LARGE_CLUSTER_BROKERS.. => spec.random_within_scope.min(MAX_RUNS_OF_LARGE_CLUSTER),
-        // The fate of a record depends only on the state that it meets, and the systematic cases cover those after a single fault.
+        // A loss after a single fault depends less on the time of the write than a wait or a duplicate does.
         _ if spec.promise == Promise::NothingLost && spec.faults == 1 => spec.random_within_scope.div_ceil(4),
         _ => spec.random_within_scope,
     }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 /// A number of random runs so large that the search continues until the user stops it.
 pub const UNLIMITED_RANDOM_RUNS: usize = u32::MAX as usize;
-/// With Kafka's default timeouts, three brokers and a group, this many runs take about ten seconds on one core.
+/// More runs find rarer races, but delay every search that finds nothing.
 const DEFAULT_RANDOM_RUNS_WITHIN_SCOPE: usize = 400;
 
 /// The parameters of a search.

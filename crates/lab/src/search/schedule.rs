@@ -134,8 +134,8 @@ impl Schedule {
         })
     }
 
-    /// Returns the schedules with one fault, transaction, send or late write removed, one fault shortened, or one injection time rounded up to a
-    /// millisecond.
+    /// Returns the schedules with one fault, transaction, send or late write removed, one fault shortened, or one injection time rounded
+    /// up to a millisecond.
     pub(super) fn simpler(&self, scope: &Scope) -> Vec<Schedule> {
         let mut simpler = Vec::new();
         simpler.extend((0..self.injections.len()).map(|at| self.changed(|schedule| _ = schedule.injections.remove(at))));

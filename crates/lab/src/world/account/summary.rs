@@ -344,7 +344,7 @@ fn is_about_to_be_deposed(world: &World, partition: &TopicPartition) -> bool {
     are_apart(world, leader, ZOOKEEPER) || lost().any(|(_, of)| of.is_active) || lost().count() * 2 > world.controllers.len()
 }
 
-/// Whether a partition's leader is running and reaches all other servers. It then keeps its office, also if no client can reach it.
+/// Whether a partition's leader is running and reaches all other servers. It then stays the leader, even if no client can reach it.
 fn has_connected_leader(world: &World, partition: &TopicPartition) -> bool {
     let leads = |id: &i32| world.brokers.get(id).and_then(|broker| broker.replicas.get(partition)?.leader_state()).is_some();
     let Some(leader) = world.leader(partition).filter(|id| world.is_running(*id) && leads(id)).map(NodeId) else { return false };

@@ -214,7 +214,7 @@ pub(super) struct GroupProgress {
     pub(super) plain_commits: Vec<TransactionalCommit>,
     /// The offset that an operator has asked to commit while the group had no consumer.
     requested_reset: Option<i64>,
-    /// Whether the latest commit moved the offset back, and came from the only member before that had ever fetched. The admin client of
+    /// Whether the latest commit moved the offset back, while the partition's new owner had not fetched yet. The admin client of
     /// KafkaJS resets offsets in that way.
     pub(super) is_reset_by_member: bool,
     /// Whether the owner has disconnected since its latest read.
