@@ -144,13 +144,18 @@ fn a_named_application_is_restarted() {
 fn an_application_that_never_gets_going_fails_the_run() {
     // Why: the test's own writes kept every promise, although the application under test had never run.
     let folder = folder("no-start");
-    let with_app =
-        |app| run(&folder, &format!("serve,cluster.txt,--page,0,--app,{app}"), "sh write seed; until [ -e twice ]; do sleep 0.1; done");
+    // The server needs some time to find the owner of a connection, and each record keeps it open for 0.1 s.
+    let test = "sh write $(yes seed | head -20); until [ -e twice ]; do sleep 0.1; done";
+    let with_app = |app| run(&folder, &format!("serve,cluster.txt,--page,0,--app,{app}"), test);
     let (code, said) = with_app("sh -c '[ -e once ] && touch twice; touch once; exit 2'");
     assert!(code == Some(1) && said.contains("The application exited with code 2, and was never seen to connect"), "{said}");
     ["once", "twice"].into_iter().for_each(|file| fs::remove_file(folder.join(file)).unwrap());
-    let (code, said) = with_app("sh -c 'sh write app app app app app; [ -e once ] && touch twice; touch once; exit 2'");
+    let (code, said) = with_app("sh -c 'sh write $(yes app | head -20); [ -e once ] && touch twice; touch once; exit 2'");
     assert_eq!(code, Some(0), "{said}");
+    for idle in ["true", "sleep 60"] {
+        let (code, said) = with_app(idle);
+        assert!(code == Some(1) && said.contains("The application never connected to the cluster"), "{said}");
+    }
 }
 
 #[test]

@@ -67,6 +67,8 @@ struct Shared {
     app_failure: Option<i32>,
     /// Whether one of the application's processes was seen to connect.
     has_app_connected: bool,
+    /// The number of connections before that which are not known to be the test's. Some may come from the application's container.
+    unexplained_connections: usize,
     is_over: bool,
     /// The first two processes that have connected to the cluster.
     connected: BTreeSet<Pid>,
@@ -79,6 +81,7 @@ fn lock(shared: &Mutex<Shared>) -> MutexGuard<'_, Shared> {
 /// The processes of one run. They are killed when this is dropped.
 pub(super) struct Processes {
     marker: String,
+    has_app: bool,
     shared: Arc<Mutex<Shared>>,
     runtime: Handle,
     supervisor: Option<AbortHandle>,
@@ -95,8 +98,9 @@ impl Processes {
         static RUNS: AtomicU64 = AtomicU64::new(0);
         let run = format!("{}-{}", process::id(), RUNS.fetch_add(1, Ordering::Relaxed));
         let (marker, shared) = (format!("{RUN_VARIABLE}={run}"), Arc::<Mutex<Shared>>::default());
+        let has_app = options.app.is_some();
         let mut processes =
-            Processes { marker, shared: shared.clone(), runtime: Handle::current(), supervisor: None, paused: BTreeMap::new() };
+            Processes { marker, has_app, shared: shared.clone(), runtime: Handle::current(), supervisor: None, paused: BTreeMap::new() };
         variables.push((RUN_VARIABLE, run));
         if let Some(app) = &options.app {
             let mut command = command(app, options, &variables)?;
@@ -117,12 +121,18 @@ impl Processes {
 
     /// Notes which process has opened a connection.
     pub(super) fn on_connection(&self, socket: Socket) {
-        if self.supervisor.is_some() && !lock(&self.shared).has_app_connected {
+        if self.has_app && !lock(&self.shared).has_app_connected {
             let shared = self.shared.clone();
+            lock(&shared).unexplained_connections += 1;
             self.runtime.spawn_blocking(move || {
-                let app = lock(&shared).app;
-                let is_owner = !system::owners(&ProcessTree::read().family(app), &[socket]).is_empty();
-                lock(&shared).has_app_connected |= is_owner;
+                let (tree, app) = (ProcessTree::read(), lock(&shared).app);
+                let test = lock(&shared).test;
+                let is_owner = |root| !system::owners(&tree.family(root), &[socket]).is_empty();
+                if is_owner(app) {
+                    lock(&shared).has_app_connected = true;
+                } else if is_owner(test) {
+                    lock(&shared).unexplained_connections -= 1;
+                }
             });
         }
         if lock(&self.shared).connected.len() < 2 {
@@ -150,10 +160,16 @@ impl Processes {
         lock(&self.shared).was_app_restarted
     }
 
-    /// The exit code of an application that has failed, and was never seen to connect. Only Linux shows who owns a connection.
-    pub(super) fn failed_app_start(&self) -> Option<i32> {
+    /// Describes an application that took no part in the run. Only Linux shows who owns a connection.
+    pub(super) fn failed_app_start(&self) -> Option<String> {
         let shared = lock(&self.shared);
-        shared.app_failure.filter(|_| !shared.has_app_connected && cfg!(target_os = "linux"))
+        if !self.has_app || shared.has_app_connected || !cfg!(target_os = "linux") {
+            return None;
+        }
+        match shared.app_failure {
+            Some(code) => Some(format!("The application exited with code {code}, and was never seen to connect to the cluster")),
+            None => (shared.unexplained_connections == 0).then(|| "The application never connected to the cluster".to_owned()),
+        }
     }
 
     /// Whether the test or one of its children owns these sockets.

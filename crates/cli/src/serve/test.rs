@@ -99,9 +99,7 @@ impl TestCommandRun {
         let (was_app_restarted, failed_start) = (self.processes.was_app_restarted(), self.processes.failed_app_start());
         let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
         let failure = match status.filter(|_| !was_stopped) {
-            Some(status) if status.success() => {
-                failed_start.map(|code| format!("The application exited with code {code}, and was never seen to connect to the cluster"))
-            }
+            Some(status) if status.success() => failed_start,
             Some(status) => Some(format!("The command failed: {status}")),
             None => Some("The command did not finish".to_owned()),
         };
