@@ -760,6 +760,10 @@ fn a_refused_batch_that_librdkafka_reports_as_delivered_is_lost() {
     // Why: the promise was kept, although the application had a delivery report for a record that no log has ever held.
     let recording = include_str!("runs/implicit-ack-of-refused-batch.txt");
     assert_eq!(assert_verdict(recording, "nothing-lost", (Broken, Some(Finding::AssumedStored))), 1);
+    // Why: a program can replace the name of the library that it embeds, and the same loss was then kept.
+    let named = |library| recording.replace("confluent-kafka-python 2.16.2-rdkafka-2.16.0", library);
+    assert_verdict(&named("ClickHouse v24.8.1"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
+    assert_verdict(&named("apache-kafka-java 4.4.0"), "nothing-lost", (Kept, None));
 }
 
 #[test]
@@ -785,4 +789,10 @@ fn a_record_without_an_ack_can_wait_in_its_client_too() {
     let recording = include_str!("runs/linger-without-acks.txt");
     assert_verdict(recording, "write-within 3s", (NotTested, Some(Finding::HeldBack)));
     assert_verdict(recording, "write-within 9s", (Kept, None));
+}
+
+#[test]
+fn a_slow_write_that_a_new_producer_overtakes_leaves_the_order_in_doubt() {
+    // Why: no write had failed, so the two producers were taken for independent ones, and a key ended with its old value.
+    assert_verdict(include_str!("runs/replaced-producer-writes-last.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
 }

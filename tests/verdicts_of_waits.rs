@@ -444,3 +444,26 @@ fn a_client_that_has_not_come_yet_sees_no_outage() {
     let simulated = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · cut 1 p · send p t value=a · wait 10s";
     assert_verdict(simulated, "online-within 3s", (Broken, Some(Finding::Offline)));
 }
+
+#[test]
+fn a_stream_keeps_its_rate_during_an_outage() {
+    // Why: it silently stopped at 1,000 waiting records, so the producer's buffer never filled, and every write succeeded.
+    let outage = |rate, settings| {
+        format!(
+            "cluster brokers=2 · topic t replicas=1,2 · producer p {settings} · rate p t {rate}/s · wait 100ms · kill 1 · wait 12s · rate p off · wait 3s"
+        )
+    };
+    assert_verdict(&outage(1_000, "buffer.memory=65536 max.block.ms=1000"), "write-within 30s", (Broken, Some(Finding::WriteFailed)));
+    assert_verdict(&outage(3_000, ""), "write-within 30s", (NotTested, Some(Finding::OmittedFromStream)));
+}
+
+#[test]
+fn a_stream_continues_after_its_producer_has_restarted() {
+    // Why: it ended with the process, so nothing was written during the later outage, and the promise was kept.
+    let stream = "cluster brokers=2 · topic t replicas=1,2 min.insync.replicas=2 · producer p · rate p t 2/s · wait 2100ms";
+    let outage = "wait 1100ms · stop 2 · wait 30s";
+    for restart in ["kill p · start p", "close p · producer p linger.ms=0"] {
+        assert_verdict(&format!("{stream} · {restart} · {outage}"), "write-within 20s", (Broken, Some(Finding::WriteDelay)));
+    }
+    assert_eq!(assert_verdict(&format!("{stream} · kill p · rate p off · start p · {outage}"), "write-within 20s", (Kept, None)), 5);
+}

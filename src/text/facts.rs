@@ -96,6 +96,9 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } => {
             producer("gets the ack for %0", "%0 ack 받음", &[Code(&format_offset_range(partition, *base_offset, *last_offset))])
         }
+        Fact::BatchAssumedStored { partition, is_certain: false, .. } => {
+            producer("may report a failed batch for %0 as delivered", "실패한 %0 배치를 전달됐다고 보고했을 수 있음", &[Code(partition)])
+        }
         Fact::BatchAssumedStored { partition, .. } => {
             producer("reports a failed batch for %0 as delivered", "실패한 %0 배치를 전달됐다고 보고", &[Code(partition)])
         }

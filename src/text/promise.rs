@@ -111,6 +111,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%0 record|s reported as delivered and not stored. librdkafka took the ack of %1 also for a failed batch before it.",
             "레코드 %0개가 전달됐다고 보고됐지만 저장되어 있지 않습니다. librdkafka가 %1의 ack를 그 앞에서 실패한 배치의 ack로도 간주했습니다.",
         ),
+        Finding::PossiblyAssumedStored => (
+            "%0 record|s failed before %1 was acknowledged. If this client is built on librdkafka, it has reported success for data that is not stored.",
+            "%1|이 ack를 받기 전에 레코드 %0개가 실패했습니다. 이 클라이언트가 librdkafka 기반이라면 저장되지 않은 데이터를 성공으로 보고했습니다.",
+        ),
         Finding::LostInCompaction => (
             "Compaction has undone %0 acknowledged record|s on a current or former leader; the first is %1. A replica that is behind for longer than delete.retention.ms misses tombstones and abort markers, and an unclean election can lose a marker.",
             "현재 또는 이전 리더에서 컴팩션으로 ack를 받은 레코드 %0개가 무효가 되었습니다. 첫 레코드는 %1입니다. delete.retention.ms보다 오래 뒤처진 복제본은 툼스톤과 중단 마커를 놓치고, unclean 선출로도 마커가 유실될 수 있습니다.",
@@ -303,6 +307,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::BeginningDiscarded => (
             "The beginning of this run was discarded. Use --keep 1000h to record all of it.",
             "이 실행의 앞부분은 삭제되었습니다. 전체를 기록하려면 --keep 1000h를 사용하세요.",
+        ),
+        Finding::OmittedFromStream => (
+            "`rate` left out %0 record|s, because the simulation's limit of 20,000 waiting records per producer was reached. Use a lower rate.",
+            "프로듀서마다 대기할 수 있는 레코드가 20,000개라는 시뮬레이션 한도에 걸려 `rate`가 레코드 %0개를 보내지 않았습니다. 전송 속도를 낮추세요.",
         ),
         Finding::ReadOfFormerTopic => (
             "%3 got %1 after its topic was deleted and created again. That read was not checked.",

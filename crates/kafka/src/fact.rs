@@ -114,7 +114,15 @@ pub enum Fact {
         is_implicit: bool,
     },
     /// An external client takes the ack of a later batch, at `next_offset`, for a failed one that the leader does not have.
-    BatchAssumedStored { partition: TopicPartition, records: i32, next_offset: i64, is_transactional: bool, digests: Digests },
+    /// `is_certain` is false if the client's library is unknown, so that it only may do so.
+    BatchAssumedStored {
+        partition: TopicPartition,
+        records: i32,
+        next_offset: i64,
+        is_transactional: bool,
+        is_certain: bool,
+        digests: Digests,
+    },
     /// A request of an external client failed. `error` is `None` if the client closed the connection before the response arrived.
     RequestFailed { request: Api, partition: Option<TopicPartition>, error: Option<ErrorCode> },
     /// The producer gave up on a record.

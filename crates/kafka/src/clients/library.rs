@@ -32,12 +32,15 @@ impl Library {
     }
 
     /// Whether an idempotent producer of this library takes the ack of a batch also for its earlier batches that await a retry
-    /// (`rd_kafka_dr_implicit_ack`).
-    pub fn has_implicit_acks(&self) -> bool {
-        self.is_librdkafka()
+    /// (`rd_kafka_dr_implicit_ack`). Returns `None` for an unknown name, because a program that embeds librdkafka can report its own.
+    pub fn has_implicit_acks(&self) -> Option<bool> {
+        match &*self.name {
+            "apache-kafka-java" | "kafka-python" | "aiokafka" | "kgo" | "sarama" | "platformatic-kafka" => Some(false),
+            _ => self.is_librdkafka().then_some(true),
+        }
     }
 
-    /// Clients built on librdkafka can be recognized by their name or version.
+    /// Most clients built on librdkafka can be recognized by their name or version.
     fn is_librdkafka(&self) -> bool {
         &*self.name == "librdkafka" || self.name.starts_with("confluent-kafka-") || self.version.contains("rdkafka")
     }

@@ -42,7 +42,7 @@ impl Fact {
                 digests,
                 is_implicit: _,
             } => (*base_offset, *last_offset, *leader_epoch, *acks, *digests) = (0, 0, 0, 0, None),
-            Fact::BatchAssumedStored { partition: _, records, next_offset, is_transactional: _, digests } => {
+            Fact::BatchAssumedStored { partition: _, records, next_offset, is_transactional: _, is_certain: _, digests } => {
                 (*records, *next_offset, *digests) = (0, 0, None)
             }
             Fact::RecordFailed { record, partition: _, error: _, sent_at } => {

@@ -69,7 +69,7 @@ impl RunReview {
     pub fn fails_run(&self, verdict: &PromiseVerdict) -> bool {
         match verdict.outcome {
             Outcome::Broken => true,
-            Outcome::NotTested if verdict.finding.is_some_and(|doubt| doubt.suggests_harm() || doubt == Finding::BeginningDiscarded) => {
+            Outcome::NotTested if verdict.finding.is_some_and(|doubt| doubt.suggests_harm() || Finding::RUN_DOUBTS.contains(&doubt)) => {
                 true
             }
             Outcome::NotTested => self.has_own_promises || (self.count(Outcome::Kept) == 0 && !self.report.coverage.has_external_clients),

@@ -191,6 +191,8 @@ pub struct ClientAccounting {
     has_silent_failure: bool,
     /// What was already lost when accounting began.
     lost_before: SortedMap<TopicPartition, Losses>,
+    /// How many records the streams had left out by then.
+    omitted_before: u64,
     earlier_run: Option<EarlierRun>,
 }
 
@@ -205,6 +207,7 @@ impl ClientAccounting {
         let mut account = ClientAccounting {
             since: world.now,
             awaited_first_fact: Some(world.fact_count),
+            omitted_before: world.omitted_stream_records,
             audit: Audit::begin(world),
             leaders: Leaders::begin(world),
             coordinator_state: CoordinatorState::begin(world),

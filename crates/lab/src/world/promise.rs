@@ -102,8 +102,8 @@ impl Promise {
 
     /// The findings of the run that leave the promise open, in the order of importance.
     pub(crate) fn doubts(&self, report: &ClientImpactReport) -> impl Iterator<Item = Finding> {
-        let unknown_past = (!matches!(self, Promise::Answer { .. })).then_some(Finding::BeginningDiscarded);
-        unknown_past.into_iter().chain(self.findings().1.iter().copied()).filter(|doubt| self.is_found(*doubt, report))
+        let of_run = Finding::RUN_DOUBTS.into_iter().filter(|_| !matches!(self, Promise::Answer { .. }));
+        of_run.chain(self.findings().1.iter().copied()).filter(|doubt| self.is_found(*doubt, report))
     }
 
     /// Whether the retries and failures of a producer can break the promise.
@@ -167,6 +167,7 @@ impl Promise {
                 &[
                     F::PossibleSkip,
                     F::RemovedUnread,
+                    F::PossiblyAssumedStored,
                     F::SharedClientId,
                     F::Unread,
                     F::Undelivered,
@@ -187,6 +188,7 @@ impl Promise {
                 &[
                     F::MissingFromCommit,
                     F::UncertainLoss,
+                    F::PossiblyAssumedStored,
                     F::Unreplicated,
                     F::DeletedUnreplicated,
                     F::DivergedReplicas,

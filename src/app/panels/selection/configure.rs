@@ -53,7 +53,5 @@ fn reopen(world: &World, client: &Rc<str>, name: &Rc<str>, value: &Rc<str>) -> V
         configs.extend((!value.is_empty() && !is_group).then(|| (name.clone(), value.clone())));
     }
     let close = world.is_up(node).then(|| Command::Close { client: client.clone() });
-    let stream = world.producer(node).and_then(|producer| producer.rate.as_ref());
-    let rate = stream.map(|stream| Command::Rate { producer: client.clone(), rate: stream.rate, send: stream.send.clone() });
-    close.into_iter().chain([open]).chain(rate).collect()
+    close.into_iter().chain([open]).collect()
 }

@@ -78,6 +78,8 @@ pub enum Finding {
     WrittenToDeletedTopic,
     /// Acknowledged records of an external client are gone, but an equal record of another write is stored.
     UncertainLoss,
+    /// Like [`Finding::AssumedStored`], but the client's library is unknown. It may have reported the failure instead.
+    PossiblyAssumedStored,
     /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
     EqualContents,
     /// Records are stored twice if a transaction that is still open commits.
@@ -190,13 +192,19 @@ pub enum Finding {
     HeldBack,
     /// The recording begins with a stored world, so the earlier reads, writes and waits are not known.
     BeginningDiscarded,
+    /// A stream left records out, so the run had less load than its scenario asks for.
+    OmittedFromStream,
 }
 
 impl Finding {
+    /// The doubts about the run as a whole. They concern every promise about records or times.
+    pub(crate) const RUN_DOUBTS: [Finding; 2] = [Finding::BeginningDiscarded, Finding::OmittedFromStream];
+
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
-    pub(crate) const LOSS_DOUBTS: [Finding; 9] = [
+    pub(crate) const LOSS_DOUBTS: [Finding; 10] = [
         Finding::MissingFromCommit,
         Finding::UncertainLoss,
+        Finding::PossiblyAssumedStored,
         Finding::Unreplicated,
         Finding::DeletedUnreplicated,
         Finding::DivergedReplicas,

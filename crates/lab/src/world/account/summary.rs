@@ -91,6 +91,7 @@ impl ClientAccounting {
             tallies.findings.add(Finding::Unreplicated, at_risk.len(), case);
         }
         tallies.findings.add(Finding::RepeatedDeadLetter, self.dead_letters.possible_duplicates(), None);
+        tallies.findings.add(Finding::OmittedFromStream, world.omitted_stream_records.saturating_sub(self.omitted_before), None);
         tallies.findings.add(Finding::DeadLetterFailed, self.dead_letters.failures(), None);
 
         let mut summary = Summary { account: self, world, now, tallies, coverage, lost: Vec::new() };

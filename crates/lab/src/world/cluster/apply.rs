@@ -25,6 +25,9 @@ use crate::world::trace::TraceCause;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
+/// A stream leaves records out while its producer holds this many, so that memory stays bounded. The verdicts are then in doubt.
+const MAX_PENDING_STREAM_RECORDS: usize = 20_000;
+
 /// The delay between a command's result and the next command. It models the reaction time of a user of a real cluster.
 const REACTION_DELAY: Micros = 20 * MILLISECOND;
 /// The delay between the registrations of a new ZooKeeper cluster's brokers.
@@ -171,16 +174,13 @@ impl Cluster {
             Command::Rate { producer, rate, send } => {
                 let node = self.running_producer(producer)?;
                 let topic = self.topic_name(&send.topic);
-                if let Some(p) = self.producer_mut(node) {
-                    let keys = send.key.iter().flat_map(|keys| keys.split(',')).map(Rc::from).collect();
-                    p.set_rate(Some(RateStream { rate: *rate, send: SendSpec { topic, ..send.clone() }, keys }));
-                    let number = p.rate_number;
-                    self.queue.push(self.now, Event::Rate { node, number, origin: self.origin });
-                }
+                let keys = send.key.iter().flat_map(|keys| keys.split(',')).map(Rc::from).collect();
+                self.start_stream(node, RateStream { rate: *rate, send: SendSpec { topic, ..send.clone() }, keys });
                 Ok(None)
             }
             Command::RateOff { producer } => {
-                let node = self.running_producer(producer)?;
+                let is_interrupted = |node: &NodeId| self.producer(*node).is_some_and(|of| of.interrupted_rate.is_some());
+                let node = self.client(producer).filter(is_interrupted).map_or_else(|| self.running_producer(producer), Ok)?;
                 if let Some(p) = self.producer_mut(node) {
                     p.set_rate(None);
                 }
@@ -552,9 +552,16 @@ impl Cluster {
         // Continue the closed producer's stream numbering, because one of its stream events may still be queued. If that event matched a
         // new stream, the stream would send at twice the rate.
         let rate_number = self.producer(node).map_or(0, |closed| closed.rate_number);
-        let producer = ProducerNode { name: name.clone(), configs: configs.clone(), client, rate: None, rate_number, rate_count: 0 };
+        let (stream, rate_count) =
+            self.producer(node).and_then(|closed| Some((closed.interrupted_rate.clone()?, closed.rate_count))).unzip();
+        let (configs, rate_count) = (configs.clone(), rate_count.unwrap_or(0));
+        let is_transactional = configs.iter().any(|(name, _)| &**name == "transactional.id");
+        let producer = ProducerNode { name: name.clone(), configs, client, rate: None, interrupted_rate: None, rate_number, rate_count };
         self.open(node, ClientNode::Producer(producer));
-        if configs.iter().any(|(name, _)| &**name == "transactional.id") { self.transact(name, TransactionCall::Init) } else { Ok(None) }
+        if let Some(stream) = stream {
+            self.start_stream(node, stream);
+        }
+        if is_transactional { self.transact(name, TransactionCall::Init) } else { Ok(None) }
     }
 
     fn config_exception(&self) -> PendingCommand {
@@ -690,16 +697,27 @@ impl Cluster {
         Some(record)
     }
 
-    /// Sends the next record of a steady stream. Records are skipped while the producer has too many pending records, so that memory stays
-    /// bounded if the page is left open.
+    fn start_stream(&mut self, node: NodeId, stream: RateStream) {
+        let Some(producer) = self.producer_mut(node) else { return };
+        producer.set_rate(Some(stream));
+        let number = producer.rate_number;
+        self.queue.push(self.now, Event::Rate { node, number, origin: self.origin });
+    }
+
+    /// Sends the next record of a steady stream.
     pub(super) fn send_next_stream_record(&mut self, node: NodeId, number: u64) {
         let Some(p) = self.producer_mut(node).filter(|p| p.rate_number == number) else { return };
         let Some(stream) = p.rate.clone() else { return };
-        let (count, busy) = (p.rate_count as u32, p.client.pending_records() > 1_000);
+        let (count, is_full) = (p.rate_count as u32, p.client.pending_records() >= MAX_PENDING_STREAM_RECORDS);
         p.rate_count += 1;
         let pause = (stream.rate.per / Micros::from(stream.rate.count.max(1))).max(1);
         self.queue.push(self.now + pause, Event::Rate { node, number, origin: self.origin });
-        if !busy && !self.is_paused(node) {
+        if self.is_paused(node) {
+            return;
+        }
+        if is_full {
+            self.omitted_stream_records += 1;
+        } else {
             let key = stream.keys.get(count as usize % stream.keys.len().max(1)).cloned();
             self.send(node, &SendSpec { key, count: Some(u32::MAX), ..stream.send }, count);
         }

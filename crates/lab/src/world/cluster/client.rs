@@ -26,7 +26,10 @@ pub struct ProducerNode {
     pub name: Rc<str>,
     pub configs: Configs,
     pub client: Producer,
+    /// The stream that the running producer sends.
     pub rate: Option<RateStream>,
+    /// The stream that continues when a producer with this name is started again.
+    pub(super) interrupted_rate: Option<RateStream>,
     pub(super) rate_number: u64,
     pub(super) rate_count: u64,
 }
@@ -133,7 +136,13 @@ impl ClientNode {
 impl ProducerNode {
     /// Starts a steady stream, or stops it if `rate` is `None`.
     pub(super) fn set_rate(&mut self, rate: Option<RateStream>) {
-        self.rate = rate;
+        (self.rate, self.interrupted_rate) = (rate, None);
+        self.rate_number += 1;
+    }
+
+    /// Suspends the stream of a producer that is closing or has crashed.
+    pub(super) fn interrupt_rate(&mut self) {
+        self.interrupted_rate = self.rate.take().or(self.interrupted_rate.take());
         self.rate_number += 1;
     }
 }

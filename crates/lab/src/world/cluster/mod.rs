@@ -125,6 +125,8 @@ pub struct Cluster {
     pub network: Network<Request, Response>,
     /// How many facts have been emitted.
     pub fact_count: u64,
+    /// How many records of streams were not sent, because their producer held too many already.
+    pub(crate) omitted_stream_records: u64,
     /// The links that were healed or on which a request was struck, each with the end of that fault. A backoff can last much longer.
     pub(crate) disturbed_links: SortedMap<(NodeId, NodeId), Micros>,
     /// The facts that have not been passed to the observers yet.
@@ -181,6 +183,7 @@ impl Default for Cluster {
             paused: BTreeSet::new(),
             names: SortedMap::new(),
             next_records: SortedMap::new(),
+            omitted_stream_records: 0,
             queue: Queue::default(),
             connections: SortedMap::new(),
             replies: Vec::new(),

@@ -84,7 +84,7 @@ impl Node<'_> {
             Node::Broker(broker) => broker.stop(now, out),
             Node::Controller(controller) => controller.stop(now, out),
             Node::Producer(producer) => {
-                producer.set_rate(None);
+                producer.interrupt_rate();
                 producer.client.close(now, out);
             }
             Node::Consumer(consumer) => consumer.client.close(now, out),
@@ -99,7 +99,7 @@ impl Node<'_> {
             Node::ZooKeeper(zookeeper) => zookeeper.crash(),
             Node::Broker(broker) => broker.crash(),
             Node::Controller(controller) => controller.crash(),
-            Node::Producer(producer) => producer.set_rate(None),
+            Node::Producer(producer) => producer.interrupt_rate(),
         }
     }
 

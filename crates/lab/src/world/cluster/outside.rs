@@ -246,6 +246,7 @@ impl Cluster {
                         records: failed.records.len() as i32,
                         next_offset: *base_offset,
                         is_transactional: transaction.is_some(),
+                        is_certain: self.outside_client(client).and_then(|node| node.library.as_ref()?.has_implicit_acks()).is_some(),
                         digests: failed.digests(),
                     },
                 };

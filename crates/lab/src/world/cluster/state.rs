@@ -72,6 +72,7 @@ impl Hash for Cluster {
             step: _,
             steps_before_now: _,
             fact_count: _,
+            omitted_stream_records: _,
             disturbed_links: _,
             unreported_facts: _,
             replies: _,

@@ -100,9 +100,10 @@ impl Audit {
                 }
                 return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
             }
-            Fact::BatchAssumedStored { partition, records, next_offset, is_transactional, digests } => {
+            Fact::BatchAssumedStored { partition, records, next_offset, is_transactional, is_certain, digests } => {
                 let digests = (0..*records as usize).map(|index| digests.as_ref()?.get(index).copied());
-                let record = |digest| AssumedRecord { digest, next_offset: *next_offset, is_transactional: *is_transactional, when };
+                let (next_offset, is_transactional, is_certain) = (*next_offset, *is_transactional, *is_certain);
+                let record = |digest| AssumedRecord { digest, next_offset, is_transactional, is_certain, when };
                 self.partition(partition).assumed_stored.extend(digests.map(record));
             }
             Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: Some(ErrorCode::OffsetOutOfRange) } => {

@@ -67,6 +67,7 @@ pub(super) struct AssumedRecord {
     /// The offset of the later batch that was acknowledged.
     pub(super) next_offset: i64,
     pub(super) is_transactional: bool,
+    pub(super) is_certain: bool,
     pub(super) when: FactAt,
 }
 

@@ -131,6 +131,8 @@ pub(super) enum OrderEvidence {
     Certain,
     /// It was seen first, but the other record may still be older or come from another producer.
     SeenFirst,
+    /// The same, but it was stored at once. Two producers that share a client id overtake each other in that way without any fault.
+    SeenJustBefore,
     /// It was seen first, but another producer or process has sent it again.
     ChangedProducer,
     /// It was seen later, but its timestamp is not newer.
@@ -346,7 +348,7 @@ impl Records {
                 match latest {
                     _ if record.is_ambiguous || is_harmless_duplicate => {}
                     Some((highest, later)) if sequence < highest => {
-                        found.push(Reordering { copy, evidence: record.evidence_before(later) })
+                        found.push(Reordering { copy, evidence: record.evidence_before(later, &copy) })
                     }
                     _ => {
                         let before = latest.replace((sequence, record)).map(|(_, before)| before.first);
@@ -486,15 +488,17 @@ impl Origin {
 }
 
 impl TrackedRecord {
-    /// What shows that this record, which was seen first, is older than `other`.
+    /// What shows that this record, which was seen first and stored as `copy`, is older than `other`.
     ///
     /// A record can be seen first although it is newer, if the first attempt of the other one was lost with its connection.
-    fn evidence_before(&self, other: &TrackedRecord) -> OrderEvidence {
+    fn evidence_before(&self, other: &TrackedRecord, copy: &StoredCopy) -> OrderEvidence {
         let shares_origin = [self.first, self.latest].iter().any(|own| [other.first.origin, other.latest.origin].contains(&own.origin));
         if self.has_changed_producer {
             OrderEvidence::ChangedProducer
         } else if shares_origin && self.first.max_timestamp_ms <= other.first.max_timestamp_ms {
             OrderEvidence::Certain
+        } else if copy.appended.at - self.first.when.at < SLOW_ACK_DURATION {
+            OrderEvidence::SeenJustBefore
         } else {
             OrderEvidence::SeenFirst
         }

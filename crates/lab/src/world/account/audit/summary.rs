@@ -287,8 +287,10 @@ impl TopicAudit {
                     summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.out_of_order += 1);
                     Finding::OutOfOrder
                 }
-                OrderEvidence::SeenFirst if self.records.last_failed_write.is_none() && !self.records.may_have_unseen_retries => continue,
-                OrderEvidence::SeenFirst | OrderEvidence::ChangedProducer => Finding::UncertainOrder,
+                OrderEvidence::SeenJustBefore if self.records.last_failed_write.is_none() && !self.records.may_have_unseen_retries => {
+                    continue;
+                }
+                OrderEvidence::SeenFirst | OrderEvidence::SeenJustBefore | OrderEvidence::ChangedProducer => Finding::UncertainOrder,
                 OrderEvidence::Timestamp => Finding::OlderTimestamp,
             };
             summary.tallies.findings.add(finding, 1, Some(case));
@@ -304,7 +306,8 @@ impl TopicAudit {
             let discarded = discarded.map(|(digest, at, when)| (Finding::Discarded, Some(*digest), at.offset, *when));
             let is_committed = |digest| self.records.was_unacknowledged_at_commit(digest);
             let assumed = audit.assumed_stored.iter().filter(|of| !of.is_transactional || of.digest.is_none_or(is_committed));
-            let assumed = assumed.map(|of| (Finding::AssumedStored, of.digest, of.next_offset, of.when));
+            let finding = |is_certain| if is_certain { Finding::AssumedStored } else { Finding::PossiblyAssumedStored };
+            let assumed = assumed.map(|of| (finding(of.is_certain), of.digest, of.next_offset, of.when));
             for (finding, digest, offset, when) in discarded.chain(assumed) {
                 let case = WorstCase::of_record(partition, offset, Some(when), now);
                 // A later copy is the application's retry. An earlier one may be another record with equal contents.
@@ -312,6 +315,10 @@ impl TopicAudit {
                     digest.and_then(|digest| self.records.copies(digest)).unwrap_or_default().iter().rfind(|copy| counts(copy))
                 {
                     summary.tallies.findings.add(Finding::UncertainLoss, u64::from(copy.appended.fact < when.fact), Some(case));
+                    continue;
+                }
+                if finding == Finding::PossiblyAssumedStored {
+                    summary.tallies.findings.add(finding, 1, Some(case));
                     continue;
                 }
                 for (group, _) in audit.groups.iter().filter(|(_, of)| of.was_assigned && of.start <= Some(offset)) {

@@ -451,9 +451,10 @@ impl OutsideNode {
         }
     }
 
-    /// Removes and returns the failed batches that the client reports as delivered, now that `later` is acknowledged.
+    /// Removes and returns the failed batches that the client may report as delivered, now that `later` is acknowledged.
     pub(super) fn take_implicitly_acknowledged(&mut self, partition: &TopicPartition, later: &RecordBatch) -> Vec<RecordBatch> {
-        let failed = self.failed.get_mut(partition).filter(|_| self.library.as_ref().is_some_and(Library::has_implicit_acks));
+        let failed =
+            self.failed.get_mut(partition).filter(|_| self.library.as_ref().is_some_and(|of| of.has_implicit_acks() != Some(false)));
         let is_earlier = |of: &mut FailedBatch| of.batch.has_same_producer(later) && of.batch.base_sequence < later.base_sequence;
         failed.into_iter().flat_map(|failed| failed.extract_if(.., is_earlier)).map(|of| of.batch).collect()
     }
