@@ -1,6 +1,6 @@
 //! Tests that an injected error gives the verdict that it gives with Kafka's own clients.
 
-use crate::verdicts::assert_verdict;
+use crate::verdicts::{assert_says, assert_verdict, run};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::promise::Outcome::Kept;
 
@@ -18,4 +18,10 @@ fn simulated_clients_survive_the_injected_errors_that_kafkas_clients_survive() {
     assert_verdict(&format!("{cluster} · on Produce t error UNKNOWN_PRODUCER_ID · produce p t value=a"), "write-within 30s", (Kept, None));
     let reader = "on OffsetCommit g error STALE_MEMBER_EPOCH · consumer c topics=t group=g auto.offset.reset=earliest · wait 20s";
     assert_verdict(&format!("{cluster} · produce p t value=a · {reader}"), "read-once", (Kept, None));
+}
+
+#[test]
+fn no_batch_of_a_transaction_overtakes_one_with_an_injected_error() {
+    // Why: the later batches were accepted, so a correct application lost a record. A leader that is short of replicas refuses them.
+    assert_says(&run(include_str!("runs/first-batch-of-transaction-refused.txt")), &["2 OUT_OF_ORDER_SEQUENCE_NUMBER (app)"]);
 }

@@ -265,6 +265,7 @@ impl Judge<'_> {
         Signs {
             lost_with_weak_acks: has(Finding::MissingWithoutAck) || (has(Finding::Lost) && self.weakest_acks().is_some()),
             reused_sequence: has(Finding::Discarded),
+            assumed_stored: has(Finding::AssumedStored) || has(Finding::PossiblyAssumedStored),
             reordered: has(Finding::OutOfOrder),
             stored_twice: has(Finding::StoredTwice),
             has_equal_records: has(Finding::EqualContents),

@@ -6,6 +6,8 @@ pub(super) struct Signs {
     /// The application wrote with acks=0 or acks=1, and records were lost.
     pub(super) lost_with_weak_acks: bool,
     pub(super) reused_sequence: bool,
+    /// The client has, or may have, reported a failed batch as delivered.
+    pub(super) assumed_stored: bool,
     pub(super) reordered: bool,
     pub(super) stored_twice: bool,
     /// Whether equal records were stored, of which the cluster can't tell whether they are duplicates.
@@ -69,6 +71,12 @@ pub(super) const MISTAKES: &[Mistake] = &[
         fit: |signs| fit(signs.reused_sequence, false),
     },
     Mistake {
+        name: "implicit-ack",
+        title: "librdkafka reports a refused batch as delivered, because a later one was accepted (KAFKA-15591)",
+        fix: "Set max.in.flight.requests.per.connection=1. Checking the delivery reports does not help.",
+        fit: |signs| fit(signs.assumed_stored, false),
+    },
+    Mistake {
         name: "no-rewind",
         title: "the consumer does not go back after an aborted transaction",
         fix: "After abortTransaction, seek every assigned partition to its committed offset.",
@@ -84,9 +92,10 @@ pub(super) const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "reordering",
         title: "retries reorder records",
-        fix: "Set enable.idempotence=true, and leave the retries to the producer. With KafkaJS, or with a library that has no idempotence, \
+        fix: "Set enable.idempotence=true, and leave the retries to the producer. Also set max.in.flight.requests.per.connection=1, or its first \
+              batch in a partition can still be overtaken (KAFKA-15591). With KafkaJS, or with a library that has no idempotence, \
               wait for the result of each send before the next one instead.",
-        fit: |signs| fit(signs.reordered && !signs.reused_sequence, false),
+        fit: |signs| fit(signs.reordered && !signs.reused_sequence && !signs.assumed_stored, false),
     },
     Mistake {
         name: "off-by-one",
@@ -112,7 +121,10 @@ pub(super) const MISTAKES: &[Mistake] = &[
         name: "ignored-send-result",
         title: "a record counts as sent before Kafka has acknowledged it",
         fix: "Check the result of every send; flush does not do that. Confirm a record, mark it as sent or commit its input only after its ack.",
-        fit: |signs| fit(signs.never_stored && !signs.aborted && !(signs.had_fatal_error && signs.stopped_writing), true),
+        fit: |signs| {
+            let is_explained = signs.aborted || signs.assumed_stored || (signs.had_fatal_error && signs.stopped_writing);
+            fit(signs.never_stored && !is_explained, true)
+        },
     },
     Mistake {
         name: "no-flush",
@@ -192,5 +204,13 @@ mod tests {
         let signs = Signs { reused_sequence: true, stored_twice: true, reordered: true, ..Signs::default() };
         let found = diagnose(&signs, &["resend".into(), "reordering".into()]);
         assert_eq!(Vec::from_iter(found.iter().map(|mistake| mistake.name)), ["reused-sequence"]);
+    }
+
+    #[test]
+    fn an_application_whose_library_reported_success_is_not_told_to_check_the_result() {
+        // Why: it had checked every delivery report.
+        let signs = Signs { assumed_stored: true, never_stored: true, skipped: true, ..Signs::default() };
+        let found = diagnose(&signs, &["reordering".into(), "ignored-send-result".into()]);
+        assert_eq!(Vec::from_iter(found.iter().map(|mistake| mistake.name)), ["implicit-ack"]);
     }
 }

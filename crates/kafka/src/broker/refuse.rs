@@ -9,8 +9,21 @@ use crate::group::coordinator::group_error_response;
 use crate::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::protocol::{FetchRequest, ListedOffset, ProducedPartition, Request, Response, TopicMetadata};
 use crate::record::TopicId;
+use crate::record::coordinator::ProducerIdAndEpoch;
 use crate::sim::Micros;
 use crate::sim::network::Ticket;
+
+/// A leader returns these errors before it begins to verify a transaction (`KafkaApis.handleProduceRequest`,
+/// `Partition.maybeStartTransactionVerification`). After any other one, it remembers the sequence number of the refused batch.
+const ERRORS_BEFORE_VERIFICATION: [ErrorCode; 7] = [
+    ErrorCode::TransactionalIdAuthorizationFailed,
+    ErrorCode::ClusterAuthorizationFailed,
+    ErrorCode::TopicAuthorizationFailed,
+    ErrorCode::UnknownTopicOrPartition,
+    ErrorCode::UnsupportedCompressionType,
+    ErrorCode::NotLeaderOrFollower,
+    ErrorCode::InvalidProducerEpoch,
+];
 
 impl Broker {
     /// Responds to a request with `error`. The request is processed only if Kafka returns that error after an append.
@@ -23,6 +36,14 @@ impl Broker {
                 self.errors_after_append.insert(ticket, error);
             }
             return self.on_request(now, incoming.clone(), out);
+        }
+        if let Request::Produce { transactional_id: Some(_), adds_partitions, batches, .. } = &*incoming.request
+            && !ERRORS_BEFORE_VERIFICATION.contains(&error)
+        {
+            for (partition, batch) in batches {
+                let producer = ProducerIdAndEpoch { id: batch.producer_id, epoch: batch.producer_epoch };
+                _ = self.start_verification(partition, producer, batch.base_sequence, *adds_partitions);
+            }
         }
         out.respond(
             ticket,

@@ -296,21 +296,9 @@ impl Broker {
         let (partitions, refused) = (Vec::new(), Vec::new());
         let mut verification = Verification { incoming, id, producer, partitions, refused, verify_only: !adds, since: now };
         for (partition, sequence) in wanted {
-            let Some(replica) = self.replicas.get_mut(&partition) else {
-                verification.refused.push((partition.clone(), self.missing_replica_error(&partition)));
-                continue;
-            };
-            if replica.leader_state().is_none() {
-                verification.refused.push((partition, ErrorCode::NotLeaderOrFollower));
-            } else if replica.log.producers.get(producer.id).is_some_and(|known| producer.epoch < known.epoch) {
-                verification.refused.push((partition, ErrorCode::InvalidProducerEpoch));
-            } else if !replica.log.producers.has_transaction(producer) {
-                let state = VerificationState { epoch: producer.epoch, lowest_sequence: sequence, bumps_epoch: adds };
-                let known = replica.verifications.entry(producer.id).or_insert(state);
-                if producer.epoch > known.epoch || (producer.epoch == known.epoch && sequence < known.lowest_sequence) {
-                    *known = VerificationState { bumps_epoch: known.bumps_epoch, ..state };
-                }
-                verification.partitions.push(partition);
+            match self.start_verification(&partition, producer, sequence, adds) {
+                Ok(is_needed) => verification.partitions.extend(is_needed.then_some(partition)),
+                Err(error) => verification.refused.push((partition, error)),
             }
         }
         if verification.partitions.is_empty() {
@@ -318,6 +306,31 @@ impl Broker {
         } else {
             self.send_verification(now, verification, out)
         }
+    }
+
+    /// Returns whether the partition is new to the producer's transaction. If so, no later batch may overtake the one with this sequence
+    /// number (`UnifiedLog.maybeStartTransactionVerification`).
+    pub(super) fn start_verification(
+        &mut self,
+        partition: &TopicPartition,
+        producer: ProducerIdAndEpoch,
+        sequence: i32,
+        bumps_epoch: bool,
+    ) -> Result<bool, ErrorCode> {
+        let Some(replica) = self.replicas.get_mut(partition) else { return Err(self.missing_replica_error(partition)) };
+        replica.leader_state().ok_or(ErrorCode::NotLeaderOrFollower)?;
+        if replica.log.producers.get(producer.id).is_some_and(|known| producer.epoch < known.epoch) {
+            return Err(ErrorCode::InvalidProducerEpoch);
+        }
+        if replica.log.producers.has_transaction(producer) {
+            return Ok(false);
+        }
+        let state = VerificationState { epoch: producer.epoch, lowest_sequence: sequence, bumps_epoch };
+        let known = replica.verifications.entry(producer.id).or_insert(state);
+        if producer.epoch > known.epoch || (producer.epoch == known.epoch && sequence < known.lowest_sequence) {
+            *known = VerificationState { bumps_epoch: known.bumps_epoch, ..state };
+        }
+        Ok(true)
     }
 
     fn send_verification(&mut self, now: Micros, verification: Verification, out: &mut Effects) {
