@@ -796,3 +796,9 @@ fn a_slow_write_that_a_new_producer_overtakes_leaves_the_order_in_doubt() {
     // Why: no write had failed, so the two producers were taken for independent ones, and a key ended with its old value.
     assert_verdict(include_str!("runs/replaced-producer-writes-last.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
 }
+
+#[test]
+fn a_refused_batch_that_may_have_expired_in_librdkafka_is_not_called_lost() {
+    // Why: the application had got `_MSG_TIMED_OUT` for it, but the report said that it was reported as delivered.
+    assert_verdict(include_str!("runs/refused-batch-expires.txt"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
+}

@@ -122,6 +122,8 @@ fn timer_words(lang: Lang, timer: Timer) -> &'static str {
         Timer::Broker(BrokerTimer::HighWatermarkCheckpoint | BrokerTimer::StartOffsetCheckpoint | BrokerTimer::Flush) => {
             ("does its periodic write to disk", "주기적으로 디스크에 기록")
         }
+        Timer::Broker(BrokerTimer::Retention) => ("looks for segments to delete", "삭제할 세그먼트가 있는지 확인"),
+        Timer::Broker(BrokerTimer::Cleaner) => ("looks for logs to compact", "컴팩션할 로그가 있는지 확인"),
         Timer::Broker(BrokerTimer::Write) => ("finishes a write to its slow disk", "느린 디스크에 쓰기를 마침"),
         Timer::Broker(BrokerTimer::Group(GroupTimer::Session { .. })) => {
             ("looks for members whose session timed out", "세션이 만료된 멤버가 있는지 확인")

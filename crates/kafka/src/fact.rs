@@ -114,7 +114,7 @@ pub enum Fact {
         is_implicit: bool,
     },
     /// An external client takes the ack of a later batch, at `next_offset`, for a failed one that the leader does not have.
-    /// `is_certain` is false if the client's library is unknown, so that it only may do so.
+    /// `is_certain` is false if the client's library is unknown, or if the batch may have expired in the client by then.
     BatchAssumedStored {
         partition: TopicPartition,
         records: i32,

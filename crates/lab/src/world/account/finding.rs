@@ -78,7 +78,7 @@ pub enum Finding {
     WrittenToDeletedTopic,
     /// Acknowledged records of an external client are gone, but an equal record of another write is stored.
     UncertainLoss,
-    /// Like [`Finding::AssumedStored`], but the client's library is unknown. It may have reported the failure instead.
+    /// Like [`Finding::AssumedStored`], but the client may have reported the failure instead: its library is unknown, or the records are old.
     PossiblyAssumedStored,
     /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
     EqualContents,

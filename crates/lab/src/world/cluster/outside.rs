@@ -19,6 +19,8 @@ pub use node::{OutsideFailure, OutsideNode, OutsideWrite, OutsideWriteResult};
 pub(crate) use setup::{Prerequisite, SetupWait};
 use std::rc::Rc;
 
+/// The shortest `delivery.timeout.ms` that a client is assumed to have. It may have reported an older record as failed.
+const MIN_DELIVERY_TIMEOUT_MS: i64 = 1_000;
 /// How many disconnected external clients are kept. Some clients use a new name each time they start.
 const MAX_DISCONNECTED_CLIENTS: usize = 1_000;
 
@@ -223,6 +225,7 @@ impl Cluster {
     /// Emits a fact for each batch that the client takes for acknowledged after this response.
     fn emit_acks(&mut self, (client, broker): (NodeId, NodeId), request: &Request, produced: &[ProducedPartition]) {
         let Request::Produce { transactional_id: transaction, acks, batches, .. } = request else { return };
+        let is_known_library = self.outside_client(client).and_then(|node| node.library.as_ref()?.has_implicit_acks()).is_some();
         for ProducedPartition { partition, error, base_offset, leader_epoch, .. } in produced {
             let Some((_, batch)) = batches.iter().find(|(of, _)| of == partition).filter(|_| error.is_none()) else { continue };
             let ack = |batch: &RecordBatch, base_offset, leader_epoch, is_implicit| Fact::BatchAcknowledged {
@@ -246,7 +249,7 @@ impl Cluster {
                         records: failed.records.len() as i32,
                         next_offset: *base_offset,
                         is_transactional: transaction.is_some(),
-                        is_certain: self.outside_client(client).and_then(|node| node.library.as_ref()?.has_implicit_acks()).is_some(),
+                        is_certain: is_known_library && failed.min_timestamp_ms() > Some(self.now / MILLISECOND - MIN_DELIVERY_TIMEOUT_MS),
                         digests: failed.digests(),
                     },
                 };
