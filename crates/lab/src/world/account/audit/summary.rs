@@ -323,7 +323,8 @@ impl TopicAudit {
                 }
                 for (group, _) in audit.groups.iter().filter(|(_, of)| of.was_assigned && of.start <= Some(offset)) {
                     let client = Some(ReportedClient::Group(group.clone()));
-                    summary.tallies.findings.add(Finding::Skipped, 1, Some(WorstCase { client, ..case.clone() }));
+                    // The missing record has no offset. The one at `offset` is another record, which the group may have read.
+                    summary.tallies.findings.add(Finding::Skipped, 1, Some(WorstCase { client, offset: -1, ..case.clone() }));
                 }
                 summary.tallies.count(partition, None, |tally| tally.lost += 1);
                 summary.tallies.findings.add(finding, 1, Some(case));
