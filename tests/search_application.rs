@@ -63,3 +63,35 @@ fn a_restarted_producer_waits_for_its_id() {
     // Why: it sent before `initTransactions` had returned. That record was refused, and then joined the next transaction.
     assert_eq!(outcome("producer p transactional.id=x · wait 2s", Promise::WriteWithin(60 * SECOND), (Stop, "p", 1)), Kept);
 }
+
+#[test]
+fn a_pipeline_goes_on_adding_its_offsets_to_its_transactions() {
+    // Why: the search's transactions had none, so it never noticed that they depend on the group's coordinator.
+    let outcomes = |replicas| {
+        let scenario = format!(
+            "cluster brokers=3 offsets.topic.num.partitions=1 offsets.topic.replication.factor={replicas} · topic t replicas=1,2,3 \
+             · producer p transactional.id=x · consumer c topics=t group=g enable.auto.commit=false · wait 8s \
+             · begin p · send p t value=a · offsets p c · commit p · wait 1s\n"
+        );
+        let spec = |node| of_node(&scenario.replace(" · ", "\n"), Promise::WriteWithin(60 * SECOND), Kill, node, 150);
+        ["1", "2", "3"].map(|node| search(spec(node)).outcome())
+    };
+    assert!(outcomes(1).contains(&Broken));
+    assert_eq!(outcomes(3), [Kept, Kept, Kept]);
+}
+
+#[test]
+fn a_pipeline_confirms_its_input_before_a_clean_close() {
+    // Why: its consumer commits only in transactions, and was taken for one that never commits.
+    let lines = "producer p · producer x transactional.id=x · consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false \
+        · wait 8s · produce p t value=a · wait 1s · begin x · offsets x c · commit x";
+    assert_eq!(outcome(lines, Promise::ReadOnce, (Stop, "c", 1)), Kept);
+}
+
+#[test]
+fn a_producer_does_not_write_to_the_topic_of_another_one() {
+    // Why: no fault could hurt its own topic, so it wrote to the other one, and its acks=1 was blamed for a loss there.
+    let lines =
+        "broker 4 · topic metrics replicas=4 · producer p · producer stats acks=1 · produce p t value=a · produce stats metrics value=a";
+    assert_eq!(outcome(lines, Promise::NothingLost, (Stop, "1", 1)), Kept);
+}

@@ -141,3 +141,15 @@ fn partitions_differ_in_the_minimum_isr_that_their_leader_applies() {
         assert_eq!(report.outcome(), Broken, "{profile}");
     }
 }
+
+#[test]
+fn a_partition_in_a_single_rack_is_among_the_few_that_are_written_to() {
+    // Why: six other classes came first, so the search found no loss when that rack lost its disks.
+    let others = "1,2,3/2,3,4/3,4,5/1,4,2/2,5,3/3,6,1/1,2,4/2,3,5/3,1,6/1,2,5/2,3,6/3,1,4/4,5,6/5,6,7";
+    let scenario =
+        format!("cluster brokers=9 controllers=3 racks=a,b,c controller-racks=a,b,c\ntopic t replicas={others}/3,6,9/7,8,9\nproducer p\n");
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let report = search(SearchSpec { lasts, random_within_scope: 0, ..spec(&scenario, &[FaultKind::LoseDisk], 1) });
+    assert_eq!(report.outcome(), Broken);
+    assert!(!report.left_out.partitions.is_empty(), "the topic must have more classes than the search examines");
+}

@@ -278,3 +278,11 @@ fn a_doubt_names_the_input_whose_offset_was_committed_twice() {
     // Why: it named the first input of the run, which was in order.
     assert_says(&run(include_str!("runs/transaction-from-memory.txt")), &["may have processed in-0@3 twice"]);
 }
+
+#[test]
+fn a_replay_into_a_new_output_topic_is_not_a_second_effect() {
+    // Why: this is how Kafka Streams is reset, and the correct application broke a default promise.
+    let recording = include_str!("runs/reprocessing-after-reset.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert!(run(recording).review().has_passed());
+}

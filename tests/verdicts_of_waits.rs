@@ -467,3 +467,17 @@ fn a_stream_continues_after_its_producer_has_restarted() {
     }
     assert_eq!(assert_verdict(&format!("{stream} · kill p · rate p off · start p · {outage}"), "write-within 20s", (Kept, None)), 5);
 }
+
+#[test]
+fn a_consumer_reads_nothing_while_its_commit_blocks() {
+    // Why: it went on polling during `commitSync`, so no outage of `__consumer_offsets` showed in `read-within`.
+    for protocol in ["classic", "consumer"] {
+        let scenario = format!(
+            "cluster brokers=3 min.insync.replicas=3 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p \
+             · consumer c topics=t group=g group.protocol={protocol} enable.auto.commit=false auto.offset.reset=earliest \
+             · produce p t value=a · wait 8s · stop 2 · wait 5s · after 1s send p t value=b · commit c · wait 5s"
+        );
+        assert_verdict(&scenario, "read-within 30s", (Broken, Some(Finding::ReadDelay)));
+        assert_eq!(assert_verdict(&scenario, "read-within 70s", (Kept, None)), 2, "{protocol}");
+    }
+}

@@ -291,7 +291,16 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
         lang.pick("The runs do not wait for timeouts of more than 30 minutes", "30분이 넘는 타임아웃은 만료될 때까지 기다리지 않음")
             .to_owned()
     });
-    warning.into_iter().chain(long_timeout).fold(format!("{found}{left_out}"), |text, warning| format!("{text}. {warning}"))
+    let unwritten = Some(&report.left_out.partitions).filter(|partitions| !partitions.is_empty()).map(|partitions| {
+        let args = [Arg::Name(&first_few(partitions))];
+        say(lang, "Some partitions differ from all that were written to: %0", "쓰기를 시험한 파티션과 조건이 다른 파티션이 있음: %0", &args)
+            .text()
+    });
+    warning
+        .into_iter()
+        .chain(long_timeout)
+        .chain(unwritten)
+        .fold(format!("{found}{left_out}"), |text, warning| format!("{text}. {warning}"))
 }
 
 /// Says how other timing could break a promise that a search has kept. `longest_wait` is 0 unless the promise is about a time.

@@ -18,10 +18,12 @@ const REACTION_DELAY: Micros = MILLISECOND;
 /// What the scenario shows about its application.
 #[derive(Debug, Default)]
 pub(super) struct Application {
-    /// The groups in which the scenario commits offsets or accepts records by hand.
+    /// The groups in which the scenario commits offsets or accepts records by hand. A plain commit stands for one in a transaction.
     manual_groups: BTreeSet<Rc<str>>,
     /// Whether a failed transaction is aborted. Otherwise it holds back readers until it times out.
     aborts: bool,
+    /// The consumer whose positions each producer adds to its transactions. That makes their commits depend on the group's coordinator.
+    pipelines: SortedMap<Rc<str>, Rc<str>>,
     /// The producers whose transactional id a later one has taken over.
     pub(super) fenced_producers: BTreeSet<NodeId>,
 }
@@ -33,13 +35,23 @@ impl Application {
             return Application::default();
         }
         let group_of = |command: &Command| match command.undeferred() {
-            Command::Commit { client } | Command::Acknowledge { consumer: client, answer: Acknowledgement::Accept, .. } => {
+            Command::Commit { client }
+            | Command::Offsets { consumer: client, .. }
+            | Command::Acknowledge { consumer: client, answer: Acknowledgement::Accept, .. } => {
                 world.clients.get(&world.client(client)?)?.group().cloned()
             }
             _ => None,
         };
         let matters = matches!(spec.promise, Promise::ReadAll | Promise::ReadOnce | Promise::ReadWithin(_));
-        let steps = script.iter().flat_map(|script| &script.steps).filter(|_| matters);
+        let commands = || script.iter().flat_map(|script| &script.steps).map(|step| &step.command);
+        let pipeline = |command: &Command| match command.undeferred() {
+            Command::Offsets { producer, consumer, .. } if world.is_up(world.client(consumer)?) => {
+                Some((producer.clone(), consumer.clone()))
+            }
+            _ => None,
+        };
+        let is_timed = matches!(spec.promise, Promise::WriteWithin(_) | Promise::ReadWithin(_));
+        let pipelines = commands().filter(|_| is_timed).filter_map(pipeline).collect();
         let (mut owners, mut fenced_producers) = (SortedMap::new(), BTreeSet::new());
         for TraceEntry { node, fact, .. } in facts {
             if let Fact::ProducerIdAssigned { producer_id, .. } = fact {
@@ -48,7 +60,22 @@ impl Application {
             }
         }
         let aborts = matches!(spec.promise, Promise::ReadWithin(_));
-        Application { manual_groups: steps.filter_map(|step| group_of(&step.command)).collect(), aborts, fenced_producers }
+        Application { manual_groups: commands().filter(|_| matters).filter_map(group_of).collect(), aborts, pipelines, fenced_producers }
+    }
+
+    /// Lets each transaction of a pipeline among these commands add its offsets just before its commit.
+    pub(super) fn with_offsets(&self, commands: Vec<Command>) -> Vec<Command> {
+        commands.into_iter().flat_map(|command| self.offsets_before(&command).into_iter().chain([command])).collect()
+    }
+
+    fn offsets_before(&self, command: &Command) -> Option<Command> {
+        match command {
+            Command::After { delay, command } => Some(Command::After { delay: *delay, command: Rc::new(self.offsets_before(command)?) }),
+            Command::Commit { client } => {
+                Some(Command::Offsets { producer: client.clone(), consumer: self.pipelines.get(client)?.clone(), epoch: None })
+            }
+            _ => None,
+        }
     }
 
     /// The deferred call with which a client reacts to a fact of its own.

@@ -81,6 +81,8 @@ pub(super) struct PartitionClass {
     is_offline: bool,
     /// Whether an open transaction holds up `read_committed` consumers.
     is_blocked: bool,
+    /// How many in-sync replicas are left after the fault that takes most of them, such as that of a rack.
+    survivors: usize,
     in_sync: usize,
     min_in_sync: i32,
     /// The size of the ISR below which the controller keeps an ELR. It depends on the topic's partition 0.
@@ -311,9 +313,13 @@ impl<'a> Classifier<'a> {
             acknowledged: log(id).map(|log| self.world.ledger.acknowledged_in(partition, log)),
             condition: self.condition(partition, *id, &state.replicas),
         };
+        let faults = self.exposures(&state.replicas);
+        let taken = |fault: &Exposure| fault.replicas.iter().filter(|at| state.isr.contains(&state.replicas[**at])).count();
+        let most_taken = faults.iter().filter(|fault| !fault.kind.affects_link()).map(taken).max().unwrap_or(0);
         Some(PartitionClass {
             is_offline: state.leader == NO_LEADER,
             is_blocked: leader.is_some_and(|replica| replica.last_stable_offset() < replica.high_watermark),
+            survivors: state.isr.len().saturating_sub(most_taken),
             in_sync: state.isr.len(),
             min_in_sync,
             elr_threshold: replicas_of(self.world, &TopicPartition::new(&partition.topic, 0)).len().min(min_in_sync as usize),
@@ -327,7 +333,7 @@ impl<'a> Classifier<'a> {
                 .map(|(name, value)| (name.clone(), value.clone()))
                 .collect(),
             limits: self.limits.get(&partition.topic).cloned().unwrap_or_default(),
-            faults: self.exposures(&state.replicas),
+            faults,
             readers: self.readers.get(partition).cloned().unwrap_or_default(),
             later_readers: Vec::from_iter(later_readers.map(|node| (*node, self.faults_by_node.contains_key(node)))),
             commits: self.commits.get(partition).into_iter().flatten().map(|(group, offset)| (group.clone(), is_in_log(offset))).collect(),

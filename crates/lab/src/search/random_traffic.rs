@@ -47,7 +47,7 @@ pub(super) fn generate(scope: &Scope, spec: &SearchSpec, moments: &[Micros], rng
             writer.stream(spec.meanwhile.is_empty())
         });
     }
-    commands
+    scope.base.application.with_offsets(commands)
 }
 
 /// Defers a command by whole milliseconds, which keeps the scenario of a found run readable. It is always deferred, because the next

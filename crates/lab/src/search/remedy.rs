@@ -413,12 +413,16 @@ fn internal_topics_with_few_replicas(world: &World) -> impl Iterator<Item = (&'s
     INTERNAL_TOPICS.into_iter().filter(|(topic, _)| replication_factor(world, topic).is_some_and(|count| count < USUAL_REPLICATION_FACTOR))
 }
 
-/// Gives the user's topics and the internal ones the usual number of replicas, if topics of both kinds have fewer.
+/// Gives the user's topics and the internal ones the usual number of replicas, if no other remedy covers all that have fewer.
 fn with_replicas_everywhere(script: &Script, world: &World) -> Option<Remedy> {
     let count = USUAL_REPLICATION_FACTOR;
     let internal = Vec::from_iter(internal_topics_with_few_replicas(world).map(|(_, name)| format!("{name}={count}"))).join(" ");
-    if internal.is_empty() || user_topics(world).all(|topic| replication_factor(world, topic) >= Some(count)) {
+    if internal.is_empty() {
         return None;
+    }
+    if user_topics(world).all(|topic| replication_factor(world, topic) >= Some(count)) {
+        let created = internal_topics_with_few_replicas(world).filter(|(topic, _)| !is_declared(script, topic));
+        return (created.count() > 1).then(|| with_settings(&with_all_brokers_from_the_start(script), internal));
     }
     let script = Script::parse(&with_settings(script, internal.clone()).scenario).ok()?;
     let remedy = with_replicas(&script, world, count, |_| true)?;

@@ -170,8 +170,11 @@ impl Schedule {
     fn transactions(&self) -> impl Iterator<Item = RangeInclusive<usize>> {
         self.meanwhile.iter().enumerate().filter_map(|(first, command)| {
             let Command::Begin { producer } = command.undeferred() else { return None };
-            let is_own_send = |command: &Command| send_of(command).is_some_and(|(sender, _)| sender == producer);
-            let last = (first + 1..self.meanwhile.len()).find(|at| !is_own_send(&self.meanwhile[*at]))?;
+            let is_inside = |command: &Command| match command.undeferred() {
+                Command::Offsets { producer: sender, .. } => sender == producer,
+                _ => send_of(command).is_some_and(|(sender, _)| sender == producer),
+            };
+            let last = (first + 1..self.meanwhile.len()).find(|at| !is_inside(&self.meanwhile[*at]))?;
             let (Command::Commit { client: ended } | Command::Abort { producer: ended }) = self.meanwhile[last].undeferred() else {
                 return None;
             };

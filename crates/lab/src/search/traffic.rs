@@ -246,6 +246,7 @@ pub(super) fn default_traffic(base: &SearchRun, classifier: &Classifier, topic: 
             }
         }
     }
+    traffic.commands = base.application.with_offsets(traffic.commands);
     let pause = match promise {
         // A group without a commit may skip the records that it would otherwise read again.
         Promise::ReadOnce => {
@@ -281,12 +282,15 @@ pub(super) fn repeated(command: &Command, delay: Micros, suffix: &str) -> Comman
     Command::After { delay, command: Rc::new(command) }
 }
 
-/// Whether a command is a send, a transaction's begin or end, or a consumer's confirmation of all that it has read, now or later.
+/// Whether a command is a send, a transaction's begin, offsets or end, or a consumer's confirmation of all that it has read, now or later.
 pub(super) fn is_repeatable(command: &Command) -> bool {
     match command {
         Command::After { command, .. } => is_repeatable(command),
         Command::Acknowledge { records: None, answer: Acknowledgement::Accept, .. } => true,
-        _ => matches!(command, Command::Send { .. } | Command::Begin { .. } | Command::Commit { .. } | Command::Abort { .. }),
+        _ => matches!(
+            command,
+            Command::Send { .. } | Command::Begin { .. } | Command::Offsets { .. } | Command::Commit { .. } | Command::Abort { .. }
+        ),
     }
 }
 
@@ -302,7 +306,8 @@ fn flushes_in_groups(world: &World, topic: &Rc<str>) -> bool {
 }
 
 /// Returns the classes of partitions that a producer writes to, each with one of its partitions. The producer writes to `topic`, or else to
-/// the topics that it has written to. It writes to all topics if it has not written yet, or if no fault can hurt its own.
+/// the topics that it has written to. It writes to all topics if it has not written yet. If no fault can hurt its own, it
+/// writes to those that no other running producer has written to.
 /// The classes that the faults affect only indirectly come last.
 fn target_classes(
     world: &World,
@@ -326,14 +331,18 @@ fn target_classes(
         }
         classes
     };
-    let has_written = |topic: &Rc<str>| world.partitions(topic).iter().any(|one| world.ledger.latest_record_of(one, producer).is_some());
+    let has_written =
+        |producer, topic: &Rc<str>| world.partitions(topic).iter().any(|one| world.ledger.latest_record_of(one, producer).is_some());
     let own: Vec<&Rc<str>> = match user_topics(world).find(|name| topic == Some(name)) {
         Some(topic) => vec![topic],
-        None => user_topics(world).filter(|topic| has_written(topic) || latest.is_some_and(|latest| latest.topic == **topic)).collect(),
+        None => user_topics(world)
+            .filter(|topic| has_written(producer, topic) || latest.is_some_and(|latest| latest.topic == **topic))
+            .collect(),
     };
     let mut classes = classes_of(&|topic| own.contains(&topic));
     if topic.is_none() && !classes.keys().any(PartitionClass::can_be_hurt) {
-        let all = classes_of(&|_| true);
+        let others = Vec::from_iter(world.producers().map(|(node, _)| *node).filter(|node| *node != producer && world.is_running(node.0)));
+        let all = classes_of(&|topic| own.is_empty() || !others.iter().any(|other| has_written(*other, topic)));
         if classes.is_empty() || all.keys().any(PartitionClass::can_be_hurt) {
             classes = all;
         }

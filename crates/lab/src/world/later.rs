@@ -253,11 +253,14 @@ impl DeferredCommands {
     }
 
     /// The index of the first due command that can be applied. An application that is blocked in `commitTransaction` begins its next
-    /// transaction only afterwards, so that `begin` waits, and the producer's later calls wait with it.
+    /// transaction only afterwards, so that `begin` waits, and the producer's later calls wait with it. In the same way, a commit waits for
+    /// `sendOffsetsToTransaction`.
     fn first_unblocked(&self, cluster: &Cluster) -> Option<usize> {
         let mut blocked = Vec::new();
         self.due.iter().position(|(_, line, _)| match inner_command(line).map(|command| &**command) {
-            Some(Command::Begin { producer }) if self.transaction_calls.iter().any(|(node, _)| cluster.client(producer) == Some(*node)) => {
+            Some(Command::Begin { producer } | Command::Commit { client: producer })
+                if self.transaction_calls.iter().any(|(node, _)| cluster.client(producer) == Some(*node)) =>
+            {
                 blocked.push(producer);
                 false
             }

@@ -295,6 +295,8 @@ impl World {
             if let Ok(Some(pending)) = result {
                 self.later.track_answer(id, &command, &pending);
                 self.later.track_transaction_call(&pending);
+                // A `begin` returns at once.
+                self.later.finish_transaction_calls(&mut self.cluster);
             }
             self.with_observers(Cluster::report_facts);
         }

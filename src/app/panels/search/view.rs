@@ -110,7 +110,7 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
     let SearchResultView { promise, at, report, is_running: goes_on, is_done, found, .. } = answer;
     let report = report.as_deref();
     let tried = report.map_or(0, |report| report.levels.iter().map(|level| level.tally.tried_count()).sum());
-    let unwritten = report.map(|report| [&report.left_out.topics[..], &report.left_out.partitions].concat()).unwrap_or_default();
+    let unwritten = report.map_or(&[][..], |report| &report.left_out.topics);
     html! {
         <>
             <div class={classes!("verdict", found.is_none().then_some("is-open"))} data-verdict={verdict(answer)}>
@@ -132,7 +132,7 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
                     }
                     <p>{ describe_search_evidence(ui.lang, report) }{ " " }{ describe_cases_tried(ui.lang, tried) }</p>
                     if !unwritten.is_empty() {
-                        <p>{ rich(&untested_topics_warning(ui.lang, &unwritten)) }</p>
+                        <p>{ rich(&untested_topics_warning(ui.lang, unwritten)) }</p>
                     }
                 } else {
                     <p>{ rich(&describe_search_start(ui.lang, promise, at)) }</p>

@@ -183,9 +183,9 @@ impl Consumer {
         self.busy_until
     }
 
-    /// Whether the application is in `poll()` now.
+    /// Whether the application is in `poll()` now. It has one thread, which `commitSync` blocks.
     fn is_in_poll(&self) -> bool {
-        self.polling && self.busy_until.is_none()
+        self.polling && self.busy_until.is_none() && (self.closing || !self.is_committing())
     }
 
     /// The time at which the member will leave its group for exceeding `max.poll.interval.ms`. Returns `None` if the application is in
@@ -205,7 +205,6 @@ impl Consumer {
         out.fact(if on { Fact::PollingResumed } else { Fact::PollingStopped });
         self.polling = on;
         self.poll(now, out);
-        self.handle_deferred_replies(now, out);
     }
 
     /// Keeps the application busy for the time that it takes to process `records` records.
@@ -271,6 +270,9 @@ impl Consumer {
     /// Starts committing the positions. Use [`Consumer::is_committing`] to wait for completion and [`Consumer::take_commit_error`] to check
     /// for failure.
     pub fn commit(&mut self, now: Micros, out: &mut Effects) {
+        if self.is_in_poll() {
+            self.last_poll = self.last_poll.map(|_| now);
+        }
         match &mut self.membership {
             None => self.fail_commit(ErrorCode::InvalidGroupId.into(), out),
             Some(_) => self.start_commit(now, CommitPurpose::Application, out),
@@ -358,11 +360,8 @@ impl Consumer {
     pub fn on_timer(&mut self, now: Micros, timer: ConsumerTimer, out: &mut Effects) {
         let ConsumerTimer::Poll = timer;
         self.alarm.on_fired(now);
-        let is_done = self.busy_until.take_if(|until| *until <= now).is_some();
+        self.busy_until.take_if(|until| *until <= now);
         self.poll(now, out);
-        if is_done {
-            self.handle_deferred_replies(now, out);
-        }
     }
 
     /// Records an exception thrown by `poll()`.
@@ -397,6 +396,7 @@ impl Consumer {
         {
             out.set_timer(at, Timer::Consumer(ConsumerTimer::Poll));
         }
+        self.handle_deferred_replies(now, out);
     }
 }
 

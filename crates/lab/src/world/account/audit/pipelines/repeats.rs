@@ -144,13 +144,17 @@ fn find_overlapping_commits(
     has_effect: impl Fn(&TransactionalCommit, u64) -> bool,
     findings: &mut Findings,
 ) {
-    let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, .. } = input.progress;
+    let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, resets, .. } = input.progress;
     for commit in plain_commits.iter().filter(|_| !transactional_commits.is_empty()) {
         input.report(findings, Finding::PlainCommit, commit.offsets.clone(), commit);
     }
     let mut report = |finding, offsets: Range<i64>, commit: &TransactionalCommit| {
-        let may_be_new = !duplicating.contains(&commit.producer_id) && !input.lost_reads.within(offsets.clone()).is_empty();
-        input.report(findings, if may_be_new { Finding::UncertainEffect } else { finding }, offsets, commit);
+        let may_be_new = !input.lost_reads.within(offsets.clone()).is_empty();
+        // An operator who resets the group may also have discarded the earlier outputs.
+        let is_replay =
+            resets.iter().any(|(to, read)| *to <= offsets.start && read.within(offsets.clone()).len() == offsets.clone().count() as u64);
+        let is_doubtful = !duplicating.contains(&commit.producer_id) && (may_be_new || is_replay);
+        input.report(findings, if is_doubtful { Finding::UncertainEffect } else { finding }, offsets, commit);
     };
     // No transaction has processed the input before the group's first position.
     let (start, mut committed_to, mut read_since) = (input.progress.start.unwrap_or(0), 0, None);
