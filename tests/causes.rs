@@ -42,3 +42,11 @@ fn a_fault_whose_effect_is_unknown_is_marked() {
     let with_fault = recording.replace("topic t replicas=1,2,3\n", "topic t replicas=1,2,3\ndisk 3 latency=1us\npromise read-once\n");
     assert_causes(&with_fault, &["disk 3 latency=1us (may be unrelated)"], &[]);
 }
+
+#[test]
+fn weak_acks_are_not_blamed_for_the_loss_of_a_committed_record() {
+    // Why: both in-sync replicas had the record, and acks=all loses it in the same unclean election.
+    let scenario = "cluster brokers=3 · topic o replicas=1,2,3 unclean.leader.election.enable=true · producer p acks=1 · stop 3 \
+        · produce p o value=b · wait 5s · kill 2 · kill 1 · start 3 · wait 20s · start 1 · start 2 · wait 20s";
+    assert_causes(scenario, &["an unclean election"], &["acks=1 does not wait"]);
+}

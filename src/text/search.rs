@@ -22,7 +22,7 @@ use crate::search::trials::RemedyResult;
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::account::Note;
-use crate::world::command::Promise;
+use crate::world::command::{Command, Promise};
 use crate::world::error::ScenarioError;
 
 /// How many topics the rollout of a remedy lists by name.
@@ -378,6 +378,14 @@ pub fn untried_case_labels(lang: Lang, report: &SearchReport) -> Vec<String> {
         );
         labels.push(longer_waits.to_owned());
     }
+    if let Promise::ReadWithin(_) = report.question.promise {
+        let open_transactions = lang.pick(
+            "a fault at the end of a long transaction, where read_committed consumers wait for both",
+            "긴 트랜잭션이 끝날 무렵의 장애(read_committed 컨슈머는 두 시간을 합한 만큼 기다림)",
+        );
+        let has_transactions = report.traffic.iter().any(|command| matches!(command, Command::Begin { .. }));
+        labels.extend(has_transactions.then(|| open_transactions.to_owned()));
+    }
     labels
 }
 
@@ -502,7 +510,7 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
     Rich::join_sentences([waits].into_iter().chain(failed).chain(tried.has_unmeasured_writes.then_some(unmeasured))).text()
 }
 
-/// For a remedy that helps, names the clients and topics that also have to change. Returns `None` if there are none.
+/// For a remedy that helps or may still turn out to, names the clients and topics that also have to change. Returns `None` if there are none.
 pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<String> {
     let Rollout { changes_all_clients, configured_topics, reassigned_topics, starts_brokers_earlier, has_racks, spared_topics } =
         &tried.rollout;
@@ -550,7 +558,8 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
             "복제본이 부족한 %0의 최소 ISR은 그대로 두세요.",
         ),
     ];
-    Some(Rich::join_sentences(steps.into_iter().flatten()).text()).filter(|text| !text.is_empty() && tried.helps() == Some(true))
+    let may_help = tried.helps().unwrap_or(tried.replay != SearchOutcome::Broken);
+    Some(Rich::join_sentences(steps.into_iter().flatten()).text()).filter(|text| !text.is_empty() && may_help)
 }
 
 /// Warns that the verdict doesn't cover writes to these topics.

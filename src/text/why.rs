@@ -9,6 +9,7 @@ use crate::kafka::timer::{BrokerTimer, ControllerTimer, GroupTimer, Timer, ZkTim
 use crate::lab::why::{CauseKind, CauseStep};
 use crate::sim::NodeId;
 use crate::world::command::{Command, Outside, SendSpec};
+use crate::world::fate::OffsetAndEpoch;
 use crate::world::trace::TraceEntry;
 use crate::world::{ClientNode, World};
 
@@ -84,8 +85,14 @@ fn extra_context(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> 
                 )
             })
         }
-        Fact::RecordAcknowledged { offset: Some(_), .. } | Fact::BatchAcknowledged { .. } if moment.acks.as_deref() == Some("1") => {
-            Some(say(lang, ": acks=1 does not wait for followers", ": acks=1은 팔로워를 기다리지 않음", &[]))
+        Fact::RecordAcknowledged { partition, offset: Some(offset), leader_epoch, .. }
+        | Fact::BatchAcknowledged { partition, last_offset: offset, leader_epoch, .. }
+            if moment.acks.as_deref() == Some("1") =>
+        {
+            // The early ack does not explain the loss of a record that every replica in the ISR had.
+            let fate = world.ledger.fate(partition, OffsetAndEpoch { epoch: *leader_epoch, offset: *offset });
+            (!(fate.lost && fate.committed))
+                .then(|| say(lang, ": acks=1 does not wait for followers", ": acks=1은 팔로워를 기다리지 않음", &[]))
         }
         _ => None,
     }

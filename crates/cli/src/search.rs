@@ -499,7 +499,11 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     match &report.found {
         Some(found) => {
             match found.steps.len() {
-                0 => writeln!(out, "`{}` is broken without any further fault.", question.promise)?,
+                0 => writeln!(
+                    out,
+                    "`{}` is broken without any further fault, by the scenario or by the writes in the run below.",
+                    question.promise
+                )?,
                 count => writeln!(out, "`{}` is broken by {}:", question.promise, faults(count))?,
             }
             for step in &found.steps {
@@ -547,7 +551,12 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     left_out.push("harm after the cluster has recovered, such as from the automatic return to preferred leaders".into());
     left_out.push("another `seed=`, which moves the active controller, the coordinators and random timers".into());
     left_out.extend(
-        ["more faults", "other durations", "other traffic, also from producers and to partitions that resemble these"].map(String::from),
+        [
+            "more faults",
+            "other durations",
+            "other traffic, such as larger records, also from producers and to partitions that resemble these",
+        ]
+        .map(String::from),
     );
     writeln!(out, "Not tried: {}", left_out.join("; "))?;
     if let Some(found) = &report.found {
