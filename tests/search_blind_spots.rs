@@ -635,3 +635,33 @@ fn an_expired_session_leaves_read_once_untested() {
     let outcome = search(SearchSpec { nodes, ..of_node(&scenario, Promise::ReadOnce, FaultKind::Cut, "1", 15) }).outcome();
     assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::SessionAtRisk { faults: vec!["cut 1 3001".into()] }));
 }
+
+#[test]
+fn a_replica_that_would_refuse_the_scenarios_records_leaves_their_writes_untested() {
+    // Why: after a failover to that broker, every such record failed, but it accepted the small ones of the search.
+    let outcome = |limit: i32| {
+        let value = "x".repeat(3000);
+        let lines = format!("topic t replicas=1,2,3 · config broker=2 message.max.bytes={limit} · producer p · produce p t value={value}");
+        outcome(&lines, Promise::WriteWithin(100 * SECOND))
+    };
+    assert_eq!(outcome(2000), SearchOutcome::NotTested(NotTestedReason::LargeRecord { topic: "t".into(), broker: 2, bytes: 3000 }));
+    assert_eq!(outcome(4000), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_fault_can_strike_at_the_end_of_a_long_transaction() {
+    // Why: a failover just before the commit broke both promises, but the search committed its own transactions at once.
+    let outcome = |timeout_ms: i32, promise| {
+        let scenario = format!(
+            "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer x transactional.id=x transaction.timeout.ms={timeout_ms}\n\
+             consumer c topics=t group=g isolation.level=read_committed auto.offset.reset=earliest\nwait 10s\n\
+             begin x\nproduce x t value=a\nwait 25s\ncommit x\nwait 1s\n"
+        );
+        search(of_node(&scenario, promise, FaultKind::Kill, "1", 15)).outcome()
+    };
+    for (timeout_ms, promise) in [(60_000, Promise::ReadWithin(30 * SECOND)), (30_000, Promise::WriteWithin(60 * SECOND))] {
+        let found = outcome(timeout_ms, promise);
+        assert!(matches!(found, SearchOutcome::NotTested(NotTestedReason::LongTransaction { .. })), "{found:?}");
+    }
+    assert_eq!(outcome(60_000, Promise::ReadWithin(60 * SECOND)), SearchOutcome::Kept);
+}

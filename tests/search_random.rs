@@ -77,3 +77,13 @@ fn a_search_that_stops_before_its_random_runs_is_no_all_clear() {
     while search.advance(100_000) {}
     assert_eq!(search.report().outcome(), SearchOutcome::Kept);
 }
+
+#[test]
+fn random_bursts_do_not_overload_a_producer_that_cannot_batch() {
+    // Why: twelve records at once took it longer than promised without any fault, although its own stream has one per second.
+    let links = String::from_iter((1..=3).map(|broker| format!("slow p {broker} latency=250ms\n")));
+    let producer = "producer p max.in.flight.requests.per.connection=1 batch.size=0";
+    let scenario = format!("cluster brokers=3\n{TOPIC}\n{producer}\n{links}rate p t 1/s\nwait 10s\n");
+    let spec = SearchSpec { random_within_scope: 60, ..narrow(&scenario, Promise::WriteWithin(5 * SECOND), FaultKind::Stop, "3", 1) };
+    assert_eq!(search(spec).outcome(), SearchOutcome::Kept);
+}

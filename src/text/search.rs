@@ -22,7 +22,7 @@ use crate::search::trials::RemedyResult;
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::account::Note;
-use crate::world::command::{Command, Promise};
+use crate::world::command::Promise;
 use crate::world::error::ScenarioError;
 
 /// How many topics the rollout of a remedy lists by name.
@@ -377,14 +377,6 @@ pub fn untried_case_labels(lang: Lang, report: &SearchReport) -> Vec<String> {
             "주기적인 메타데이터 갱신 중이나, 추가 쓰기를 위해 열어 둔 트랜잭션 중의 장애(대기 시간이 훨씬 길어질 수 있음)",
         );
         labels.push(longer_waits.to_owned());
-    }
-    if let Promise::ReadWithin(_) = report.question.promise {
-        let open_transactions = lang.pick(
-            "a fault at the end of a long transaction, where read_committed consumers wait for both",
-            "긴 트랜잭션이 끝날 무렵의 장애(read_committed 컨슈머는 두 시간을 합한 만큼 기다림)",
-        );
-        let has_transactions = report.traffic.iter().any(|command| matches!(command, Command::Begin { .. }));
-        labels.extend(has_transactions.then(|| open_transactions.to_owned()));
     }
     labels
 }

@@ -3,7 +3,7 @@
 use super::first_few;
 use crate::search::evidence::NotTestedReason;
 use crate::text::say::say;
-use crate::text::{Arg, Lang, format_list};
+use crate::text::{Arg, Lang, format_duration_us, format_list};
 
 /// Says why a search has not tested its promise. The text continues "Not tested:".
 pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
@@ -257,6 +257,18 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "with other traffic, %0 may wait for more records, and its %1 plus the longest wait exceeds the promised time",
             "트래픽이 다르면 %0|이 레코드가 더 모이기를 기다릴 수 있고, %1에 최장 대기 시간을 더하면 약속한 시간을 넘음",
             &[Arg::Text(client), Arg::Text(setting)],
+        ),
+        NotTestedReason::LongTransaction { producer, duration } => say(
+            lang,
+            "%0 keeps a transaction open for %1, and a fault at its end may delay the commit for too long. The search's traffic commits at once",
+            "%0|이 트랜잭션을 %1 동안 열어 두므로, 끝날 무렵의 장애로 커밋이 너무 늦어질 수 있음. 탐색의 트래픽은 바로 커밋함",
+            &[Arg::Text(producer), Arg::Text(&format_duration_us(lang, *duration))],
+        ),
+        NotTestedReason::LargeRecord { topic, broker, bytes } => say(
+            lang,
+            "the scenario sends a record of %2 bytes to %0, which may exceed max.message.bytes on %1. The search's records are smaller",
+            "시나리오가 %0에 보내는 %2바이트 레코드는 %1의 max.message.bytes를 넘을 수 있음. 탐색의 레코드는 이보다 작음",
+            &[Arg::Text(topic), Arg::Broker(*broker), Arg::Text(bytes)],
         ),
         NotTestedReason::DelayNearTimeout => say(
             lang,

@@ -15,7 +15,8 @@ use std::rc::Rc;
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct LogConfig {
     pub min_insync_replicas: i32,
-    pub(super) max_message_bytes: i32,
+    /// `max.message.bytes`: the size of the largest batch that a leader accepts.
+    pub max_message_bytes: i32,
     /// Whether the leader replaces the records' timestamps with its own time (`message.timestamp.type`).
     pub uses_log_append_time: bool,
     /// `message.timestamp.before.max.ms`.

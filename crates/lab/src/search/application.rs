@@ -2,8 +2,8 @@
 //! application that never commits, acknowledges or aborts.
 
 use super::report::SearchSpec;
-use super::traffic::after;
-use crate::kafka::fact::Fact;
+use super::traffic::{after, send_of};
+use crate::kafka::fact::{Fact, TransactionEndReason};
 use crate::lab::runner::ScenarioResult;
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::command::{Acknowledgement, Command, Promise};
@@ -26,6 +26,10 @@ pub(super) struct Application {
     pipelines: SortedMap<Rc<str>, Rc<str>>,
     /// The producers whose transactional id a later one has taken over.
     pub(super) fenced_producers: BTreeSet<NodeId>,
+    /// For each topic, the bytes of the key and value of the largest record that the scenario sends to it.
+    pub(super) largest_records: SortedMap<Rc<str>, usize>,
+    /// For each transactional id, the longest time from the start of a transaction to its producer's commit or abort.
+    pub(super) longest_transactions: SortedMap<Rc<str>, Micros>,
 }
 
 impl Application {
@@ -60,7 +64,14 @@ impl Application {
             }
         }
         let aborts = matches!(spec.promise, Promise::ReadWithin(_));
-        Application { manual_groups: commands().filter(|_| matters).filter_map(group_of).collect(), aborts, pipelines, fenced_producers }
+        Application {
+            manual_groups: commands().filter(|_| matters).filter_map(group_of).collect(),
+            aborts,
+            pipelines,
+            fenced_producers,
+            largest_records: largest_records(commands()),
+            longest_transactions: longest_transactions(facts),
+        }
     }
 
     /// Lets each transaction of a pipeline among these commands add its offsets just before its commit.
@@ -98,4 +109,28 @@ impl Application {
             _ => None,
         }
     }
+}
+
+fn largest_records<'a>(commands: impl Iterator<Item = &'a Command>) -> SortedMap<Rc<str>, usize> {
+    let mut largest = SortedMap::<_, usize>::new();
+    for (_, send) in commands.filter_map(send_of) {
+        let bytes = largest.entry(send.topic.clone()).or_default();
+        *bytes = (*bytes).max(send.key.iter().chain(&send.value).map(|text| text.len()).sum());
+    }
+    largest
+}
+
+fn longest_transactions(facts: &[TraceEntry]) -> SortedMap<Rc<str>, Micros> {
+    let (mut started_at, mut longest) = (SortedMap::new(), SortedMap::<_, Micros>::new());
+    for TraceEntry { at, fact, .. } in facts {
+        match fact {
+            Fact::TransactionExtended { id, began: true, .. } => _ = started_at.insert(id, *at),
+            Fact::TransactionDecided { id, by: TransactionEndReason::Asked, .. } => {
+                let duration = longest.entry(id.clone()).or_default();
+                *duration = (*duration).max(started_at.remove(&id).map_or(0, |start| at - start));
+            }
+            _ => {}
+        }
+    }
+    longest
 }

@@ -1,13 +1,14 @@
-//! Finds the risks of a scenario that a search can't show, mostly because the records of its default traffic are few, name their
-//! partitions, have keys of their own, and include no tombstone.
+//! Finds the risks of a scenario that a search can't show, mostly because the records of its default traffic are few and small, name
+//! their partitions, have keys of their own, and include no tombstone.
 
 use super::evidence::NotTestedReason;
-use super::partitions::replicas_of;
+use super::partitions::{MAX_RECORD_OVERHEAD, replicas_of};
 use super::scope::Scope;
-use super::traffic::{send_of, user_topics, writes};
+use super::traffic::{TRANSACTION_INTERVAL, send_of, user_topics, writes};
 use super::unclean_race;
 use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::clients::producer::TransactionStatus;
+use crate::kafka::protocol::Isolation;
 use crate::kafka::record::{Topic, is_internal};
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::account::{ClientAccounting, ReportedClient};
@@ -26,8 +27,10 @@ pub(super) fn find(scope: &Scope, earlier: &ClientAccounting) -> Option<NotTeste
     let world = &scope.base.world;
     let of_promise = match scope.promise {
         Promise::NothingLost => short_tombstone_retention(scope),
-        Promise::KeyOrder => stale_metadata(world, |known, actual| known != actual).or_else(|| moved_keys(world, earlier)),
-        Promise::WriteWithin(_) => stale_metadata(world, |known, actual| known > actual),
+        Promise::KeyOrder => {
+            stale_metadata(world, |known, actual| known != actual).or_else(|| moved_keys(world, earlier)).or_else(|| large_record(scope))
+        }
+        Promise::WriteWithin(_) => stale_metadata(world, |known, actual| known > actual).or_else(|| large_record(scope)),
         Promise::ReadAll | Promise::ReadWithin(_) => offset_beyond_end(world),
         _ => None,
     };
@@ -77,6 +80,19 @@ fn open_transaction(scope: &Scope) -> Option<NotTestedReason> {
             && scope.traffic.iter().filter_map(send_of).any(|(sender, _)| *sender == of.name)
     })?;
     Some(NotTestedReason::OpenTransaction { producer: producer.name.to_string() })
+}
+
+/// Finds a replica that may refuse one of the scenario's records for its size once it leads, before or after the scenario's waiting lines.
+fn large_record(scope: &Scope) -> Option<NotTestedReason> {
+    let in_world = |world: &World| {
+        scope.base.application.largest_records.iter().find_map(|(topic, bytes)| {
+            let accepted = |id: &i32| usize::try_from(world.log_config(world.brokers.get(id)?, topic).max_message_bytes).ok();
+            let replicas = BTreeSet::from_iter(world.partitions(topic).iter().flat_map(|one| replicas_of(world, one)).copied());
+            let broker = replicas.into_iter().find(|id| accepted(id).is_some_and(|limit| limit < bytes + MAX_RECORD_OVERHEAD))?;
+            Some(NotTestedReason::LargeRecord { topic: topic.to_string(), broker, bytes: *bytes })
+        })
+    };
+    in_world(&scope.base.world).or_else(|| in_world(&scope.trial.world))
 }
 
 /// Finds a slow link or disk, now or in a waiting line, that can make a timeout expire. A few records may still get through in time.
@@ -141,9 +157,37 @@ fn offset_beyond_end(world: &World) -> Option<NotTestedReason> {
     })
 }
 
+/// Finds the longest wait that the default traffic avoids. Also returns how much longer a fault may then make a client wait.
+pub(super) fn bypassed_wait(scope: &Scope) -> Option<(NotTestedReason, Micros)> {
+    let batching = longest_batching_wait(scope);
+    let time_left = batching.as_ref().map(|(_, left)| *left).or(scope.promise.time_limit())?;
+    batching.into_iter().chain(long_transaction(scope, time_left)).min_by_key(|(_, left)| *left)
+}
+
+/// Finds a producer whose transactions stay open for longer in the scenario than in the default traffic. A fault can strike at the end of
+/// one. Also returns the time that is then left: of `time_left` for a reader, and of `transaction.timeout.ms` for the producer.
+fn long_transaction(scope: &Scope, time_left: Micros) -> Option<(NotTestedReason, Micros)> {
+    let world = &scope.trial.world;
+    let reads_committed = world.consumers().any(|(_, of)| of.client.config().isolation == Isolation::LastStable);
+    // The isolation level of a share consumer is a setting of its group.
+    let holds_back_readers = reads_committed || world.share_consumers().next().is_some();
+    let long = world.producers().filter_map(|(_, of)| {
+        let config = of.client.config();
+        let duration = *scope.base.application.longest_transactions.get(config.transactional_id.as_ref()?)?;
+        let limit = match scope.promise {
+            Promise::ReadWithin(_) if holds_back_readers => time_left,
+            Promise::WriteWithin(_) => config.transaction_timeout,
+            _ => return None,
+        };
+        let reason = NotTestedReason::LongTransaction { producer: of.name.to_string(), duration };
+        (duration > TRANSACTION_INTERVAL).then_some((reason, limit - duration))
+    });
+    long.min_by_key(|(_, left)| *left)
+}
+
 /// Finds the client that can wait longest for more records, although the default traffic ends that wait: it reaches `fetch.min.bytes`, and
 /// its commits cut `linger.ms` short. Also returns how much of the promised time is left after that wait.
-pub(super) fn longest_batching_wait(scope: &Scope) -> Option<(NotTestedReason, Micros)> {
+fn longest_batching_wait(scope: &Scope) -> Option<(NotTestedReason, Micros)> {
     let world = &scope.trial.world;
     let (setting, waits) = match scope.promise {
         Promise::ReadWithin(_) => {

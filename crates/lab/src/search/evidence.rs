@@ -217,6 +217,19 @@ pub enum NotTestedReason {
         client: String,
         setting: String,
     },
+    /// This producer kept a transaction open for this long in the scenario. That time plus the longest wait exceeds the promised time or
+    /// the transaction's timeout. The traffic of the search commits at once.
+    LongTransaction {
+        producer: String,
+        duration: Micros,
+    },
+    /// The scenario sends a record with this many bytes of key and value to this topic, and this replica's `max.message.bytes` may be too
+    /// low for it. The records of the search are small.
+    LargeRecord {
+        topic: String,
+        broker: i32,
+        bytes: usize,
+    },
     /// A link or a disk of the scenario is so slow that the traffic and its timing decide whether a timeout expires.
     DelayNearTimeout,
     /// The scenario's waiting lines change the cluster more often than the search repeats its traffic.
@@ -312,9 +325,9 @@ pub struct Evidence {
     /// What the scenario has prepared, and the default traffic bypasses.
     #[serde(default)]
     pub(super) blind_spot: Option<NotTestedReason>,
-    /// A wait that the default traffic bypasses, and how much of the promised time is left after it.
+    /// A wait that the default traffic bypasses, and how much longer a fault may then make a client wait.
     #[serde(default)]
-    pub(super) batching_wait: Option<(NotTestedReason, Micros)>,
+    pub(super) bypassed_wait: Option<(NotTestedReason, Micros)>,
     /// The largest number of records that were sent with acks=0 and not stored, in any one run.
     missing_without_ack: u64,
 }
@@ -475,7 +488,7 @@ impl Evidence {
             self.near_miss.clone()
         } else if self.blind_spot.is_some() {
             self.blind_spot.clone()
-        } else if let Some((reason, _)) = self.batching_wait.as_ref().filter(|(_, margin)| self.longest_wait > *margin) {
+        } else if let Some((reason, _)) = self.bypassed_wait.as_ref().filter(|(_, margin)| self.longest_wait > *margin) {
             Some(reason.clone())
         } else if self.has_untried_changes {
             Some(NotTestedReason::TooManyChanges)

@@ -194,7 +194,7 @@ impl FaultSearch {
         let scope = Rc::new(Scope::new(base, &question)?);
         if question.meanwhile.is_empty() {
             evidence.blind_spot = blind_spots::find(&scope, &earlier);
-            evidence.batching_wait = blind_spots::longest_batching_wait(&scope);
+            evidence.bypassed_wait = blind_spots::bypassed_wait(&scope);
         }
         evidence.blind_spot = evidence.blind_spot.or_else(|| blind_spots::with_any_traffic(&scope));
         evidence.has_untried_changes = scope.has_untried_changes;

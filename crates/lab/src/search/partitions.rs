@@ -21,7 +21,7 @@ use std::rc::Rc;
 /// The traffic of a search has fewer bytes than this, and no run lasts this many milliseconds longer than its faults.
 const LIMIT_MARGIN: i64 = 1_000_000;
 /// A record that is alone in its batch takes at most this many bytes beyond its key and value.
-const MAX_RECORD_OVERHEAD: usize = 100;
+pub(super) const MAX_RECORD_OVERHEAD: usize = 100;
 
 /// The minimum ISR of a topic, and those of its limits for flushing, segments and retention that a run can reach. There is one entry for
 /// each distinct configuration of the brokers.

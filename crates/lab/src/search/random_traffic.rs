@@ -37,8 +37,11 @@ pub(super) fn generate(scope: &Scope, spec: &SearchSpec, moments: &[Micros], rng
     let min_interval = traffic::slowest_processing(world).saturating_mul(4 * all.len() as Micros);
     let mut commands = Vec::new();
     for (producer, destinations) in all.iter() {
-        let mut writer = Writer { producer, destinations, moments, min_interval, rng };
-        let has_own_stream = world.client(producer).and_then(|node| world.producer(node)).is_some_and(|of| of.rate.is_some());
+        let node = world.client(producer).and_then(|node| world.producer(node));
+        // Nor would a producer that can't keep up with a burst.
+        let per_record = node.filter(|_| scope.promise.time_limit().is_some()).map_or(0, |of| traffic::time_per_record(world, of));
+        let mut writer = Writer { producer, destinations, moments, min_interval: min_interval.max(per_record), rng };
+        let has_own_stream = node.is_some_and(|of| of.rate.is_some());
         commands.extend(if transactional.contains(producer) {
             writer.transactions(scope.promise == Promise::NoAbortedRead)
         } else if has_own_stream || writer.rng.ratio(1, 3) {

@@ -23,6 +23,8 @@ pub(super) const CONNECT_DURATION: Micros = 100 * MILLISECOND;
 const MESSAGES_PER_FIRST_WRITE: Micros = 16;
 /// The time from the beginning of a producer's transaction to that of its next one. Without a fault, the first is complete by then.
 pub(super) const TRANSACTION_INTERVAL: Micros = 250 * MILLISECOND;
+/// The consecutive messages between a request with `acks=all` and the next one: the request, two rounds of fetches, and the response.
+const MESSAGES_PER_WRITE: Micros = 6;
 const RECORDS_PER_PARTITION: Micros = 2;
 /// With acks=1, each record is a race between its ack and its replication, so two records often show only one order.
 const RECORDS_PER_PARTITION_WITH_ACKS_1: Micros = 6;
@@ -296,8 +298,18 @@ pub(super) fn is_repeatable(command: &Command) -> bool {
 
 /// A time within which a producer gets a batch acknowledged if nothing fails, even if it has to connect first.
 fn batch_duration(world: &World, producer: &ProducerNode) -> Micros {
-    let latency = world.network.changed_links().map(|(_, link)| link.latency).max().unwrap_or_default();
-    (producer.client.config().linger + CONNECT_DURATION + MESSAGES_PER_FIRST_WRITE * latency) / MILLISECOND * MILLISECOND
+    (producer.client.config().linger + CONNECT_DURATION + MESSAGES_PER_FIRST_WRITE * longest_latency(world)) / MILLISECOND * MILLISECOND
+}
+
+/// The time that a producer needs for each record of a burst. That is 0 unless its batches are too small for one, and a link is slow.
+pub(super) fn time_per_record(world: &World, producer: &ProducerNode) -> Micros {
+    let has_small_batches = producer.client.config().batch_size_bytes < MAX_BATCH_BYTES;
+    if has_small_batches { MESSAGES_PER_WRITE * longest_latency(world) } else { 0 }
+}
+
+/// The highest latency of a link that the scenario has changed.
+fn longest_latency(world: &World) -> Micros {
+    world.network.changed_links().map(|(_, link)| link.latency).max().unwrap_or_default()
 }
 
 /// Whether `flush.messages` exceeds 1 for a topic, and is low enough for the default traffic to reach it.
