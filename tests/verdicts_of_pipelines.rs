@@ -280,6 +280,19 @@ fn a_doubt_names_the_input_whose_offset_was_committed_twice() {
 }
 
 #[test]
+fn a_replay_after_a_reset_is_a_second_effect_if_it_joins_the_first_output() {
+    // Why: every reset excused a replay with other outputs, although the topic then has two outputs for one input.
+    let replay = |topic: &str| {
+        format!(
+            "{PIPELINE} · offsets tx c1 · commit tx · topic other replicas=1,2,3 · close c1 · reset g in-0@0 · start c1 · wait 10s \
+             · begin tx · produce tx {topic} value=again · offsets tx c1 · commit tx · wait 2s"
+        )
+    };
+    assert_verdict(&replay("out"), "effect-once", (Broken, Some(Finding::EffectTwice)));
+    assert_verdict(&replay("other"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
 fn a_replay_into_a_new_output_topic_is_not_a_second_effect() {
     // Why: this is how Kafka Streams is reset, and the correct application broke a default promise.
     let recording = include_str!("runs/reprocessing-after-reset.txt");

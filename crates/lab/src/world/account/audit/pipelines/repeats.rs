@@ -1,12 +1,17 @@
 //! Finds the input that a transactional pipeline has, or may have, processed twice.
 
 use super::{Input, Pipelines};
+use crate::kafka::record::Topic;
 use crate::world::account::audit::groups::{GroupProgress, TransactionalCommit};
 use crate::world::account::audit::transactions::{TransactionOutcome, TransactionalBatch};
 use crate::world::account::finding::{Finding, Findings};
+use crate::world::record_set::RecordSet;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
+
+/// For the fact number of each commit of offsets, the topics that its transaction wrote to, each with its incarnation.
+type OutputTopics<'a> = BTreeMap<u64, BTreeSet<(&'a Topic, usize)>>;
 
 impl<'a> Pipelines<'a> {
     /// Finds input that has or may have taken effect twice.
@@ -18,7 +23,10 @@ impl<'a> Pipelines<'a> {
         let advancing: BTreeSet<u64> = commits.filter(|commit| !commit.offsets.is_empty()).map(|commit| commit.when.fact).collect();
         let without_offsets: Vec<_> = committed.clone().filter(|batch| self.commit_of(batch).is_none()).collect();
         let mut first_outputs = BTreeMap::<u64, u64>::new();
-        for (commit, output) in committed.filter_map(|batch| Some((self.commit_of(batch)?, batch.appended.fact))) {
+        let mut output_topics = OutputTopics::new();
+        for (commit, batch) in committed.filter_map(|batch| Some((self.commit_of(batch)?, batch))) {
+            let output = batch.appended.fact;
+            output_topics.entry(commit).or_default().insert((&batch.topic, batch.incarnation));
             first_outputs.entry(commit).and_modify(|first| *first = output.min(*first)).or_insert(output);
         }
         let with_surplus: BTreeSet<i64> = self.offset_commits.keys().copied().filter(|producer| sizes.has_surplus(*producer)).collect();
@@ -30,7 +38,7 @@ impl<'a> Pipelines<'a> {
         };
         let mut suspects = Vec::new();
         for input in self.inputs {
-            find_overlapping_commits(input, &duplicating, &advancing, has_effect, findings);
+            find_overlapping_commits(input, &duplicating, &advancing, &output_topics, has_effect, findings);
             // Output that was committed without offsets may come from input that the group then read again.
             let mut other_output = without_offsets.iter().filter(|batch| !self.is_source(input.group, batch));
             let is_read_again = other_output.any(|batch| input.progress.rewinds.last() > Some(&batch.appended.fact));
@@ -135,25 +143,36 @@ fn is_output_of(inputs: &[&Input], batch: &TransactionalBatch) -> bool {
     inputs.iter().any(|input| input.producers.contains(&batch.producer_id))
 }
 
+/// Whether `commit` processes these offsets again after an operator's reset, and writes to none of the topics that have their earlier
+/// outputs. The operator may then mean the new outputs to replace those.
+fn is_rebuild(input: &Input, offsets: &Range<i64>, commit: &TransactionalCommit, output_topics: &OutputTopics) -> bool {
+    let GroupProgress { resets, transactional_commits, .. } = input.progress;
+    let was_read = |read: &RecordSet| read.within(offsets.clone()).len() == offsets.clone().count() as u64;
+    let before = transactional_commits.iter().take_while(|earlier| earlier.when.fact < commit.when.fact);
+    let covering = before.filter(|earlier| earlier.offsets.start < offsets.end && offsets.start < earlier.offsets.end);
+    let mut earlier_topics = covering.filter_map(|earlier| output_topics.get(&earlier.when.fact));
+    !offsets.is_empty()
+        && resets.iter().any(|(to, read)| *to <= offsets.start && was_read(read))
+        && output_topics.get(&commit.when.fact).is_none_or(|own| earlier_topics.all(|earlier| earlier.is_disjoint(own)))
+}
+
 /// Finds the commits that cover input which an earlier commit had covered. `duplicating` holds the producers with equal outputs, and
 /// `advancing` the fact numbers of the commits that move the offset of any partition forward.
 fn find_overlapping_commits(
     input: &Input,
     duplicating: &BTreeSet<i64>,
     advancing: &BTreeSet<u64>,
+    output_topics: &OutputTopics,
     has_effect: impl Fn(&TransactionalCommit, u64) -> bool,
     findings: &mut Findings,
 ) {
-    let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, resets, .. } = input.progress;
+    let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, .. } = input.progress;
     for commit in plain_commits.iter().filter(|_| !transactional_commits.is_empty()) {
         input.report(findings, Finding::PlainCommit, commit.offsets.clone(), commit);
     }
     let mut report = |finding, offsets: Range<i64>, commit: &TransactionalCommit| {
         let may_be_new = !input.lost_reads.within(offsets.clone()).is_empty();
-        // An operator who resets the group may also have discarded the earlier outputs.
-        let is_replay =
-            resets.iter().any(|(to, read)| *to <= offsets.start && read.within(offsets.clone()).len() == offsets.clone().count() as u64);
-        let is_doubtful = !duplicating.contains(&commit.producer_id) && (may_be_new || is_replay);
+        let is_doubtful = !duplicating.contains(&commit.producer_id) && (may_be_new || is_rebuild(input, &offsets, commit, output_topics));
         input.report(findings, if is_doubtful { Finding::UncertainEffect } else { finding }, offsets, commit);
     };
     // No transaction has processed the input before the group's first position.
