@@ -20,7 +20,7 @@ fn a_fault_without_which_the_harm_stays_is_not_blamed() {
     let idle = "consumer c topics=o group=g auto.offset.reset=earliest · wait 10s · poll c off · produce p o value=2 · wait 1s";
     assert_causes(
         &format!("{CLUSTER} · {idle} · stop 4 · wait 20s · poll c on · wait 5s · promise read-within 5s"),
-        &["poll c on"],
+        &["poll c off", "poll c on"],
         &["stop 4"],
     );
     let early = CLUSTER.replace("producer p", "producer p acks=1") + " · cut 1 2 · wait 1s · heal · wait 20s";

@@ -203,7 +203,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             "%1 동안 %0|을 호출하지 않아 그룹 %2에서 나감",
             &[Code(&"poll()"), Code(&"max.poll.interval.ms"), Code(group)],
         ),
-        Fact::ConsumerFailed { error } => consumer("fails to poll: %0", "poll 실패: %0", &[Code(error)]),
+        Fact::ConsumerFailed { error } => consumer("gets an exception: %0", "예외 발생: %0", &[Code(error)]),
         Fact::MemberJoined { group, member } => {
             consumer("adds %1 to group %0", "%1|을 그룹 %0에 추가", &[Code(group), Name(&client_id_of(member))])
         }

@@ -617,7 +617,11 @@ impl<'a> CauseSearch<'a> {
         // An external client's retry arrives as a command, but its real cause is an earlier failure.
         let is_again = matches!(entry.fact, Fact::BatchRetried { .. });
         if let (TraceCause::Command | TraceCause::Stream, Origin::Command(id), false) = (entry.cause, entry.origin, is_again) {
-            return (Vec::new(), Some(Root::Command(id)));
+            // A read that waited for `poll on` is late because polling had stopped.
+            let has_waited = matches!(entry.fact, Fact::RecordsRead { .. })
+                && self.before(number).take_while(|(_, e)| e.origin == entry.origin).any(|(_, e)| e.fact == Fact::PollingResumed);
+            let stopped = has_waited.then(|| self.latest(number, |e| e.node == entry.node && e.fact == Fact::PollingStopped));
+            return (Vec::from_iter(stopped.flatten()), Some(Root::Command(id)));
         }
         if let Fact::RecordSent { .. } = entry.fact {
             return (Vec::new(), self.sending_command(entry).map(Root::Command));
