@@ -469,6 +469,14 @@ fn a_stream_continues_after_its_producer_has_restarted() {
 }
 
 #[test]
+fn a_stream_ends_with_a_transactional_producer() {
+    // Why: it continued without a transaction, so each of its records failed.
+    let scenario = "cluster brokers=1 · topic t replicas=1 · producer p transactional.id=x · begin p · rate p t 1/s · wait 2500ms · commit p \
+        · close p · start p · wait 5s";
+    assert_verdict(scenario, "write-within 20s", (Kept, None));
+}
+
+#[test]
 fn a_consumer_reads_nothing_while_its_commit_blocks() {
     // Why: it went on polling during `commitSync`, so no outage of `__consumer_offsets` showed in `read-within`.
     for protocol in ["classic", "consumer"] {

@@ -72,8 +72,8 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
         Command::Send { .. } => ("Sends records without waiting; see await.", "레코드를 보내고 기다리지 않습니다. 결과는 await로 봅니다."),
         Command::Await { .. } => ("Waits for the outcome of everything sent.", "보낸 레코드의 결과를 모두 기다립니다."),
         Command::Rate { .. } | Command::RateOff { .. } => (
-            "Keeps sending records until you turn it off, also after a restart of the producer. It replaces the producer's earlier rate.",
-            "off로 끌 때까지 레코드를 계속 보냅니다. 프로듀서를 다시 시작해도 이어집니다. 이 프로듀서의 이전 rate를 대체합니다.",
+            "Keeps sending records until you turn it off, also after a restart of a producer without transactions. It replaces the producer's earlier rate.",
+            "off로 끌 때까지 레코드를 계속 보냅니다. 트랜잭션을 쓰지 않는 프로듀서는 다시 시작해도 이어집니다. 이 프로듀서의 이전 rate를 대체합니다.",
         ),
         Command::Begin { .. } => ("Begins a transaction.", "트랜잭션을 시작합니다."),
         Command::Commit { .. } => ("Commits a consumer's positions, or a transaction.", "컨슈머의 위치나 트랜잭션을 커밋합니다."),

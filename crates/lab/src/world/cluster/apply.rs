@@ -558,7 +558,8 @@ impl Cluster {
         let is_transactional = configs.iter().any(|(name, _)| &**name == "transactional.id");
         let producer = ProducerNode { name: name.clone(), configs, client, rate: None, interrupted_rate: None, rate_number, rate_count };
         self.open(node, ClientNode::Producer(producer));
-        if let Some(stream) = stream {
+        // A stream of a transactional producer belongs to a transaction that the new producer does not have.
+        if let Some(stream) = stream.filter(|_| !is_transactional) {
             self.start_stream(node, stream);
         }
         if is_transactional { self.transact(name, TransactionCall::Init) } else { Ok(None) }
