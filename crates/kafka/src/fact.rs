@@ -179,7 +179,7 @@ pub enum Fact {
     PollingResumed,
     /// A consumer leaves its group because the application hasn't called `poll()` for `max.poll.interval.ms`.
     PollOverdue { group: Rc<str> },
-    /// `poll` threw an exception.
+    /// `poll` or a commit threw an exception.
     ConsumerFailed { error: Exception },
     // ---- group coordinators
     /// A member joined.

@@ -13,6 +13,9 @@ use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::rc::Rc;
 
+/// About how many comparisons a binary search of a broker's replicas takes.
+const COMPARISONS_PER_LOOKUP: usize = 8;
+
 /// A fetch request that waits for records.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct DelayedFetch {
@@ -112,24 +115,29 @@ impl Broker {
     }
 
     /// Calls `visit` with each partition of a session and its local replica, if any. Partitions and replicas are both sorted, so one pass
-    /// pairs them up. A lookup per partition would make a simulation with consumer groups 10% slower.
+    /// pairs them up. A lookup per partition would make a simulation with consumer groups 10% slower. It is faster only in a cluster with
+    /// many brokers, where a session has few of the replicas.
     fn visit_replicas<'s>(
         &mut self,
         session: &'s FetchSession,
         mut visit: impl FnMut(&mut Broker, &'s CachedPartition, Option<&mut Replica>),
     ) {
         let mut replicas = std::mem::take(&mut self.replicas);
-        let mut rest = replicas.iter_mut();
-        let mut next = rest.next();
-        for cached in session.partitions() {
-            let found = loop {
-                match next.as_ref().map(|(partition, _)| (*partition).cmp(&cached.requested.partition)) {
-                    Some(Ordering::Less) => next = rest.next(),
-                    Some(Ordering::Equal) => break std::mem::replace(&mut next, rest.next()),
-                    Some(Ordering::Greater) | None => break None,
-                }
-            };
-            visit(self, cached, found.map(|(_, replica)| replica));
+        if session.partitions().len() * COMPARISONS_PER_LOOKUP < replicas.len() {
+            session.partitions().iter().for_each(|cached| visit(self, cached, replicas.get_mut(&cached.requested.partition)));
+        } else {
+            let mut rest = replicas.iter_mut();
+            let mut next = rest.next();
+            for cached in session.partitions() {
+                let found = loop {
+                    match next.as_ref().map(|(partition, _)| (*partition).cmp(&cached.requested.partition)) {
+                        Some(Ordering::Less) => next = rest.next(),
+                        Some(Ordering::Equal) => break std::mem::replace(&mut next, rest.next()),
+                        Some(Ordering::Greater) | None => break None,
+                    }
+                };
+                visit(self, cached, found.map(|(_, replica)| replica));
+            }
         }
         self.replicas = replicas;
     }

@@ -62,12 +62,13 @@ impl Broker {
         if !self.image.brokers.contains_key(&leader) || self.fetchers.get(&leader).is_some_and(|f| f.in_flight.is_some()) {
             return;
         }
-        let follows = |r: &&Replica| matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader) && !r.fetch_failed;
-        if let Some(call) = self.request_epoch_end_offsets(now, leader, out) {
+        let follows = |r: &&Replica| matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader);
+        let followers = Vec::from_iter(self.replicas.values().filter(follows));
+        if let Some(call) = self.request_epoch_end_offsets(now, leader, &followers, out) {
             self.fetchers.entry(leader).or_default().in_flight = Some(call);
             return;
         }
-        let followed = || self.replicas.values().filter(follows);
+        let followed = || followers.iter().copied().filter(|r| !r.fetch_failed);
         let is_ready = |r: &&Replica| r.fetch_not_before <= now && !r.needs_epoch_end_offset;
         if !followed().any(|r| is_ready(&r)) {
             if followed().next().is_none() {

@@ -3,7 +3,7 @@
 
 use super::Broker;
 use super::replica::{Replica, ReplicaRole};
-use crate::effect::{Channel, Effects, Reply};
+use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::protocol::{Request, Response};
@@ -46,15 +46,10 @@ impl Broker {
         }
     }
 
-    /// Sends OffsetForLeaderEpoch to `leader` for the replicas that need an epoch end offset. Returns `None` if there are no such replicas.
-    pub(super) fn request_epoch_end_offsets(&mut self, now: Micros, leader: i32, out: &mut Effects) -> Option<crate::effect::CallId> {
-        let mut partitions = Vec::new();
-        for r in self.replicas.values() {
-            if r.needs_epoch_end_offset && r.fetch_not_before <= now && matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader)
-            {
-                partitions.push((r.partition.clone(), -1, r.log.latest_epoch()));
-            }
-        }
+    /// Sends OffsetForLeaderEpoch to `leader` for those of its `followers` that need an epoch end offset. Returns `None` if none does.
+    pub(super) fn request_epoch_end_offsets(&self, now: Micros, leader: i32, followers: &[&Replica], out: &mut Effects) -> Option<CallId> {
+        let due = followers.iter().filter(|r| r.needs_epoch_end_offset && r.fetch_not_before <= now);
+        let partitions = Vec::from_iter(due.map(|r| (r.partition.clone(), -1, r.log.latest_epoch())));
         if partitions.is_empty() {
             return None;
         }

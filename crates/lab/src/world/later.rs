@@ -245,7 +245,8 @@ impl DeferredCommands {
 
     /// Takes the next due command. Call this before the cluster delivers its next message, because that message may trigger a command.
     pub(super) fn next_due(&mut self, cluster: &Cluster) -> Option<DueCommand> {
-        if !self.waiting.is_empty() && self.first_unblocked(cluster).is_none() {
+        let has_trigger = self.waiting.iter().any(|waiting| matches!(waiting.until, FireCondition::Occurrence { .. }));
+        if has_trigger && self.first_unblocked(cluster).is_none() {
             self.match_next_request(cluster);
         }
         let (id, line, request) = self.due.remove(self.first_unblocked(cluster)?)?;
