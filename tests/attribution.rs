@@ -801,4 +801,6 @@ fn a_slow_write_that_a_new_producer_overtakes_leaves_the_order_in_doubt() {
 fn a_refused_batch_that_may_have_expired_in_librdkafka_is_not_called_lost() {
     // Why: the application had got `_MSG_TIMED_OUT` for it, but the report said that it was reported as delivered.
     assert_verdict(include_str!("runs/refused-batch-expires.txt"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
+    // Why: the same was said of a record that had run out of retries before the next one was even sent.
+    assert_verdict(include_str!("runs/retries-run-out.txt"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
 }

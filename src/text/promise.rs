@@ -112,8 +112,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "레코드 %0개가 전달됐다고 보고됐지만 저장되어 있지 않습니다. librdkafka가 %1의 ack를 그 앞에서 실패한 배치의 ack로도 간주했습니다.",
         ),
         Finding::PossiblyAssumedStored => (
-            "%0 record|s failed before %1 was acknowledged. librdkafka reports such records as delivered unless they have expired, although they are not stored.",
-            "%1|이 ack를 받기 전에 레코드 %0개가 실패했습니다. librdkafka는 이런 레코드가 만료되지 않았으면 저장되지 않았는데도 전달됐다고 보고합니다.",
+            "%0 record|s failed before %1 was acknowledged. librdkafka reports such records as delivered unless it has run out of time or retries, although they are not stored.",
+            "%1|이 ack를 받기 전에 레코드 %0개가 실패했습니다. librdkafka는 시간이나 재시도 횟수가 남아 있으면 이런 레코드가 저장되지 않았는데도 전달됐다고 보고합니다.",
         ),
         Finding::LostInCompaction => (
             "Compaction has undone %0 acknowledged record|s on a current or former leader; the first is %1. A replica that is behind for longer than delete.retention.ms misses tombstones and abort markers, and an unclean election can lose a marker.",

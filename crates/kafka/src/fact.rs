@@ -114,7 +114,7 @@ pub enum Fact {
         is_implicit: bool,
     },
     /// An external client takes the ack of a later batch, at `next_offset`, for a failed one that the leader does not have.
-    /// `is_certain` is false if the client's library is unknown, or if the batch may have expired in the client by then.
+    /// `is_certain` is false if the client's library is unknown, or if the client may have given the batch up by then.
     BatchAssumedStored {
         partition: TopicPartition,
         records: i32,

@@ -78,7 +78,8 @@ pub enum Finding {
     WrittenToDeletedTopic,
     /// Acknowledged records of an external client are gone, but an equal record of another write is stored.
     UncertainLoss,
-    /// Like [`Finding::AssumedStored`], but the client may have reported the failure instead: its library is unknown, or the records are old.
+    /// Like [`Finding::AssumedStored`], but the client may have reported the failure instead: its library is unknown, or it may have
+    /// run out of time or retries.
     PossiblyAssumedStored,
     /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
     EqualContents,

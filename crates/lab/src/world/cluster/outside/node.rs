@@ -66,6 +66,8 @@ struct FailedBatch {
     /// This can't be computed later, because a stored world does not keep the records of `batch`.
     fingerprint: u64,
     failure: OutsideFailure,
+    /// How many batches for the partition were in flight when this one failed, and still are.
+    in_flight: u32,
 }
 
 /// What the requests of a client show about its latest transaction.
@@ -451,24 +453,27 @@ impl OutsideNode {
         }
     }
 
-    /// Removes and returns the failed batches that the client may report as delivered, now that `later` is acknowledged.
-    pub(super) fn take_implicitly_acknowledged(&mut self, partition: &TopicPartition, later: &RecordBatch) -> Vec<RecordBatch> {
+    /// Removes and returns the failed batches that the client may report as delivered, now that `later` is acknowledged. Each comes
+    /// with whether `later` was already in flight when it failed. If not, the client has probably run out of retries for it, because
+    /// librdkafka retries a batch before it sends further ones.
+    pub(super) fn take_implicitly_acknowledged(&mut self, partition: &TopicPartition, later: &RecordBatch) -> Vec<(RecordBatch, bool)> {
         let failed =
             self.failed.get_mut(partition).filter(|_| self.library.as_ref().is_some_and(|of| of.has_implicit_acks() != Some(false)));
         let is_earlier = |of: &mut FailedBatch| of.batch.has_same_producer(later) && of.batch.base_sequence < later.base_sequence;
-        failed.into_iter().flat_map(|failed| failed.extract_if(.., is_earlier)).map(|of| of.batch).collect()
+        failed.into_iter().flat_map(|failed| failed.extract_if(.., is_earlier)).map(|of| (of.batch, of.in_flight > 0)).collect()
     }
 
     fn on_write_failed(&mut self, partition: &TopicPartition, batch: &RecordBatch, trouble: OutsideFailure) {
         let Some(write) = self.writes.get_mut(partition) else { return };
         write.open = write.open.saturating_sub(1);
         write.last_result = Some(OutsideWriteResult::Failed(trouble));
+        self.failed.get_mut(partition).into_iter().flatten().for_each(|earlier| earlier.in_flight = earlier.in_flight.saturating_sub(1));
         // The client does not retry after a non-retriable error.
         if !trouble.error().is_retriable() {
             write.waits_since = write.waits_since.filter(|_| write.open > 0);
         } else if let Some(fingerprint) = fingerprint(batch) {
             let failed = self.failed.entry(partition.clone()).or_default();
-            failed.push(FailedBatch { batch: batch.for_recording(false), fingerprint, failure: trouble });
+            failed.push(FailedBatch { batch: batch.for_recording(false), fingerprint, failure: trouble, in_flight: write.open });
             failed.drain(..failed.len().saturating_sub(MAX_FAILED_BATCHES));
             if self.failed.len() > MAX_TRACKED_PARTITIONS {
                 self.failed.retain(|partition, _| self.writes.contains_key(partition));
