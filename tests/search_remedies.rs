@@ -317,6 +317,16 @@ fn the_cost_of_a_remedy_is_that_of_the_worst_follower_and_partition() {
 }
 
 #[test]
+fn a_backoff_that_comes_by_chance_is_not_the_cost_of_a_remedy() {
+    // Why: a fourth replica was said to cost 124 ms instead of 18 ms, but with other seeds three replicas had the same wait.
+    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nwait 8s\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
+    let waits = &remedy(&all, "replication.factor=4 brokers=4").waits;
+    let follower_down = waits.iter().find(|of| of.situation == Situation::FollowerDown).expect("a measurement");
+    assert!(follower_down.with > 2 * follower_down.without && !follower_down.is_longer(), "{waits:?}");
+}
+
+#[test]
 fn a_remedy_for_a_time_is_searched_with_other_seeds() {
     // Why: with the default seed, the producer happened to be connected to the leader. Otherwise, two connection timeouts break the promise.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 3s\n";

@@ -13,6 +13,8 @@ use std::rc::Rc;
 
 /// How long a broker is down in a measurement.
 pub const OUTAGE_DURATION: Micros = 60 * SECOND;
+/// After a crash, chance decides whether a producer asks the dead broker for metadata, and then waits for its `retry.backoff.ms`.
+const OUTAGE_JITTER: Micros = 250 * MILLISECOND;
 /// The time between two writes.
 const WRITE_INTERVAL: Micros = SECOND;
 /// How many pairs of a producer and a partition are measured.
@@ -49,7 +51,8 @@ pub struct AckWaits {
 impl AckWaits {
     /// Whether the remedy makes the wait longer by more than jitter would.
     pub fn is_longer(&self) -> bool {
-        self.with - self.without >= (self.without / 10).max(MILLISECOND)
+        let is_outage = matches!(self.situation, Situation::FollowerDown | Situation::LeaderDown);
+        self.with - self.without >= (self.without / 10).max(if is_outage { OUTAGE_JITTER } else { MILLISECOND })
     }
 }
 
