@@ -1,7 +1,7 @@
 //! Tests that a remedy changes what it names, and that its cost is measured where the harm is.
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
-use kafka_playground::search::availability::Situation;
+use kafka_playground::search::availability::{AckWaits, Situation};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
@@ -314,6 +314,19 @@ fn the_cost_of_a_remedy_is_that_of_the_worst_follower_and_partition() {
         let waits = &remedy(&all, "acks=all").waits;
         assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.with > 50 * SECOND), "{waits:?}");
     }
+}
+
+#[test]
+fn the_wait_for_another_partition_does_not_hide_the_cost_of_a_remedy() {
+    // Why: each follower leads another partition of the producer, so acks=all seemed to cost nothing while a follower is down.
+    let scenario = "cluster brokers=3 combined=1,2,3\ntopic t replicas=1,2,3/2,3,1/3,1,2 min.insync.replicas=2\ntopic idle replicas=1\n\
+        producer p acks=1\nproduce p t\nwait 2s\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
+    let acks = remedy(&all, "acks=all");
+    let is_cost = |of: &AckWaits| of.situation == Situation::FollowerDown && of.without < SECOND && of.with > 8 * SECOND;
+    assert!(acks.waits.iter().any(is_cost), "{:?}", acks.waits);
+    // Why: the cost said "up to", although a topic got no records.
+    assert!(acks.has_unmeasured_writes);
 }
 
 #[test]

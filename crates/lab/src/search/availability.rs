@@ -6,6 +6,7 @@ use super::schedule::Schedule;
 use super::traffic::{self, after};
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::world::account::ClientStats;
 use crate::world::command::{Command, Rate, SendSpec, When};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -83,8 +84,11 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
     let observe = |situation, injections, producer: &Rc<str>, send: &SendSpec| {
         let report = Schedule { meanwhile: steady_writes(traffic, producer, send), injections, ..found.clone() }.run(base)?.report();
         let own = || report.clients.iter().filter(|client| client.name == *producer).map(|client| &client.tally);
-        let longest = own().filter_map(|tally| tally.longest_ack_wait.as_ref()).map(|wait| (wait.duration(), wait.is_ongoing)).max();
-        let (longest_wait, is_ongoing) = longest.unwrap_or_default();
+        let longest = |tally: &ClientStats| tally.longest_ack_wait.as_ref().map(|wait| (wait.duration(), wait.is_ongoing));
+        // The follower that is down may lead another partition of the producer. The wait for that one would hide the cost.
+        let written = report.partitions.iter().find(|(of, _)| of.topic == send.topic && Some(of.partition) == send.partition);
+        let waits = [own().filter_map(longest).max(), written.and_then(|(_, tally)| longest(tally))];
+        let (longest_wait, is_ongoing) = waits.into_iter().flatten().min().unwrap_or_default();
         Some(Observation { situation, longest_wait, is_ongoing, failed: own().map(|tally| tally.given_up).sum() })
     };
     // Followers differ, for example if one of them is also the active controller.

@@ -58,7 +58,7 @@ pub struct RemedyResult {
     /// A `seed=` with which the promise is broken in spite of the remedy. Only a remedy that seems to help is tried so.
     pub breaking_seed: Option<u64>,
     pub waits: Vec<AckWaits>,
-    /// Whether `waits` leaves out some of the producers or partitions of the traffic.
+    /// Whether `waits` leaves out some producers or partitions.
     pub has_unmeasured_writes: bool,
     pub rollout: Rollout,
 }
@@ -140,6 +140,8 @@ pub struct RemedyTrials {
     spec: SearchSpec,
     /// The traffic of the first search. The cost of every remedy is measured with it.
     traffic: Vec<Command>,
+    /// Whether that traffic leaves out some topics or partitions.
+    has_unwritten_partitions: bool,
     found: Schedule,
     /// The partition that the found run harms.
     harmed: Option<TopicPartition>,
@@ -169,6 +171,7 @@ impl RemedyTrials {
         let mut trials = RemedyTrials {
             spec,
             traffic: report.traffic.clone(),
+            has_unwritten_partitions: !report.left_out.topics.is_empty() || !report.left_out.partitions.is_empty(),
             found: Schedule::default(),
             harmed: None,
             waits_without: Vec::new(),
@@ -262,7 +265,7 @@ impl RemedyTrials {
             depends_on_timing: false,
             longest_wait: 0,
             breaking_seed: None,
-            has_unmeasured_writes: availability::writers(&self.traffic).len() > self.waits_without.len(),
+            has_unmeasured_writes: self.has_unwritten_partitions || availability::writers(&self.traffic).len() > self.waits_without.len(),
             rollout: Rollout::new(&self.spec.scenario, &remedy, &self.world_without, &search.scope),
             waits: availability::compare(
                 &self.waits_without,
