@@ -798,6 +798,22 @@ fn a_slow_write_that_a_new_producer_overtakes_leaves_the_order_in_doubt() {
 }
 
 #[test]
+fn a_lost_record_that_has_an_equal_one_leaves_the_promises_about_reading_in_doubt() {
+    // Why: two payments of the same amount counted as one record, so the loss of the second left only `nothing-lost` in doubt.
+    for promise in ["nothing-read-lost", "read-all", "read-within 30s"] {
+        assert_verdict(include_str!("runs/equal-record-read-and-lost.txt"), promise, (NotTested, Some(Finding::UncertainLoss)));
+    }
+}
+
+#[test]
+fn a_key_that_returns_to_an_earlier_value_during_a_fault_leaves_the_order_in_doubt() {
+    // Why: an idempotent producer wrote ON, OFF, ON in this order, and the second ON was called a late duplicate.
+    assert_verdict(include_str!("runs/value-returns.txt"), "key-order", (NotTested, Some(Finding::OldValueRepeated)));
+    // Why: ON, OFF was stored as OFF, ON, but that OFF was taken for a harmless duplicate of an earlier one.
+    assert_verdict(include_str!("runs/returning-value-overtakes.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
+}
+
+#[test]
 fn a_refused_batch_that_may_have_expired_in_librdkafka_is_not_called_lost() {
     // Why: the application had got `_MSG_TIMED_OUT` for it, but the report said that it was reported as delivered.
     assert_verdict(include_str!("runs/refused-batch-expires.txt"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));

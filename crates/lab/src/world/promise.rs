@@ -149,6 +149,7 @@ impl Promise {
             Promise::NothingReadLost => (
                 &[F::LostAfterRead],
                 &[
+                    F::UncertainLoss,
                     F::LostInCompaction,
                     F::DeletedAfterCompaction,
                     F::Unreplicated,
@@ -167,6 +168,7 @@ impl Promise {
                 &[
                     F::PossibleSkip,
                     F::RemovedUnread,
+                    F::UncertainLoss,
                     F::PossiblyAssumedStored,
                     F::SharedClientId,
                     F::Unread,
@@ -235,6 +237,8 @@ impl Promise {
                 &[F::Skipped, F::SkippedWithoutGroup, F::ReadDelay],
                 &[
                     F::PossibleSkip,
+                    F::UncertainLoss,
+                    F::PossiblyAssumedStored,
                     F::SharedClientId,
                     F::NeverStarted,
                     F::LateStart,

@@ -70,6 +70,8 @@ struct TrackedRecord {
     earlier_in_flight: u32,
     /// Whether the client had a reason to send the record again when it last did so.
     may_be_retried: bool,
+    /// Whether the application has probably called `send()` again with this content. It may mean a retry or a new record.
+    is_sent_anew: bool,
     /// Whether another producer or process has sent the record after its first attempt. It may send in a different order.
     has_changed_producer: bool,
     copies: Vec<StoredCopy>,
@@ -170,6 +172,8 @@ impl Records {
         let is_in_flight = is_awaited && known.latest.origin == send.origin && self.last_failed_write < Some(known.latest.when.fact);
         known.earlier_in_flight = if may_be_new && is_in_flight { known.earlier_in_flight + 1 } else { 0 };
         known.may_be_retried = has_reason;
+        // A library does not retry a request that is in flight, and with idempotence it retries a batch as it was.
+        known.is_sent_anew |= !is_same_batch && (is_in_flight || matches!(send.origin, Origin::ProducerId(_)));
         self.has_equal_records |= may_be_new;
         // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order. But a
         // client that has timed out does not read a slow acknowledgement, and retries the batch with its timestamps.
@@ -196,6 +200,7 @@ impl Records {
             is_ambiguous: false,
             earlier_in_flight: 0,
             may_be_retried: false,
+            is_sent_anew: false,
             has_changed_producer: false,
             copies,
         };
@@ -336,20 +341,23 @@ impl Records {
             let mut copies: Vec<_> = history.appends.iter().map(copy).filter(|(.., copy)| rank(copy).is_some()).collect();
             copies.sort_by_cached_key(|(.., copy)| (rank(copy), copy.position.offset));
             let (mut seen, mut latest) = (BTreeSet::new(), None::<(u64, &TrackedRecord)>);
-            let (last, mut highest_acknowledged) = (copies.len().saturating_sub(1), 0);
+            let (last, mut highest_acknowledged, mut highest_duplicate) = (copies.len().saturating_sub(1), 0, 0);
             for (index, (identity, sequence, copy)) in copies.into_iter().enumerate() {
                 let record = &self.records[&identity];
                 // While no later record has an acknowledgement, their own retries may still follow.
-                let is_final = index == last && record.has_key() && sequence < highest_acknowledged;
+                let is_final = index == last && record.has_key() && sequence < highest_acknowledged && !record.is_sent_anew;
                 let is_harmless_duplicate = !seen.insert(identity) && !is_final;
                 if !record.is_ambiguous && record.copies.iter().any(is_acknowledged) {
                     highest_acknowledged = highest_acknowledged.max(sequence);
                 }
                 match latest {
-                    _ if record.is_ambiguous || is_harmless_duplicate => {}
+                    _ if record.is_ambiguous => {}
+                    _ if is_harmless_duplicate => highest_duplicate = highest_duplicate.max(sequence),
                     Some((highest, later)) if sequence < highest => {
                         found.push(Reordering { copy, evidence: record.evidence_before(later, &copy) })
                     }
+                    // The duplicate that has overtaken this record may have been a new record with an earlier value.
+                    _ if sequence < highest_duplicate => found.push(Reordering { copy, evidence: OrderEvidence::SeenFirst }),
                     _ => {
                         let before = latest.replace((sequence, record)).map(|(_, before)| before.first);
                         let other_batch = before.filter(|before| before.when.fact != record.first.when.fact);
