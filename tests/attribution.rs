@@ -806,6 +806,14 @@ fn a_lost_record_that_has_an_equal_one_leaves_the_promises_about_reading_in_doub
 }
 
 #[test]
+fn a_group_that_passes_an_equal_record_gets_no_all_clear() {
+    // Why: it never fetched the second of two equal payments, but that one was taken for a duplicate of the first.
+    for promise in ["read-all", "read-within 30s"] {
+        assert_verdict(include_str!("runs/equal-record-skipped.txt"), promise, (NotTested, Some(Finding::PassedEqualRecord)));
+    }
+}
+
+#[test]
 fn a_key_that_returns_to_an_earlier_value_during_a_fault_leaves_the_order_in_doubt() {
     // Why: an idempotent producer wrote ON, OFF, ON in this order, and the second ON was called a late duplicate.
     assert_verdict(include_str!("runs/value-returns.txt"), "key-order", (NotTested, Some(Finding::OldValueRepeated)));

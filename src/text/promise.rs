@@ -272,6 +272,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "Group %3 and another group read %1 with the same `client.id`, so their reads can't be told apart.",
             "그룹 %3|과 다른 그룹이 같은 `client.id`로 %1|을 읽어, 어느 그룹이 읽었는지 구별할 수 없습니다.",
         ),
+        Finding::PassedEqualRecord => (
+            "Group %3 passed %1, and has read only an equal record. Unless both are the same record, it was skipped. Give each record a unique value.",
+            "그룹 %3|이 %1|을 지나쳤고, 내용이 같은 다른 레코드만 읽었습니다. 둘이 같은 레코드가 아니라면 건너뛴 것입니다. 레코드마다 값을 다르게 하세요.",
+        ),
         Finding::PossibleSkip => (
             "Group %3 passed %1, which only a consumer with an unknown group has read. Unless that consumer works for the group, it was skipped.",
             "그룹 %3|이 지나친 %1|은 그룹을 알 수 없는 컨슈머만 읽었습니다. 같은 그룹의 컨슈머가 아니라면 건너뛴 것입니다.",

@@ -309,6 +309,7 @@ impl Judge<'_> {
             Finding::StoredTwice,
             Finding::Unread,
             Finding::PossibleSkip,
+            Finding::PassedEqualRecord,
             Finding::PossibleOmission,
             Finding::PossiblyDroppedInput,
             Finding::PassedOpenOutput,

@@ -167,6 +167,7 @@ impl Promise {
                 &[F::Skipped],
                 &[
                     F::PossibleSkip,
+                    F::PassedEqualRecord,
                     F::RemovedUnread,
                     F::UncertainLoss,
                     F::PossiblyAssumedStored,
@@ -204,6 +205,7 @@ impl Promise {
                     F::PassedOpenOutput,
                     F::PossibleRepeat,
                     F::PossibleSkip,
+                    F::PassedEqualRecord,
                     F::RemovedUnread,
                     F::AbortedInput,
                     F::LostInCompaction,
@@ -237,6 +239,7 @@ impl Promise {
                 &[F::Skipped, F::SkippedWithoutGroup, F::ReadDelay],
                 &[
                     F::PossibleSkip,
+                    F::PassedEqualRecord,
                     F::UncertainLoss,
                     F::PossiblyAssumedStored,
                     F::SharedClientId,

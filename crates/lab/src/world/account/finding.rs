@@ -127,6 +127,8 @@ pub enum Finding {
     ReadOfFormerTopic,
     /// A group passed records that only an external consumer with an unknown group has read.
     PossibleSkip,
+    /// A group passed a record of an external client, and has read only another one with the same key and value.
+    PassedEqualRecord,
     /// A group had not read records when the run ended.
     Unread,
     /// Retention or `delete-records` removed records that a running group had not read. It has not passed them, or had no position yet.
@@ -227,6 +229,7 @@ impl Finding {
             || matches!(
                 self,
                 PossibleSkip
+                    | Finding::PassedEqualRecord
                     | Finding::RemovedUnread
                     | PossibleOmission
                     | Finding::PossiblyDroppedInput

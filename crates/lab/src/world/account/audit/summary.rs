@@ -45,6 +45,8 @@ struct Fates<'a> {
     read: RecordSet,
     /// For each group, the copies of the records of which it has read another copy.
     read_elsewhere: SortedMap<Rc<str>, RecordSet>,
+    /// The records of external clients that count as copies because their contents are equal.
+    equal: RecordSet,
     compaction: Compaction,
     deleted_at: Option<Micros>,
 }
@@ -61,6 +63,9 @@ impl Audit {
                 if let Some(copy) = uncertain_loss(copies, &fates).filter(|_| is_known_by_content) {
                     let case = WorstCase::of_record(&TopicPartition::new(name, copy.partition), copy.position.offset, None, summary.now);
                     summary.tallies.findings.add(Finding::UncertainLoss, 1, Some(case));
+                }
+                for copy in copies.iter().filter(|_| is_known_by_content) {
+                    fates.get_mut(&copy.partition).into_iter().for_each(|of| of.equal.add(copy.position));
                 }
                 commit_surviving_copies(copies, &mut fates);
                 count_once(copies, &mut fates);
@@ -403,6 +408,7 @@ impl<'a> Fates<'a> {
             acknowledged,
             read,
             read_elsewhere: SortedMap::new(),
+            equal: RecordSet::default(),
             compaction: Compaction::default(),
             deleted_at,
         }

@@ -151,6 +151,11 @@ impl Fates<'_> {
         let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
         let position = progress.position.max(furthest_read);
         let mut skipped = unread.within(0..position);
+        if !self.equal.is_empty() && !progress.is_share_group {
+            let equal = self.equal.intersection(&self.stored).intersection(&expected).intersection(&read);
+            let passed = self.not_compacted(world, equal.without(&progress.read)).within(0..position);
+            summary.tallies.findings.add(Finding::PassedEqualRecord, passed.len(), case(&passed, &|_| None));
+        }
         // A member may have received another copy of an undelivered record.
         let missed = self.read_elsewhere.get(group).map_or_else(|| undelivered.clone(), |copies| undelivered.without(copies));
         let unreadable = self.unreadable(&client, progress.start.zip(Some(progress.started_in)), summary);
