@@ -115,8 +115,8 @@ impl Broker {
     }
 
     /// Calls `visit` with each partition of a session and its local replica, if any. Partitions and replicas are both sorted, so one pass
-    /// pairs them up. A lookup per partition would make a simulation with consumer groups 10% slower. It is faster only in a cluster with
-    /// many brokers, where a session has few of the replicas.
+    /// pairs them up. A lookup per partition would make a simulation with consumer groups 10% slower. Lookups are used only if the
+    /// session has few of the broker's replicas, as in a cluster with many brokers.
     fn visit_replicas<'s>(
         &mut self,
         session: &'s FetchSession,

@@ -172,7 +172,7 @@ impl Records {
         let is_in_flight = is_awaited && known.latest.origin == send.origin && self.last_failed_write < Some(known.latest.when.fact);
         known.earlier_in_flight = if may_be_new && is_in_flight { known.earlier_in_flight + 1 } else { 0 };
         known.may_be_retried = has_reason;
-        // A library does not retry a request that is in flight, and with idempotence it retries a batch as it was.
+        // A library rarely retries a request that is in flight, and with idempotence it retries a batch as it was.
         known.is_sent_anew |= !is_same_batch && (is_in_flight || matches!(send.origin, Origin::ProducerId(_)));
         self.has_equal_records |= may_be_new;
         // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order. But a
