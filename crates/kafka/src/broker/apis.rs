@@ -3,7 +3,7 @@
 
 use super::disk::DiskWrite;
 use super::share::STATE_TOPIC as SHARE_STATE_TOPIC;
-use super::{Broker, Forwarded};
+use super::{Broker, BrokerState, Forwarded};
 use crate::effect::{Channel, Effects, Incoming, Reply};
 use crate::errors::ErrorCode;
 use crate::metadata::registration::NO_LEADER;
@@ -38,7 +38,8 @@ impl Broker {
 
     pub(super) fn dispatch_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         let ticket = incoming.ticket;
-        if self.zk.as_ref().is_some_and(|zk| zk.closing) {
+        // `KafkaServer.startup` enables request processing only after the broker has registered in ZooKeeper.
+        if self.zk.as_ref().is_some_and(|zk| zk.closing || self.state == BrokerState::Starting) {
             out.end_without_response(ticket, true);
             return;
         }
