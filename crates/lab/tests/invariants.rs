@@ -43,7 +43,8 @@ fn a_storms_scenario_replays_it() {
 fn the_checker_sees_a_lost_record() {
     let mut storm = Storm::new(1).unwrap_or_else(|e| panic!("{e}"));
     storm.run_command("wait 5s").unwrap_or_else(|e| panic!("{e}"));
-    let leads = |(_, r): &(&TopicPartition, &mut Replica)| r.leader_state().is_some() && r.high_watermark > 0 && &*r.partition.topic == "t";
+    let leads =
+        |(_, r): &(&TopicPartition, &mut Box<Replica>)| r.leader_state().is_some() && r.high_watermark > 0 && &*r.partition.topic == "t";
     let replica = storm.world.cluster.brokers.iter_mut().flat_map(|(_, broker)| &mut broker.replicas).find(leads);
     replica.expect("a leader that has committed something").1.log.truncate_to(0);
     let seen = (0..20).find_map(|_| storm.run_command("wait 1s").err());

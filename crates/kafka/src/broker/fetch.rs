@@ -124,7 +124,10 @@ impl Broker {
     ) {
         let mut replicas = std::mem::take(&mut self.replicas);
         if session.partitions().len() * COMPARISONS_PER_LOOKUP < replicas.len() {
-            session.partitions().iter().for_each(|cached| visit(self, cached, replicas.get_mut(&cached.requested.partition)));
+            session
+                .partitions()
+                .iter()
+                .for_each(|cached| visit(self, cached, replicas.get_mut(&cached.requested.partition).map(Box::as_mut)));
         } else {
             let mut rest = replicas.iter_mut();
             let mut next = rest.next();
@@ -136,7 +139,7 @@ impl Broker {
                         Some(Ordering::Greater) | None => break None,
                     }
                 };
-                visit(self, cached, found.map(|(_, replica)| replica));
+                visit(self, cached, found.map(|(_, replica)| replica.as_mut()));
             }
         }
         self.replicas = replicas;
@@ -150,7 +153,9 @@ impl Broker {
                 answer.extend(broker.read_if_changed(fetch, cached, replica.as_deref()))
             });
         } else {
-            let news = |cached: &CachedPartition| self.read_if_changed(fetch, cached, self.replicas.get(&cached.requested.partition));
+            let news = |cached: &CachedPartition| {
+                self.read_if_changed(fetch, cached, self.replicas.get(&cached.requested.partition).map(Box::as_ref))
+            };
             // In a full fetch, keep the order of the request: the client rotates its partitions so that each gets a turn at being first.
             match fetch.session_epoch {
                 0 => answer.extend(fetch.partitions.iter().filter_map(|asked| news(session.partition(&asked.partition)?))),

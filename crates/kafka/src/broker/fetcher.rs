@@ -63,7 +63,7 @@ impl Broker {
             return;
         }
         let follows = |r: &&Replica| matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader);
-        let followers = Vec::from_iter(self.replicas.values().filter(follows));
+        let followers = Vec::from_iter(self.replicas.values().map(Box::as_ref).filter(follows));
         if let Some(call) = self.request_epoch_end_offsets(now, leader, &followers, out) {
             self.fetchers.entry(leader).or_default().in_flight = Some(call);
             return;

@@ -227,7 +227,7 @@ impl Broker {
                 _ => Log::in_directory(directory),
             };
             log.flushed_at = now;
-            Replica::new(partition.clone(), topic_id, log, checkpoint)
+            Box::new(Replica::new(partition.clone(), topic_id, log, checkpoint))
         })
     }
 

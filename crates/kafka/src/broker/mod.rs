@@ -81,7 +81,8 @@ pub struct Broker {
     metadata_epoch: i32,
     pub disk: Disk,
     /// The replicas that this broker hosts. While the process is down, the map is empty and the logs are in `disk`.
-    pub replicas: SortedMap<TopicPartition, Replica>,
+    /// They are boxed, so that a lookup among hundreds touches little memory.
+    pub replicas: SortedMap<TopicPartition, Box<Replica>>,
     pub groups: GroupCoordinator,
     pub transactions: TransactionCoordinator,
     /// State for share groups.

@@ -183,7 +183,7 @@ impl Broker {
     /// # Errors
     /// Fails if the partition has no replica here, the epochs differ, or another broker is the leader.
     pub fn leader_replica(&self, partition: &TopicPartition, epoch: i32) -> Result<&Replica, ErrorCode> {
-        let replica = self.replicas.get(partition).ok_or_else(|| self.missing_replica_error(partition))?;
+        let replica = self.replicas.get(partition).map(Box::as_ref).ok_or_else(|| self.missing_replica_error(partition))?;
         replica.check_leader_epoch(epoch)?;
         replica.leader_state().map(|_| replica).ok_or(ErrorCode::NotLeaderOrFollower)
     }

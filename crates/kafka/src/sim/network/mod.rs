@@ -131,7 +131,8 @@ pub struct Network<Q, A> {
     up: BTreeSet<NodeId>,
     /// Paused processes. Their kernels still accept connections.
     paused: BTreeSet<NodeId>,
-    connections: SortedMap<u64, Connection<Q>>,
+    /// Boxed, so that a lookup among a thousand connections touches little memory.
+    connections: SortedMap<u64, Box<Connection<Q>>>,
     by_peer: SortedMap<ConnectionKey, u64>,
     failures: SortedMap<ConnectionKey, (u32, Micros)>,
     /// The clients that check for timeouts only when they wake up, each with the start and the latest end of its current sleep.
@@ -463,7 +464,8 @@ impl<Q, A> Network<Q, A> {
         // Only simulated clients wait for an implicit `ApiVersions` exchange before they send requests.
         let (state, greeted) = (ConnectionPhase::Open, true);
         let connection = Connection::new(id, peer, self.wire.default_link(from, to));
-        self.connections.insert(id, Connection { state, handshake_done: greeted, server_open: has_power, stale: !has_power, ..connection });
+        let connection = Connection { state, handshake_done: greeted, server_open: has_power, stale: !has_power, ..connection };
+        self.connections.insert(id, Box::new(connection));
         self.by_peer.insert(peer, id);
         true
     }
@@ -539,7 +541,7 @@ impl<Q, A> Network<Q, A> {
         self.wire.next_id += 1;
         let id = self.wire.next_id;
         let connection = Connection::new(id, peer, self.wire.default_link(peer.0, peer.1));
-        self.connections.insert(id, connection);
+        self.connections.insert(id, Box::new(connection));
         self.by_peer.insert(peer, id);
         let not_before = self.failures.get(&peer).map_or(now, |(_, at)| *at);
         if not_before > now {
@@ -613,8 +615,8 @@ impl<Q, A> Network<Q, A> {
     /// A client notices no timeout while it sleeps (`NetworkClient.poll`).
     pub fn sleep(&mut self, now: Micros, rng: &mut Rng, client: NodeId, until: Micros) {
         self.sleepers.insert(client, now..until + rng.skewed_up_to(self.wire.max_processing_delay));
-        let is_overdue = |c: &&Connection<Q>| c.client == client && (c.has_overdue_call(now) || c.is_setup_overdue(now));
-        for (id, state) in Vec::from_iter(self.connections.values().filter(is_overdue).map(|c| (c.id, c.state))) {
+        let overdue = self.connections.values().filter(|c| c.client == client && (c.has_overdue_call(now) || c.is_setup_overdue(now)));
+        for (id, state) in Vec::from_iter(overdue.map(|c| (c.id, c.state))) {
             if state == ConnectionPhase::Opening { self.time_out_setup(now, id) } else { self.time_out(now, rng, id) }
         }
     }
@@ -636,7 +638,7 @@ impl<Q, A> Network<Q, A> {
                     self.open(now, rng, id);
                 }
             }
-            NetworkEvent::Serve(id) => self.deliveries.extend(self.connections.get(&id).and_then(Connection::request)),
+            NetworkEvent::Serve(id) => self.deliveries.extend(self.connections.get(&id).and_then(|c| c.request())),
             NetworkEvent::UnsentDeadline(id) => {
                 let Some(c) = self.connections.get_mut(&id) else { return };
                 let expired = c.queued.iter().position(|call| call.deadline <= now);
