@@ -808,9 +808,24 @@ fn a_lost_record_that_has_an_equal_one_leaves_the_promises_about_reading_in_doub
 #[test]
 fn a_group_that_passes_an_equal_record_gets_no_all_clear() {
     // Why: it never fetched the second of two equal payments, but that one was taken for a duplicate of the first.
-    for promise in ["read-all", "read-within 30s"] {
-        assert_verdict(include_str!("runs/equal-record-skipped.txt"), promise, (NotTested, Some(Finding::PassedEqualRecord)));
+    for recording in [include_str!("runs/equal-record-skipped.txt"), include_str!("runs/equal-record-skipped-by-share-group.txt")] {
+        assert_verdict(recording, "read-all", (NotTested, Some(Finding::PassedEqualRecord)));
+        assert_verdict(recording, "read-within 30s", (NotTested, Some(Finding::PassedEqualRecord)));
     }
+    assert_verdict(include_str!("runs/equal-input-skipped.txt"), "effect-once", (NotTested, Some(Finding::PassedEqualRecord)));
+}
+
+#[test]
+fn a_report_says_when_it_has_taken_equal_records_for_duplicates() {
+    // Why: an application wrote two equal payments on purpose, and read "1 duplicate stored" without a hint at the reason.
+    assert_says(&run(include_str!("runs/equal-record-skipped.txt")), &["1 duplicate stored", "the same key and value were counted"]);
+}
+
+#[test]
+fn a_run_without_transactions_has_no_doubt_about_a_pipeline() {
+    // Why: a health check that peeked at a record made the report begin with a doubt about a pipeline that did not exist.
+    assert_verdict(include_str!("runs/peek-without-transactions.txt"), "effect-once", (NotTested, None));
+    assert_verdict(include_str!("runs/peek-without-transactions.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
 }
 
 #[test]
@@ -826,5 +841,7 @@ fn a_refused_batch_that_may_have_expired_in_librdkafka_is_not_called_lost() {
     // Why: the application had got `_MSG_TIMED_OUT` for it, but the report said that it was reported as delivered.
     assert_verdict(include_str!("runs/refused-batch-expires.txt"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
     // Why: the same was said of a record that had run out of retries before the next one was even sent.
-    assert_verdict(include_str!("runs/retries-run-out.txt"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
+    for promise in ["nothing-lost", "read-all", "read-within 30s"] {
+        assert_verdict(include_str!("runs/retries-run-out.txt"), promise, (NotTested, Some(Finding::PossiblyAssumedStored)));
+    }
 }

@@ -45,6 +45,16 @@ fn replicas_that_differ_are_no_all_clear() {
 }
 
 #[test]
+fn overwritten_records_that_the_next_leader_has_kept_are_not_called_lost() {
+    // Why: the report named records as lost that the leader had, and judged the other promises by the log of the dead broker.
+    let scenario = "cluster brokers=2 profile=3.9-zk · topic t replicas=1,2 · producer q · producer p acks=1 · produce q t value=old \
+        · wait 1s · kill 2 · power-loss 1 · wait 30s · on Fetch t from=2 delay request 10s · after 1ms start 2 · start 1 \
+        · produce p t value=new · wait 1m · stop 1 · wait 5s";
+    assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::DivergedReplicas)));
+    assert_verdict(scenario, "stored-once", (NotTested, Some(Finding::DivergedReplicas)));
+}
+
+#[test]
 fn the_leader_of_a_deleted_topic_overwrites_nothing() {
     // Why: it appends in the same epoch as the leader of the new topic, whose records were then called lost.
     let scenario = "cluster brokers=3 · topic t replicas=1 · producer q acks=0 · produce q t value=old · wait 1s · cut 1 3001 · delete t \

@@ -299,3 +299,30 @@ fn a_replay_into_a_new_output_topic_is_not_a_second_effect() {
     assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     assert!(run(recording).review().has_passed());
 }
+
+#[test]
+fn input_that_is_never_committed_and_read_again_gets_no_all_clear() {
+    // Why: only the partitions with a commit were examined, so each restart could process a whole topic again unnoticed.
+    assert_verdict(include_str!("runs/forgotten-topic.txt"), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+    assert_says(&run(include_str!("runs/forgotten-topic.txt")), &["near input refunds-0@0"]);
+    assert_verdict(include_str!("runs/forgotten-topic-without-keys.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
+fn a_kept_pipeline_counts_the_input_that_it_has_not_committed() {
+    // Why: that input takes effect again after the next restart, and the verdict did not say that it leaves it out.
+    let lab = run(&format!("{PIPELINE} · offsets tx c1 · commit tx · produce seed in value=later · wait 2s"));
+    assert_says(&lab, &["Not checked: 1 record that a pipeline read and no transaction committed."]);
+}
+
+#[test]
+fn outputs_that_repeat_after_offsets_went_to_the_wrong_place_fail_the_run() {
+    // Why: no transaction had committed the offsets of the group that read, so it did not count as a pipeline.
+    for recording in [include_str!("runs/offsets-of-other-group.txt"), include_str!("runs/offsets-of-output-topic.txt")] {
+        assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+        assert!(!run(recording).review().has_passed());
+    }
+    // Without any offsets, the application may only be meant to process its input at least once.
+    assert_verdict(include_str!("runs/offsets-never-sent.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert!(run(include_str!("runs/offsets-never-sent.txt")).review().has_passed());
+}

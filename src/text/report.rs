@@ -121,6 +121,14 @@ pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich>
             &[],
         ));
     }
+    if report.coverage.has_merged_records {
+        sentences.push(say(
+            lang,
+            "Records with the same key and value were counted as duplicates of one record. If they are not, give each a unique value.",
+            "키와 값이 같은 레코드는 한 레코드의 중복으로 셌습니다. 서로 다른 레코드라면 각각 고유한 값을 주세요.",
+            &[],
+        ));
+    }
     sentences
 }
 

@@ -35,7 +35,8 @@ pub struct PromiseVerdict {
     pub again: Option<Reread>,
     /// For [`Promise::NothingLost`], the number of records that were sent with acks=0 and are not stored.
     pub missing_without_ack: u64,
-    /// For [`Promise::NothingReadLost`], the number of records that were read but are not covered, because they were never committed.
+    /// The number of records that were read but are not covered. For [`Promise::NothingReadLost`], their transaction was never committed.
+    /// For a kept [`Promise::EffectOnce`], no transaction has committed their offsets.
     pub uncommitted_reads: u64,
     /// For [`Promise::Answer`], the output of `describe` at the end of the run.
     pub answer: Vec<String>,
@@ -90,7 +91,11 @@ impl Promise {
             worst: shown.map_or_else(longest_wait, |finding| findings.worst(finding)).cloned(),
             again: report.largest_reread.clone().filter(|_| finding == Some(Finding::ReadTwice)),
             missing_without_ack: if *self == Promise::NothingLost { findings.count(Finding::MissingWithoutAck) } else { 0 },
-            uncommitted_reads: if *self == Promise::NothingReadLost { report.coverage.uncommitted_reads } else { 0 },
+            uncommitted_reads: match self {
+                Promise::NothingReadLost => report.coverage.uncommitted_reads,
+                Promise::EffectOnce if outcome == Outcome::Kept => report.coverage.uncommitted_inputs,
+                _ => 0,
+            },
             answer: Vec::new(),
         };
         if let Promise::Answer { what, answer: expected } = self {
@@ -119,8 +124,8 @@ impl Promise {
     /// Whether the run has this finding, to a degree that matters for the promise.
     fn is_found(&self, finding: Finding, report: &ClientImpactReport) -> bool {
         let findings = &report.findings;
-        let is_possible_loss = || {
-            let lists = [Promise::NothingLost, Promise::ReadAll].map(|promise| promise.findings());
+        let belongs_to_other_promise = || {
+            let lists = [Promise::NothingLost, Promise::ReadAll, Promise::ReadOnce].map(|promise| promise.findings());
             lists.iter().any(|(harms, doubts)| harms.contains(&finding) || doubts.contains(&finding))
         };
         match (self.wait_limit(), finding) {
@@ -135,8 +140,8 @@ impl Promise {
                 | Finding::RefetchDelay,
             ) => findings.longest(finding) > limit,
             (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
-            // Without a pipeline, `nothing-lost` and `read-all` alone report a possible loss.
-            _ if *self == Promise::EffectOnce && self.checked_count(report) == 0 && is_possible_loss() => false,
+            // Without a pipeline, only the other promises report a possible loss or a possible second read.
+            _ if *self == Promise::EffectOnce && self.checked_count(report) == 0 && belongs_to_other_promise() => false,
             _ => findings.count(finding) > 0,
         }
     }
@@ -154,7 +159,6 @@ impl Promise {
                     F::DeletedAfterCompaction,
                     F::Unreplicated,
                     F::UnreplicatedRead,
-                    F::DivergedReplicas,
                     F::HangingTransaction,
                 ],
             ),
@@ -194,7 +198,6 @@ impl Promise {
                     F::PossiblyAssumedStored,
                     F::Unreplicated,
                     F::DeletedUnreplicated,
-                    F::DivergedReplicas,
                     F::WrittenToDeletedTopic,
                     F::HangingTransaction,
                     F::UnknownKeys,

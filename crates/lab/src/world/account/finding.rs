@@ -201,7 +201,7 @@ pub enum Finding {
 
 impl Finding {
     /// The doubts about the run as a whole. They concern every promise about records or times.
-    pub(crate) const RUN_DOUBTS: [Finding; 2] = [Finding::BeginningDiscarded, Finding::OmittedFromStream];
+    pub(crate) const RUN_DOUBTS: [Finding; 3] = [Finding::BeginningDiscarded, Finding::OmittedFromStream, Finding::DivergedReplicas];
 
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
     pub(crate) const LOSS_DOUBTS: [Finding; 10] = [

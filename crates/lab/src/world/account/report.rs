@@ -82,6 +82,8 @@ pub struct ClientErrorCount {
 pub struct ClientStats {
     /// The longest time without an ack. It goes on when the producer gives a record up, until a later record is acknowledged.
     pub longest_ack_wait: Option<ClientWait>,
+    /// For a producer that has written, the longest wait for the commit of a transaction or of its offsets.
+    pub longest_commit_wait: Option<ClientWait>,
     /// The longest time in which nothing was read although records were available.
     pub unread: Option<ClientWait>,
     /// Acknowledged records, without those of aborted transactions.
@@ -156,6 +158,8 @@ pub struct Coverage {
     pub stored: u64,
     /// Whether two of them have the same producer, partition and key, or may have.
     pub has_repeated_key: bool,
+    /// Whether records of external clients were counted as one record because their keys and values are equal.
+    pub has_merged_records: bool,
     /// The distinct records that were acknowledged, and those that were read. Records of transactions count once they are committed.
     pub acknowledged: u64,
     pub read: u64,
@@ -171,6 +175,8 @@ pub struct Coverage {
     pub aborted_before_readers: u64,
     /// The input records whose offsets were committed in transactions.
     pub transactional_inputs: u64,
+    /// The records that a pipeline has read beyond those.
+    pub uncommitted_inputs: u64,
     /// Whether an external client connected, and whether one wrote.
     pub has_external_clients: bool,
     pub has_external_writes: bool,

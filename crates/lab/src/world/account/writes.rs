@@ -252,10 +252,11 @@ impl ClientAccounting {
     fn end_commits(&mut self, when: FactAt, which: impl Fn(NodeId, &Rc<str>) -> bool) -> Vec<ClientWait> {
         let mut waits = Vec::new();
         for ((node, _), from) in self.committing.iter().filter(|((node, id), _)| which(*node, id)) {
-            self.tallies.add_producer_wait(Finding::CommitDelay, *node, *from..when.at, Some(when.fact));
+            let wait = ClientWait::new(None, *from, when.at);
+            self.tallies.add_commit_wait(*node, &wait, Some(when.fact));
             let has_timed_out = self.exceeds_max_block(*node, when.at - from);
             self.tallies.findings.add(Finding::TransactionFailed, u64::from(has_timed_out), None);
-            waits.push(ClientWait::new(None, *from, when.at));
+            waits.push(wait);
         }
         self.committing.retain(|(node, id), _| !which(*node, id));
         self.adding_offsets.retain(|(node, id)| !which(*node, id));
@@ -333,7 +334,9 @@ impl ClientAccounting {
         for (node, wait) in pending.into_iter().chain(failing) {
             tallies.add_ack_wait(node, if world.is_up(node) { wait.ongoing() } else { wait }, None);
         }
-        self.committing.iter().for_each(|((node, _), from)| tallies.add_producer_wait(Finding::CommitDelay, *node, *from..now, None));
+        self.committing
+            .iter()
+            .for_each(|((node, _), from)| tallies.add_commit_wait(*node, &ClientWait::new(None, *from, now).ongoing(), None));
         let has_timed_out = self.committing.iter().any(|((node, _), from)| self.exceeds_max_block(*node, now - from));
         tallies.findings.add(Finding::TransactionFailed, u64::from(has_timed_out), None);
         let delayed = self.delayed_starts.iter().filter(|node| self.outside.contains(node));
@@ -364,6 +367,13 @@ impl Tallies {
     fn add_producer_wait(&mut self, finding: Finding, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {
         let (partition, client) = (no_partition(), Some(ReportedClient::Producer(node)));
         self.findings.add_wait(finding, WorstCase { partition, offset: -1, client, from: wait.start, to: wait.end, fact });
+    }
+
+    fn add_commit_wait(&mut self, node: NodeId, wait: &ClientWait, fact: Option<u64>) {
+        if let Some(tally) = self.clients.get_mut(&ReportedClient::Producer(node)) {
+            wait.keep_if_longest(&mut tally.longest_commit_wait);
+        }
+        self.add_producer_wait(Finding::CommitDelay, node, wait.from..wait.to, fact);
     }
 
     fn add_ack_wait(&mut self, node: NodeId, wait: ClientWait, fact: Option<u64>) {

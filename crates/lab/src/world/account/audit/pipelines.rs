@@ -10,6 +10,7 @@ use super::groups::{GroupProgress, TransactionalCommit};
 use super::transactions::{Decision, TransactionOutcome, TransactionalBatch};
 use crate::kafka::record::{RecordDigest, TopicPartition};
 use crate::world::account::finding::{Finding, Findings, WorstCase};
+use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
 use crate::world::record_set::RecordSet;
 use sizes::TransactionSizes;
@@ -77,8 +78,8 @@ impl<'a> Input<'a> {
         self.records.keys.get(&(self.partition.partition, key)).is_some_and(|latest| *latest < self.committed_to())
     }
 
-    fn has_uncommitted_reads(&self) -> bool {
-        !self.progress.read.within(self.committed_to()..i64::MAX).is_empty()
+    fn uncommitted_reads(&self) -> RecordSet {
+        self.progress.read.within(self.committed_to()..i64::MAX)
     }
 
     /// Whether the group began to read records again within a range of fact numbers.
@@ -87,7 +88,18 @@ impl<'a> Input<'a> {
     }
 
     fn report(&self, findings: &mut Findings, finding: Finding, offsets: Range<i64>, commit: &TransactionalCommit) {
-        let case = WorstCase::of_record(&self.partition, offsets.start, Some(commit.when), commit.when.at);
+        self.report_at(findings, finding, offsets, commit.when);
+    }
+
+    /// Reports the first record that the group has read and not committed.
+    fn report_uncommitted(&self, findings: &mut Findings, finding: Finding, when: FactAt) {
+        if let Some(first) = self.uncommitted_reads().lowest() {
+            self.report_at(findings, finding, first.offset..first.offset + 1, when);
+        }
+    }
+
+    fn report_at(&self, findings: &mut Findings, finding: Finding, offsets: Range<i64>, when: FactAt) {
+        let case = WorstCase::of_record(&self.partition, offsets.start, Some(when), when.at);
         findings.add(finding, offsets.count() as u64, Some(WorstCase { client: Some(ReportedClient::Group(self.group.clone())), ..case }));
     }
 }
@@ -101,6 +113,8 @@ pub(super) struct Pipelines<'a> {
     /// The fact numbers of each producer's decisions, and of its commits of offsets.
     decided: BTreeMap<i64, BTreeSet<u64>>,
     offset_commits: BTreeMap<i64, BTreeSet<u64>>,
+    /// The producers that have committed offsets for a partition which that group does not read.
+    misdirected_producers: &'a BTreeSet<i64>,
     /// The committed outputs by their content, and by their key.
     by_content: Copies<'a>,
     by_key: Copies<'a>,
@@ -158,6 +172,7 @@ impl<'a> Pipelines<'a> {
         inputs: &'a [Input<'a>],
         outputs: &'a [(&'a TransactionalBatch, TransactionOutcome)],
         decisions: &'a [Decision],
+        misdirected_producers: &'a BTreeSet<i64>,
     ) -> Pipelines<'a> {
         let (mut decided, mut offset_commits) = (BTreeMap::<_, BTreeSet<_>>::new(), BTreeMap::<_, BTreeSet<_>>::new());
         for decision in decisions {
@@ -169,7 +184,8 @@ impl<'a> Pipelines<'a> {
         let mut committed: Vec<_> = with_outcome(outputs, TransactionOutcome::Committed).collect();
         committed.sort_by_cached_key(|batch| batch.appended.fact);
         let (by_content, by_key) = (Copies::new(&committed, |digest| digest.content), Copies::new(&committed, |digest| digest.key));
-        Pipelines { inputs, outputs, decisions, decided, offset_commits, by_content, by_key, sizes: TransactionSizes::new(inputs, outputs) }
+        let sizes = TransactionSizes::new(inputs, outputs);
+        Pipelines { inputs, outputs, decisions, decided, offset_commits, misdirected_producers, by_content, by_key, sizes }
     }
 
     /// Adds the findings about input that has not taken effect exactly once.

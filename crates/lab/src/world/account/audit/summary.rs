@@ -8,7 +8,7 @@ use super::records::{OrderEvidence, Records, Reordering, StoredCopy};
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
 use crate::kafka::log::Log;
-use crate::kafka::record::{Topic, TopicPartition};
+use crate::kafka::record::{RecordBatch, Topic, TopicPartition};
 use crate::sim::{Micros, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::finding::{Finding, WorstCase};
@@ -67,6 +67,8 @@ impl Audit {
                 for copy in copies.iter().filter(|_| is_known_by_content) {
                     fates.get_mut(&copy.partition).into_iter().for_each(|of| of.equal.add(copy.position));
                 }
+                summary.coverage.has_merged_records |=
+                    is_known_by_content && copies.iter().filter(|copy| is_stored(copy, &fates)).count() > 1;
                 commit_surviving_copies(copies, &mut fates);
                 count_once(copies, &mut fates);
             }
@@ -116,8 +118,12 @@ impl Audit {
                 losses.push((fates.partition, fates.audit, fates.losses.gone, fates.revived));
             }
         }
-        if inputs.iter().any(|input| !input.progress.transactional_commits.is_empty()) {
+        let has_pipeline = inputs.iter().any(|input| !input.progress.transactional_commits.is_empty());
+        if has_pipeline {
             lost_outputs.into_iter().for_each(|(count, case)| summary.tallies.findings.add(Finding::LostOutput, count, Some(case)));
+        }
+        // A group that goes back may belong to a pipeline that fails to commit its offsets.
+        if has_pipeline || inputs.iter().any(|input| input.progress.has_gone_back()) {
             let mut outputs = Vec::new();
             for (partition, audit, gone, revived) in &losses {
                 for (batch, outcome) in audit.outcomes(gone) {
@@ -128,7 +134,9 @@ impl Audit {
                     outputs.push((batch, outcome));
                 }
             }
-            Pipelines::new(&inputs, &outputs, &self.decisions).summarize(&mut summary.tallies.findings);
+            let unassigned = losses.iter().flat_map(|(_, audit, ..)| audit.groups.values()).filter(|progress| !progress.was_assigned);
+            let misdirected = unassigned.flat_map(|progress| &progress.transactional_commits).map(|commit| commit.producer_id).collect();
+            Pipelines::new(&inputs, &outputs, &self.decisions, &misdirected).summarize(&mut summary.tallies.findings);
         }
     }
 
@@ -162,11 +170,23 @@ fn uncertain_loss<'a>(copies: &'a [StoredCopy], fates: &SortedMap<i32, Fates>) -
     others.any(|(copy, of)| of.stored.has(copy.position) && is_other_write(copy, of)).then_some(lost)
 }
 
+/// The batch that a broker holds at a position.
+fn batch_at<'w>(world: &'w World, broker: i32, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<&'w RecordBatch> {
+    let batch = world.brokers.get(&broker)?.log(partition)?.batches(position.offset, position.offset + 1).next()?;
+    (batch.leader_epoch == position.epoch).then_some(batch)
+}
+
 /// Whether two replicas hold different records at this position. Kafka compares only offsets and epochs, so it never notices.
-fn replicas_differ(world: &World, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> bool {
-    let batches = world.brokers.values().filter_map(|broker| broker.log(partition)?.batches(offset, offset + 1).next());
-    let mut batches = batches.filter(|batch| batch.leader_epoch == epoch);
+fn replicas_differ(world: &World, partition: &TopicPartition, position: OffsetAndEpoch) -> bool {
+    let mut batches = world.brokers.keys().filter_map(|broker| batch_at(world, *broker, partition, position));
     batches.next().is_some_and(|first| batches.any(|other| other != first))
+}
+
+/// Whether the present leader may have kept the records that a former one has overwritten at this position.
+fn may_have_kept_overwritten(world: &World, partition: &TopicPartition, audit: &PartitionAudit, position: OffsetAndEpoch) -> bool {
+    let Some(kept) = world.leader(partition).and_then(|leader| batch_at(world, leader, partition, position)) else { return false };
+    let mut writers = audit.leaders.iter().filter(|(_, epochs)| epochs.contains(&position.epoch));
+    writers.any(|(writer, _)| batch_at(world, writer.0, partition, position) != Some(kept))
 }
 
 /// If the acknowledged copy of a committed record is lost, an earlier attempt on a former leader can take its place without a marker.
@@ -366,6 +386,10 @@ impl<'a> Fates<'a> {
         let (world, partition) = (summary.world, TopicPartition::new(topic, index));
         let mut losses =
             deleted_at.map_or_else(|| world.ledger.losses(world, &partition), |at| world.ledger.losses_at_deletion(&partition, at));
+        if deleted_at.is_none() && audit.overwritten.iter().any(|at| may_have_kept_overwritten(world, &partition, audit, *at)) {
+            let overwritten: RecordSet = losses.gone.iter().filter(|at| at.overwritten_at().is_some()).map(Into::into).collect();
+            (losses.acknowledged, losses.read) = (losses.acknowledged.without(&overwritten), losses.read.without(&overwritten));
+        }
         let [mut aborted, mut revived, mut open, mut undone] = [(); 4].map(|()| RecordSet::default());
         for (batch, outcome) in audit.outcomes(&losses.gone) {
             match outcome {
@@ -431,7 +455,9 @@ impl<'a> Fates<'a> {
         summary.coverage.aborted_before_readers +=
             audit.committed_offsets.ranges().map(|of| aborted.within(of.from..of.to).len()).sum::<u64>();
 
-        for first in audit.overwritten.iter().filter(|at| self.deleted_at.is_none() && replicas_differ(summary.world, partition, **at)) {
+        let world = summary.world;
+        let has_diverged = |at| replicas_differ(world, partition, at) || may_have_kept_overwritten(world, partition, audit, at);
+        for first in audit.overwritten.iter().filter(|at| self.deleted_at.is_none() && has_diverged(**at)) {
             summary.tallies.findings.add(
                 Finding::DivergedReplicas,
                 1,

@@ -115,7 +115,7 @@ impl<'a> Pipelines<'a> {
         }
         let is_unreplaced = !batch.is_external || has_lost_key || (is_smaller && !is_summarized());
         // The batch may also come from input that is still uncommitted, or from no input.
-        let has_open_input = self.inputs.iter().any(|other| other.group == input.group && other.has_uncommitted_reads());
+        let has_open_input = self.inputs.iter().any(|other| other.group == input.group && !other.uncommitted_reads().is_empty());
         self.has_lost_committed_key(input, batch) || (is_unreplaced && !has_open_input && self.may_write_to(producer, batch))
     }
 

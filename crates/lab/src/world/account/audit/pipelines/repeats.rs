@@ -74,6 +74,7 @@ impl<'a> Pipelines<'a> {
         for group in self.inputs.iter().map(|input| input.group).collect::<BTreeSet<_>>() {
             let inputs: Vec<_> = self.inputs.iter().filter(|input| input.group == group).collect();
             self.find_repeated_outputs(&inputs, &advancing, findings);
+            self.find_uncommitted_rereads(&inputs, findings);
             self.find_separate_commits(&inputs, &first_outputs, &without_offsets, findings);
         }
     }
@@ -81,7 +82,16 @@ impl<'a> Pipelines<'a> {
     /// Finds outputs of one group that are repeated although its inputs are distinct. An application may write equal outputs on purpose,
     /// but then not only after it has gone back, or in transactions without new input.
     fn find_repeated_outputs(&self, inputs: &[&Input], advancing: &BTreeSet<u64>, findings: &mut Findings) {
-        let is_own = |batch| is_output_of(inputs, batch);
+        // If no transaction commits the group's offsets, its outputs may be those of a producer that sends wrong offsets, or none.
+        let is_pipeline = inputs.iter().any(|input| !input.producers.is_empty());
+        let has_commits = inputs.iter().any(|input| input.progress.stored_commit.is_some());
+        let is_misdirected = |batch: &TransactionalBatch| self.misdirected_producers.contains(&batch.producer_id);
+        let may_be_own = |batch: &TransactionalBatch| {
+            (is_misdirected(batch) || !has_commits)
+                && !self.offset_commits.contains_key(&batch.producer_id)
+                && inputs.iter().all(|input| input.partition.topic != batch.topic)
+        };
+        let is_own = |batch| if is_pipeline { is_output_of(inputs, batch) } else { may_be_own(batch) };
         let is_input_key = |key| inputs.iter().any(|input| input.has_key(key));
         let contents = self.by_content.repeats().filter(|(.., again)| is_own(again)).collect();
         let keys = self.by_key.repeats().filter(|(key, _, again)| is_own(again) && is_input_key(*key)).collect();
@@ -100,13 +110,30 @@ impl<'a> Pipelines<'a> {
             let are_all_advancing =
                 repeats.iter().all(|(_, first, again)| [first, again].map(|batch| has_advanced(batch)) == [Some(true); 2]);
             let is_one_to_one = inputs.iter().flat_map(|input| &input.producers).all(|producer| self.sizes.is_one_to_one(*producer));
-            let finding = if are_all_advancing && is_one_to_one { Finding::UncertainEffect } else { Finding::PossibleRepeat };
-            let causes: Option<Vec<_>> =
-                repeats.iter().map(|(_, first, again)| Some((again.appended.fact, cause(first, again)?))).collect();
-            let Some((repeated_in, input)) = causes.into_iter().flatten().min_by_key(|(fact, _)| *fact) else { continue };
+            // An application whose transactions have no offsets may only be meant to process its input at least once.
+            let has_offsets = is_pipeline || repeats.iter().any(|(.., again)| is_misdirected(again));
+            let is_weak = !has_offsets || (are_all_advancing && is_one_to_one);
+            let finding = if is_weak { Finding::UncertainEffect } else { Finding::PossibleRepeat };
+            let causes: Option<Vec<_>> = repeats.iter().map(|(_, first, again)| Some((again.appended, cause(first, again)?))).collect();
+            let Some((repeated, input)) = causes.into_iter().flatten().min_by_key(|(when, _)| when.fact) else { continue };
             let commits = &input.progress.transactional_commits;
-            if let Some(commit) = commits.iter().find(|commit| commit.when.fact > repeated_in).or(commits.last()) {
-                return input.report(findings, finding, commit.first_input(), commit);
+            return match commits.iter().find(|commit| commit.when.fact > repeated.fact).or(commits.last()) {
+                Some(commit) => input.report(findings, finding, commit.first_input(), commit),
+                None => input.report_uncommitted(findings, finding, repeated),
+            };
+        }
+    }
+
+    /// Finds the partitions that a group has read again and has not committed since, although it committed output after each reading.
+    /// Its transactions may leave out the offsets of such a partition.
+    fn find_uncommitted_rereads(&self, inputs: &[&Input], findings: &mut Findings) {
+        let outputs = self.batches(TransactionOutcome::Committed).filter(|batch| is_output_of(inputs, batch)).map(|batch| batch.appended);
+        for input in inputs {
+            let committed_in = input.advances.last().map_or(input.progress.started_in, |(_, commit)| commit.when.fact);
+            let Some(first) = outputs.clone().map(|output| output.fact).filter(|fact| *fact > committed_in).min() else { continue };
+            let Some(rewind) = input.progress.rewinds.iter().find(|rewind| **rewind > first) else { continue };
+            if let Some(again) = outputs.clone().filter(|output| output.fact > *rewind).min_by_key(|output| output.fact) {
+                input.report_uncommitted(findings, Finding::UncertainEffect, again);
             }
         }
     }

@@ -151,7 +151,7 @@ impl Fates<'_> {
         let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
         let position = progress.position.max(furthest_read);
         let mut skipped = unread.within(0..position);
-        if !self.equal.is_empty() && !progress.is_share_group {
+        if !self.equal.is_empty() {
             let equal = self.equal.intersection(&self.stored).intersection(&expected).intersection(&read);
             let passed = self.not_compacted(world, equal.without(&progress.read)).within(0..position);
             summary.tallies.findings.add(Finding::PassedEqualRecord, passed.len(), case(&passed, &|_| None));
@@ -214,6 +214,9 @@ impl Fates<'_> {
         summary.coverage.read_by_groups += progress.read.without(&undelivered).without(&self.aborted).without(&self.open).len();
         let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
         summary.coverage.transactional_inputs += expected.within(0..committed).len();
+        if summary.is_pipeline(group) {
+            summary.coverage.uncommitted_inputs += expected.intersection(&progress.read).within(committed..i64::MAX).len();
+        }
         // A pipeline can also pass input that no later commit in this partition covers.
         let mut passed =
             if has_external_member(progress, summary) { self.passed_after_rejoin(progress, summary) } else { RecordSet::default() };
