@@ -352,7 +352,7 @@ fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
     let mut inquiry = Job::new(JobRequest::Search(search_spec(&scenario, &[FaultKind::Stop, FaultKind::Kill], 2))).expect("a question");
     let Some(JobProgress::Remedies(tried)) = std::iter::from_fn(|| inquiry.advance(|| 0)).last() else { panic!("no remedies") };
     let all = tried.iter().find(|tried| tried.setting == "acks=all").expect("acks=all");
-    assert_eq!(describe_remedy_result(Lang::En, all), "Saves this run. A new search breaks the promise with 2 faults.");
+    assert_eq!(describe_remedy_result(Lang::En, all), "Saves this run, but is not enough. A new search breaks the promise with 2 faults.");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::search::trials::RemedyResult;
-use kafka_playground::sim::SECOND;
+use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::{describe_remedy_cost, describe_remedy_result, describe_remedy_rollout};
 use kafka_playground::world::command::{Command, Promise};
@@ -336,7 +336,8 @@ fn a_backoff_that_comes_by_chance_is_not_the_cost_of_a_remedy() {
     let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
     let waits = &remedy(&all, "replication.factor=4 brokers=4").waits;
     let follower_down = waits.iter().find(|of| of.situation == Situation::FollowerDown).expect("a measurement");
-    assert!(follower_down.with > 2 * follower_down.without && !follower_down.is_longer(), "{waits:?}");
+    assert!(!follower_down.is_longer(), "{waits:?}");
+    assert!(!AckWaits { without: 18 * MILLISECOND, with: 124 * MILLISECOND, ..*follower_down }.is_longer());
 }
 
 #[test]

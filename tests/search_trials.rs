@@ -1,11 +1,12 @@
 //! Tests how the search tries its remedies, and when it says that one helps.
 
-use crate::search_verdicts::{ONE_REPLICA, SAFE, found_faults, remedies, remedy, search, spec};
+use crate::search_verdicts::{ONE_REPLICA, SAFE, UNCLEAN, found_faults, remedies, remedy, search, spec};
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::availability::Situation;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
-use kafka_playground::search::report::SearchSpec;
+use kafka_playground::search::report::{SearchSpec, Shard};
+use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::{describe_remedy_cost, describe_remedy_result};
@@ -34,6 +35,28 @@ fn a_remedy_can_save_the_found_run_and_still_be_broken() {
     let follower_down = min_isr.waits.iter().find(|waits| waits.situation == Situation::FollowerDown).expect("a measurement");
     assert!(follower_down.without < 15 * SECOND && follower_down.with > 45 * SECOND, "{follower_down:?}");
     assert!(describe_remedy_cost(Lang::En, min_isr).contains("if a follower is down for 60 s"));
+}
+
+#[test]
+fn a_remedy_says_that_it_was_not_searched_with_the_milder_form() {
+    // Why: the result showed that a milder fault breaks the promise too, and "finds nothing" then seemed to cover that fault.
+    let report = search(SearchSpec { lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(UNCLEAN, &[FaultKind::Kill], 2) });
+    let mut trials = RemedyTrials::new(&report, Shard::ALL).expect("the trials");
+    trials.advance(1);
+    let finished = RemedyResult { search: Some(SearchOutcome::Kept), ..trials.results().remove(0) };
+    assert!(describe_remedy_result(Lang::En, &finished).ends_with("The faults of the milder form were not searched."));
+}
+
+#[test]
+fn the_cost_for_a_transactional_producer_includes_its_commits() {
+    // Why: the producer was blocked in `commit` for 25 s and sent nothing, so a remedy that shortens this stall seemed to double it.
+    let scenario = "cluster brokers=2 transaction.state.log.min.isr=1 transaction.state.log.replication.factor=2\n\
+                    topic orders replicas=1,2 unclean.leader.election.enable=true\nproducer p1 transactional.id=t\nwait 8s\n";
+    let report = search(SearchSpec { lasts: vec![FaultDuration::For(15 * SECOND)], ..spec(scenario, &[FaultKind::Kill], 2) });
+    let mut trials = RemedyTrials::new(&report, Shard::ALL).expect("the trials");
+    trials.advance(1);
+    let waits = trials.results().remove(0).waits;
+    assert!(waits.iter().any(|of| of.situation == Situation::FoundFaults && of.without > 20 * SECOND), "{waits:?}");
 }
 
 #[test]

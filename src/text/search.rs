@@ -432,6 +432,9 @@ pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
         _ if tried.only_refuses_writes => {
             lang.pick("Does not help: it makes the writes of this run fail.", "도움이 되지 않습니다. 이 실행의 쓰기를 실패시킬 뿐입니다.")
         }
+        SearchOutcome::Kept if tried.search == Some(SearchOutcome::Broken) => {
+            lang.pick("Saves this run, but is not enough.", "이 실행은 막지만 충분하지 않습니다.")
+        }
         SearchOutcome::Kept => lang.pick("Saves this run.", "이 실행은 막습니다."),
         SearchOutcome::Broken => lang.pick("Does not save this run.", "이 실행을 막지 못합니다."),
         SearchOutcome::NotTested(_) => lang.pick(
@@ -461,7 +464,11 @@ pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
     let longest_wait =
         if tried.search == Some(SearchOutcome::Kept) && tried.replay != SearchOutcome::Broken { tried.longest_wait } else { 0 };
     let warning = timing_warning(lang, tried.depends_on_timing, longest_wait).map(|warning| format!(" {warning}.")).unwrap_or_default();
-    format!("{replay} {}{warning}", say(lang, en, ko, &[Arg::Text(&cases), Arg::Text(&faults), Arg::Text(&reason)]).text())
+    let milder = match tried.leaves_out_milder_form && tried.search == Some(SearchOutcome::Kept) {
+        true => lang.pick(" The faults of the milder form were not searched.", " 더 가벼운 장애는 재탐색에 포함되지 않았습니다."),
+        false => "",
+    };
+    format!("{replay} {}{milder}{warning}", say(lang, en, ko, &[Arg::Text(&cases), Arg::Text(&faults), Arg::Text(&reason)]).text())
 }
 
 /// Says what a remedy costs: the situations in which a steady stream of writes waited longer for an ack with the remedy than without.

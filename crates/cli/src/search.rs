@@ -195,7 +195,7 @@ impl SearchArgs {
         let code = print(&report, self.json, out)?;
         if !self.json && report.found.is_some() {
             out.flush()?;
-            print_remedies(&try_remedies(&report, deadline), out)?;
+            print_remedies(&try_remedies(&report, deadline), deadline, out)?;
         }
         Ok(code)
     }
@@ -577,10 +577,12 @@ fn print_harm(lab: &Lab, promise: &Promise, out: &mut impl Write) -> io::Result<
     review.causes(lab).iter().try_for_each(|step| writeln!(out, "  {}", format_cause_step(Lang::En, lab.world(), step)))
 }
 
-fn print_remedies(results: &[RemedyResult], out: &mut impl Write) -> io::Result<()> {
+fn print_remedies(results: &[RemedyResult], deadline: Option<Instant>, out: &mut impl Write) -> io::Result<()> {
     writeln!(out, "Which setting would have prevented it?")?;
-    if results.is_empty() {
-        writeln!(out, "  None was tried.")?;
+    if deadline.is_some_and(|deadline| Instant::now() >= deadline) {
+        writeln!(out, "  The time limit was reached, so some settings may not have been tried.")?;
+    } else if results.is_empty() {
+        writeln!(out, "  None of the known settings applies to this scenario.")?;
     }
     for result in results {
         writeln!(out, "  {}: {}", result.setting, describe_remedy_result(Lang::En, result))?;

@@ -4,9 +4,10 @@ use super::fault::{CandidateFault, FaultDuration, FaultKind};
 use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::traffic::{self, after};
+use super::what_if::LARGE_CLUSTER_BROKERS;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use crate::world::account::ClientStats;
+use crate::world::account::{ClientStats, ClientWait};
 use crate::world::command::{Command, Rate, SendSpec, When};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -18,6 +19,9 @@ pub const OUTAGE_DURATION: Micros = 60 * SECOND;
 const OUTAGE_JITTER: Micros = 250 * MILLISECOND;
 /// The time between two writes.
 const WRITE_INTERVAL: Micros = SECOND;
+/// By how much the repetitions of a measurement with faults are delayed. The outcome can depend on chance, and on periodic checks such as
+/// the one for expired transactions, which runs every 10 s. A large cluster is measured only once.
+const DELAYS: [Micros; 3] = [0, 3_300 * MILLISECOND, 6_600 * MILLISECOND];
 /// How many pairs of a producer and a partition are measured.
 const MAX_MEASURED_WRITERS: usize = 6;
 
@@ -36,7 +40,7 @@ impl Situation {
     const ALL: [Situation; 4] = [Situation::NoFault, Situation::FollowerDown, Situation::LeaderDown, Situation::FoundFaults];
 }
 
-/// The longest wait for an ack in one situation, without a remedy and with it.
+/// The longest wait for an ack or for the commit of a transaction in one situation, without a remedy and with it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AckWaits {
     pub situation: Situation,
@@ -66,6 +70,13 @@ pub(super) struct Observation {
     failed: u64,
 }
 
+impl Observation {
+    /// Combines the longer wait with the larger number of failed records.
+    fn worst(self, other: Observation) -> Observation {
+        Observation { failed: self.failed.max(other.failed), ..std::cmp::max_by_key(self, other, |of| of.longest_wait) }
+    }
+}
+
 /// The observations of one producer that writes to one partition, in each situation that can occur.
 pub(super) type Measurement = Vec<Observation>;
 
@@ -81,14 +92,18 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
     let harmed_by =
         |send: &SendSpec| harmed.filter(|of| of.topic == send.topic && send.partition.is_none_or(|index| index == of.partition));
     let (first, others): (Vec<_>, _) = writers(traffic).into_iter().partition(|(_, send)| harmed_by(send).is_some());
-    let observe = |situation, injections, producer: &Rc<str>, send: &SendSpec| {
-        let report = Schedule { meanwhile: steady_writes(traffic, producer, send), injections, ..found.clone() }.run(base)?.report();
+    let observe = |situation, injections, delay, producer: &Rc<str>, send: &SendSpec| {
+        let (meanwhile, delay) = (steady_writes(traffic, producer, send), found.delay + delay);
+        let report = Schedule { meanwhile, injections, delay, ..found.clone() }.run(base)?.report();
         let own = || report.clients.iter().filter(|client| client.name == *producer).map(|client| &client.tally);
-        let longest = |tally: &ClientStats| tally.longest_ack_wait.as_ref().map(|wait| (wait.duration(), wait.is_ongoing));
+        let rank = |wait: &Option<ClientWait>| wait.as_ref().map(|wait| (wait.duration(), wait.is_ongoing));
+        let longest = |tally: &ClientStats| rank(&tally.longest_ack_wait);
         // The follower that is down may lead another partition of the producer. The wait for that one would hide the cost.
         let written = report.partitions.iter().find(|(of, _)| of.topic == send.topic && Some(of.partition) == send.partition);
         let waits = [own().filter_map(longest).max(), written.and_then(|(_, tally)| longest(tally))];
-        let (longest_wait, is_ongoing) = waits.into_iter().flatten().min().unwrap_or_default();
+        // A transactional write has succeeded only with its commit, and the producer sends nothing while it waits for that.
+        let commit = own().filter_map(|tally| rank(&tally.longest_commit_wait)).max();
+        let (longest_wait, is_ongoing) = waits.into_iter().flatten().min().max(commit).unwrap_or_default();
         Some(Observation { situation, longest_wait, is_ongoing, failed: own().map(|tally| tally.given_up).sum() })
     };
     // Followers differ, for example if one of them is also the active controller.
@@ -98,7 +113,9 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
             Situation::FoundFaults => vec![found.injections.clone()],
             Situation::FollowerDown | Situation::LeaderDown => outages(base, send, situation == Situation::LeaderDown, found.begin),
         };
-        runs.into_iter().filter_map(|faults| observe(situation, faults, producer, send)).max_by_key(|of| (of.longest_wait, of.failed))
+        let delays = if situation == Situation::NoFault || base.world.brokers.len() >= LARGE_CLUSTER_BROKERS { &[0][..] } else { &DELAYS };
+        let runs = runs.iter().flat_map(|faults| delays.iter().map(move |delay| (faults.clone(), *delay)));
+        runs.filter_map(|(faults, delay)| observe(situation, faults, delay, producer, send)).reduce(Observation::worst)
     };
     // Only a run shows which partition the partitioner chooses.
     let chosen_partition = |producer: &str, send: &SendSpec| {

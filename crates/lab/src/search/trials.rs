@@ -47,6 +47,8 @@ pub struct RemedyResult {
     pub only_refuses_writes: bool,
     /// The result of the repeated search, or `None` while it is running.
     pub search: Option<SearchOutcome>,
+    /// Whether [`SearchReport::milder`] has a kind of fault that the repeated search does not try.
+    pub leaves_out_milder_form: bool,
     /// The number of faults that broke the promise in the repeated search, or else the number up to which all cases were tried.
     pub faults: usize,
     /// The number of cases and random runs that the repeated search has tried.
@@ -142,6 +144,8 @@ pub struct RemedyTrials {
     traffic: Vec<Command>,
     /// Whether that traffic leaves out some topics or partitions.
     has_unwritten_partitions: bool,
+    /// Whether the milder form of the found run has a kind of fault that is not in `spec`.
+    leaves_out_milder_form: bool,
     found: Schedule,
     /// The partition that the found run harms.
     harmed: Option<TopicPartition>,
@@ -172,6 +176,7 @@ impl RemedyTrials {
             spec,
             traffic: report.traffic.clone(),
             has_unwritten_partitions: !report.left_out.topics.is_empty() || !report.left_out.partitions.is_empty(),
+            leaves_out_milder_form: report.milder.iter().flat_map(|run| &run.kinds).any(|kind| !report.question.kinds.contains(kind)),
             found: Schedule::default(),
             harmed: None,
             waits_without: Vec::new(),
@@ -260,6 +265,7 @@ impl RemedyTrials {
             only_refuses_writes: !is_about_loss && replay != SearchOutcome::Broken && given_up(&run) > self.given_up_without,
             replay,
             search: None,
+            leaves_out_milder_form: self.leaves_out_milder_form,
             faults: 0,
             cases: 0,
             depends_on_timing: false,
