@@ -764,6 +764,18 @@ fn a_refused_batch_that_librdkafka_reports_as_delivered_is_lost() {
     let named = |library| recording.replace("confluent-kafka-python 2.16.2-rdkafka-2.16.0", library);
     assert_verdict(&named("ClickHouse v24.8.1"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
     assert_verdict(&named("apache-kafka-java 4.4.0"), "nothing-lost", (Kept, None));
+    // Why: this error is not retriable, so the batch was taken for given up, and the same loss was kept.
+    let recording = include_str!("runs/implicit-ack-after-unknown-producer-id.txt");
+    assert_verdict(recording, "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
+}
+
+#[test]
+fn a_transaction_that_kafka_python_aborts_by_itself_gets_no_all_clear() {
+    // Why: the application's commit succeeded, `read_committed` consumers never got its records, and all promises were kept.
+    let recording = include_str!("runs/transaction-aborted-by-epoch-bump.txt");
+    assert_eq!(assert_verdict(recording, "nothing-lost", (NotTested, Some(Finding::SilentAbort))), 1);
+    // librdkafka sends the same requests when the application aborts after such an error.
+    assert_verdict(&recording.replace("kafka-python 3.0.13", "librdkafka 2.16.0"), "nothing-lost", (Kept, None));
 }
 
 #[test]

@@ -140,7 +140,7 @@ kinds! { Fact, FACTS, fact_name:
     RecordSent RecordAcknowledged BatchSent BatchAcknowledged BatchAssumedStored RequestFailed RecordFailed BatchRetried ProducerIdAssigned RecordsRead OffsetsSkipped PositionReset FetchConnectionClosed ListedOffsetFetched PartitionsRevoked PartitionsAssigned
     PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty GroupDeleted OffsetsCommitted OffsetsRemoved RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced InternalRecordsCommitted HighWatermarkLearned BecameLeader BecameFollower LeaderReplicaDeleted RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
-    SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
+    SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed EpochBumpedSilently ConsumerStarted ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
     BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
     BrokerFenced DirectoriesOffline BrokerUnfenced ShutdownStarted SessionEnded BrokerNodeExists ControllerElected ControllerResigned
     BrokerUnregistered LeaderElected IsrChanged TopicCreated TopicDeleted PartitionsAdded ConfigChanged ConfigNotSimulated AdminRefused Started
@@ -175,6 +175,17 @@ const SCENES: &[&str] = &[
      outside 1 connect app 1 librdkafka 2.16.0
      outside 1 request 1 Produce AgAAAYCOzhwAAQFvAEaO146TAwIAnN6PpZhjAAAAAAA
      outside 1 request 2 Produce AgAAAYCOzhwAAQFvAEaE-fFrAgCo34-lmGMAAAACAA
+     wait 1s",
+    // kafka-python bumps its epoch. The coordinator is still loading at its first request.
+    "cluster brokers=1 seed=1 transaction.state.log.num.partitions=1 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1
+     outside 1 connect app 1 kafka-python 3.0.13
+     outside 1 request 1 FindCoordinator CAABeA
+     wait 1s
+     outside 1 request 2 InitProducerId CAEBeMCpBwA
+     wait 1s
+     outside 1 request 3 InitProducerId CAEBeMCpBwA
+     wait 1s
+     outside 1 request 4 InitProducerId CAEBeMCpBwEAAA
      wait 1s",
     // An application seeks to the end.
     "cluster brokers=1 seed=1

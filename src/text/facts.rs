@@ -129,6 +129,9 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         }
         Fact::CommitRequested { id, .. } => producer("asks to commit the transaction of %0", "%0 트랜잭션 커밋 요청", &[Code(id)]),
         Fact::CommitConfirmed { id } => producer("learns that the transaction of %0 is committed", "%0 트랜잭션 커밋 확인", &[Code(id)]),
+        Fact::EpochBumpedSilently { id } => {
+            producer("gets a new epoch, which aborts the transaction of %0", "새 에포크를 받아 %0 트랜잭션 중단", &[Code(id)])
+        }
         Fact::ReadsForGroup { group, .. } => consumer("keeps its offsets in group %0", "오프셋을 %0 그룹에 보관", &[Code(group)]),
         Fact::ResetRequested { group, .. } => {
             consumer("asks to reset the offsets of group %0", "그룹 %0 오프셋 재설정 요청", &[Code(group)])

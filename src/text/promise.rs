@@ -234,6 +234,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%0 record|s of committed transactions never reached the log, first in %1. Unless the application has handled that failure, the transaction is incomplete.",
             "커밋된 트랜잭션의 레코드 %0개가 로그에 저장되지 않았습니다. 첫 위치는 %1입니다. 애플리케이션이 그 실패를 처리하지 않았다면 트랜잭션의 일부가 빠진 것입니다.",
         ),
+        Finding::SilentAbort => (
+            "kafka-python aborted %0 transaction|s by itself after a failed write. It can still report the commit as successful, so check the result of every send.",
+            "kafka-python이 쓰기 실패 뒤에 트랜잭션 %0개를 스스로 중단했습니다. 그래도 커밋이 성공했다고 보고할 수 있으니 전송 결과를 하나하나 확인하세요.",
+        ),
         Finding::UncertainLoss => (
             "%1 was acknowledged and is gone, but an equal record is stored. Unless both are the same record, it is lost. Give each record a unique value.",
             "%1|은 ack를 받았지만 사라졌고, 내용이 같은 레코드가 저장돼 있습니다. 둘이 같은 레코드가 아니라면 유실입니다. 레코드마다 값을 다르게 하세요.",

@@ -137,6 +137,8 @@ pub enum Fact {
     CommitRequested { id: Rc<str>, max_block: Option<Micros> },
     /// A producer learned that its transaction is committed.
     CommitConfirmed { id: Rc<str> },
+    /// An external producer got a new epoch, which aborted its transaction, and its library may not tell the application.
+    EpochBumpedSilently { id: Rc<str> },
     /// A simulated consumer was created. `assigned` lists the partitions that it assigns itself.
     ConsumerStarted { group: Option<Rc<str>>, assigned: Vec<TopicPartition>, resets_to_latest: bool },
     /// A consumer that assigns its partitions itself keeps their offsets in a group.
@@ -575,7 +577,8 @@ impl Fact {
             | Fact::OffsetsRequested { id, .. }
             | Fact::OffsetsConfirmed { id }
             | Fact::CommitRequested { id, .. }
-            | Fact::CommitConfirmed { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
+            | Fact::CommitConfirmed { id }
+            | Fact::EpochBumpedSilently { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
             Fact::ConsumerStarted { .. } | Fact::ProcessKilled | Fact::InternalRecordsCommitted { .. } => (None, FactKind::Detail),
             Fact::BrokerFenced { broker, .. }
             | Fact::BrokerUnfenced { broker }

@@ -316,6 +316,7 @@ impl Judge<'_> {
             Finding::PossibleRepeat,
             Finding::SeparateCommit,
             Finding::MissingFromCommit,
+            Finding::SilentAbort,
             Finding::UncertainEffect,
         ];
         let unpromised = kinds.into_iter().filter(|kind| broken.iter().all(|verdict| verdict.finding != Some(*kind)));

@@ -40,6 +40,12 @@ impl Library {
         }
     }
 
+    /// Whether this library recovers from an error in a transaction by bumping its epoch (KIP-360), and then reports the commit of that
+    /// transaction as successful (`TransactionManager.bump_producer_id_and_epoch`). Other libraries make the application abort first.
+    pub fn bumps_epoch_silently(&self) -> bool {
+        &*self.name == "kafka-python"
+    }
+
     /// Most clients built on librdkafka can be recognized by their name or version.
     fn is_librdkafka(&self) -> bool {
         &*self.name == "librdkafka" || self.name.starts_with("confluent-kafka-") || self.version.contains("rdkafka")

@@ -194,6 +194,7 @@ impl Promise {
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput, F::AbortedOutputCommitted],
                 &[
                     F::MissingFromCommit,
+                    F::SilentAbort,
                     F::UncertainLoss,
                     F::PossiblyAssumedStored,
                     F::Unreplicated,

@@ -53,6 +53,8 @@ pub(super) struct Audit {
     /// The number of the fact that began the latest transaction of each transactional id.
     transaction_starts: SortedMap<Rc<str>, u64>,
     decisions: Vec<Decision>,
+    /// The number of aborted transactions whose application may have been told that they are committed.
+    silent_aborts: u64,
     /// The latest transaction of each producer and transactional id, until its commit is confirmed.
     producer_transactions: SortedMap<(NodeId, Rc<str>), ProducerTransaction>,
 }

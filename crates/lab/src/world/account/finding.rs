@@ -175,6 +175,8 @@ pub enum Finding {
     SeparateCommit,
     /// A producer committed transactions although some of their records were never stored. It may have written others in their place.
     MissingFromCommit,
+    /// A client library aborted transactions by itself, and may have reported their commits as successful.
+    SilentAbort,
     /// A pipeline read aborted records, and a transaction committed past them.
     AbortedInput,
     /// A pipeline committed offsets outside of its transactions.
@@ -204,8 +206,9 @@ impl Finding {
     pub(crate) const RUN_DOUBTS: [Finding; 3] = [Finding::BeginningDiscarded, Finding::OmittedFromStream, Finding::DivergedReplicas];
 
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
-    pub(crate) const LOSS_DOUBTS: [Finding; 10] = [
+    pub(crate) const LOSS_DOUBTS: [Finding; 11] = [
         Finding::MissingFromCommit,
+        Finding::SilentAbort,
         Finding::UncertainLoss,
         Finding::PossiblyAssumedStored,
         Finding::Unreplicated,

@@ -164,6 +164,7 @@ impl Audit {
                     digests.iter().for_each(|digest| of.records.on_commit_confirmed(*digest));
                 }
             }
+            Fact::EpochBumpedSilently { .. } => self.silent_aborts += 1,
             Fact::TransactionExtended { id, began: true, .. } => _ = self.transaction_starts.insert(id.clone(), when.fact),
             Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. } if !self.transaction_starts.contains_key(id) => {}
             Fact::TransactionDecided { id, producer_id, commit, .. } => {

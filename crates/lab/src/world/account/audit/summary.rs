@@ -54,6 +54,7 @@ struct Fates<'a> {
 impl Audit {
     /// Adds the findings about all records to a report.
     pub(in crate::world::account) fn summarize(&self, summary: &mut Summary) {
+        summary.tallies.findings.add(Finding::SilentAbort, self.silent_aborts, None);
         let existing = self.topics.iter().map(|(name, topic)| (name, None, topic));
         let (mut inputs, mut lost_outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new());
         for (name, deleted_at, topic) in self.deleted.iter().map(|(name, at, topic)| (name, Some(*at), topic)).chain(existing) {

@@ -373,6 +373,12 @@ impl OutsideNode {
                 Request::Transaction(TransactionRequest::EndTxn { id, commit: true, .. }),
                 Response::Transaction(TransactionResponse::Producer { error: ErrorCode::None, .. }),
             ) => return Some(Fact::CommitConfirmed { id: id.clone() }),
+            (
+                Request::Transaction(TransactionRequest::InitProducerId { id, known: Some(_), .. }),
+                Response::Transaction(TransactionResponse::Producer { error: ErrorCode::None, .. }),
+            ) if self.library.as_ref().is_some_and(Library::bumps_epoch_silently) => {
+                return Some(Fact::EpochBumpedSilently { id: id.clone() });
+            }
             // The abort came from a zombie with the same client id, so the transaction of its successor goes on.
             (
                 Request::Transaction(TransactionRequest::EndTxn { id, commit: false, .. }),
@@ -454,13 +460,15 @@ impl OutsideNode {
     }
 
     /// Removes and returns the failed batches that the client may report as delivered, now that `later` is acknowledged. Each comes
-    /// with whether `later` was already in flight when it failed. If not, the client has probably run out of retries for it, because
-    /// librdkafka retries a batch before it sends further ones.
+    /// with whether it was waiting for a retry, unless it had expired. If `later` was not yet in flight when it failed, the client has
+    /// probably run out of retries for it, because librdkafka retries a batch before it sends further ones. After `UNKNOWN_PRODUCER_ID`,
+    /// librdkafka retries only a first attempt.
     pub(super) fn take_implicitly_acknowledged(&mut self, partition: &TopicPartition, later: &RecordBatch) -> Vec<(RecordBatch, bool)> {
         let failed =
             self.failed.get_mut(partition).filter(|_| self.library.as_ref().is_some_and(|of| of.has_implicit_acks() != Some(false)));
         let is_earlier = |of: &mut FailedBatch| of.batch.has_same_producer(later) && of.batch.base_sequence < later.base_sequence;
-        failed.into_iter().flat_map(|failed| failed.extract_if(.., is_earlier)).map(|of| (of.batch, of.in_flight > 0)).collect()
+        let earlier = failed.into_iter().flat_map(|failed| failed.extract_if(.., is_earlier));
+        earlier.map(|of| (of.batch, of.in_flight > 0 && of.failure.error().is_retriable())).collect()
     }
 
     fn on_write_failed(&mut self, partition: &TopicPartition, batch: &RecordBatch, trouble: OutsideFailure) {
@@ -468,8 +476,8 @@ impl OutsideNode {
         write.open = write.open.saturating_sub(1);
         write.last_result = Some(OutsideWriteResult::Failed(trouble));
         self.failed.get_mut(partition).into_iter().flatten().for_each(|earlier| earlier.in_flight = earlier.in_flight.saturating_sub(1));
-        // The client does not retry after a non-retriable error.
-        if !trouble.error().is_retriable() {
+        // `UNKNOWN_PRODUCER_ID` is not retriable, but Java and librdkafka send the batch again with a new epoch (KIP-360).
+        if !trouble.error().is_retriable() && trouble.error() != ErrorCode::UnknownProducerId {
             write.waits_since = write.waits_since.filter(|_| write.open > 0);
         } else if let Some(fingerprint) = fingerprint(batch) {
             let failed = self.failed.entry(partition.clone()).or_default();
