@@ -766,7 +766,7 @@ fn a_refused_batch_that_librdkafka_reports_as_delivered_is_lost() {
     assert_verdict(&named("apache-kafka-java 4.4.0"), "nothing-lost", (Kept, None));
     // Why: this error is not retriable, so the batch was taken for given up, and the same loss was kept.
     let recording = include_str!("runs/implicit-ack-after-unknown-producer-id.txt");
-    assert_verdict(recording, "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
+    assert_eq!(assert_verdict(recording, "nothing-lost", (Broken, Some(Finding::AssumedStored))), 1);
 }
 
 #[test]
@@ -776,6 +776,14 @@ fn a_transaction_that_kafka_python_aborts_by_itself_gets_no_all_clear() {
     assert_eq!(assert_verdict(recording, "nothing-lost", (NotTested, Some(Finding::SilentAbort))), 1);
     // librdkafka sends the same requests when the application aborts after such an error.
     assert_verdict(&recording.replace("kafka-python 3.0.13", "librdkafka 2.16.0"), "nothing-lost", (Kept, None));
+}
+
+#[test]
+fn a_transaction_that_is_aborted_after_a_failed_write_is_no_successful_write() {
+    // Why: the commit had thrown, but the application sent the record again in its next transaction, and that ack kept the promise.
+    assert_verdict(include_str!("runs/abort-after-refused-write.txt"), "write-within 10s", (Broken, Some(Finding::TransactionFailed)));
+    let recording = include_str!("runs/abort-during-retries.txt");
+    assert_verdict(recording, "write-within 10s", (NotTested, Some(Finding::AbortedWhileWaiting)));
 }
 
 #[test]
@@ -852,6 +860,8 @@ fn a_key_that_returns_to_an_earlier_value_during_a_fault_leaves_the_order_in_dou
 fn a_refused_batch_that_may_have_expired_in_librdkafka_is_not_called_lost() {
     // Why: the application had got `_MSG_TIMED_OUT` for it, but the report said that it was reported as delivered.
     assert_verdict(include_str!("runs/refused-batch-expires.txt"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
+    // Why: the same was said of a record whose last attempt was in flight together with the next record.
+    assert_verdict(include_str!("runs/last-attempt-overtaken.txt"), "nothing-lost", (NotTested, Some(Finding::PossiblyAssumedStored)));
     // Why: the same was said of a record that had run out of retries before the next one was even sent.
     for promise in ["nothing-lost", "read-all", "read-within 30s"] {
         assert_verdict(include_str!("runs/retries-run-out.txt"), promise, (NotTested, Some(Finding::PossiblyAssumedStored)));

@@ -157,6 +157,8 @@ pub enum Finding {
     HangingTransaction,
     /// The log has committed records that their producer did not commit. `read_committed` consumers can read them.
     AbortUndone,
+    /// A transaction of an external client was aborted while a write had no ack. The client may have given up on it.
+    AbortedWhileWaiting,
     /// Records had no outcome when the run ended, or when their producer was killed.
     PendingWrites,
     /// Records were still waiting for a group or consumer when the run ended.

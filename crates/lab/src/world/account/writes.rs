@@ -46,6 +46,10 @@ pub(super) struct ExternalWrites {
     pub(super) timestamps: VecDeque<Micros>,
     /// The contents of the records that have no ack. `None` stands for records whose contents are not known.
     pub(super) unacked_contents: BTreeSet<Option<u64>>,
+    /// The transactional id of the latest batch, until that transaction is aborted.
+    pub(super) transaction: Option<Rc<str>>,
+    /// Whether the latest response had an error that is not retriable.
+    pub(super) is_refused: bool,
 }
 
 impl ExternalWrites {
@@ -99,11 +103,12 @@ impl ClientAccounting {
             } => {
                 self.delayed_starts.insert(*client);
             }
-            Fact::BatchSent { partition, age, may_be_older, digests, .. } => {
+            Fact::BatchSent { partition, age, may_be_older, transaction, digests, .. } => {
                 self.has_external_writes = true;
                 self.tallies.producer(node);
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 writes.open += 1;
+                writes.transaction = transaction.clone();
                 match digests {
                     Some(digests) => writes.unacked_contents.extend(digests.iter().map(|digest| Some(digest.content))),
                     None => _ = writes.unacked_contents.insert(None),
@@ -133,6 +138,7 @@ impl ClientAccounting {
                 let timestamp = if *is_implicit { None } else { writes.on_response() };
                 let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
                 writes.acknowledged_at = at;
+                writes.is_refused = false;
                 let digests = digests.as_deref().unwrap_or_default();
                 writes.remove_contents(digests);
                 // A batch can also have waited in the client while others were acknowledged.
@@ -149,8 +155,9 @@ impl ClientAccounting {
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 writes.on_response();
                 let since = writes.waits_since.unwrap_or(at);
+                writes.is_refused = error.is_some_and(|error| !error.is_retriable());
                 // After a retriable error the client retries the batch, so its wait continues.
-                if writes.open == 0 && error.is_some_and(|error| !error.is_retriable()) {
+                if writes.open == 0 && writes.is_refused {
                     writes.waits_since = None;
                 }
                 self.on_failure(node, Some(partition), since, when);
@@ -232,6 +239,9 @@ impl ClientAccounting {
                     self.tallies.add_failed_transaction(when);
                 }
                 self.transaction_acks.retain(|(_, other), _| other != id);
+                if matches!(fact, Fact::TransactionDecided { .. }) {
+                    self.abort_external_writes(id, when);
+                }
             }
             Fact::Killed | Fact::Stopped | Fact::Disconnected => {
                 for wait in self.end_commits(when, |producer, _| producer == node) {
@@ -245,6 +255,21 @@ impl ClientAccounting {
                 self.writes.retain(|(client, _), _| *client != node);
             }
             _ => {}
+        }
+    }
+
+    /// Handles the abort of an external client's transaction. A client that has seen a write fail sends no commit, so only that write
+    /// shows that the transaction has failed.
+    fn abort_external_writes(&mut self, id: &Rc<str>, when: FactAt) {
+        for ((_, partition), writes) in &mut self.writes {
+            if writes.transaction.take_if(|of| of == id).is_none() {
+                continue;
+            }
+            if writes.is_refused {
+                self.tallies.add_failed_transaction(when);
+            } else if writes.waits_since.is_some() {
+                self.tallies.findings.add(Finding::AbortedWhileWaiting, 1, Some(WorstCase::of_record(partition, -1, Some(when), when.at)));
+            }
         }
     }
 

@@ -68,6 +68,8 @@ struct FailedBatch {
     failure: OutsideFailure,
     /// How many batches for the partition were in flight when this one failed, and still are.
     in_flight: u32,
+    /// False for a first attempt, because idempotence requires at least one retry.
+    may_be_last_attempt: bool,
 }
 
 /// What the requests of a client show about its latest transaction.
@@ -97,6 +99,8 @@ pub struct OutsideWrite {
     pub open: u32,
     /// The result of the latest completed request.
     pub last_result: Option<OutsideWriteResult>,
+    /// Whether the client has retried a batch since the latest ack.
+    is_retrying: bool,
 }
 
 /// The result of a produce request for one partition.
@@ -337,7 +341,7 @@ impl OutsideNode {
         if !self.writes.contains_key(partition) && self.writes.len() >= MAX_TRACKED_PARTITIONS {
             return told;
         }
-        let new = OutsideWrite { acks, waits_since: None, open: 0, last_result: None };
+        let new = OutsideWrite { acks, waits_since: None, open: 0, last_result: None, is_retrying: false };
         let write = self.writes.entry(partition.clone()).or_insert(new);
         write.acks = acks;
         if acks != 0 {
@@ -347,6 +351,7 @@ impl OutsideNode {
         if let Some(failed) = self.failed.get_mut(partition)
             && let Some(again) = failed.iter().position(|known| Some(known.fingerprint) == fingerprint(batch))
         {
+            write.is_retrying = true;
             told.push(Fact::BatchRetried { partition: partition.clone(), records, error: failed.remove(again).failure.error() });
         }
         told
@@ -454,6 +459,7 @@ impl OutsideNode {
             if let Some(write) = self.writes.get_mut(partition) {
                 write.open = write.open.saturating_sub(1);
                 write.waits_since = (write.open > 0).then_some(now);
+                write.is_retrying = false;
                 write.last_result = Some(OutsideWriteResult::Acknowledged(base_offset + batch.last_offset - batch.base_offset));
             }
         }
@@ -461,14 +467,13 @@ impl OutsideNode {
 
     /// Removes and returns the failed batches that the client may report as delivered, now that `later` is acknowledged. Each comes
     /// with whether it was waiting for a retry, unless it had expired. If `later` was not yet in flight when it failed, the client has
-    /// probably run out of retries for it, because librdkafka retries a batch before it sends further ones. After `UNKNOWN_PRODUCER_ID`,
-    /// librdkafka retries only a first attempt.
+    /// probably run out of retries for it, because librdkafka retries a batch before it sends further ones.
     pub(super) fn take_implicitly_acknowledged(&mut self, partition: &TopicPartition, later: &RecordBatch) -> Vec<(RecordBatch, bool)> {
         let failed =
             self.failed.get_mut(partition).filter(|_| self.library.as_ref().is_some_and(|of| of.has_implicit_acks() != Some(false)));
         let is_earlier = |of: &mut FailedBatch| of.batch.has_same_producer(later) && of.batch.base_sequence < later.base_sequence;
         let earlier = failed.into_iter().flat_map(|failed| failed.extract_if(.., is_earlier));
-        earlier.map(|of| (of.batch, of.in_flight > 0 && of.failure.error().is_retriable())).collect()
+        earlier.map(|of| (of.batch, of.in_flight > 0 && !of.may_be_last_attempt)).collect()
     }
 
     fn on_write_failed(&mut self, partition: &TopicPartition, batch: &RecordBatch, trouble: OutsideFailure) {
@@ -481,7 +486,8 @@ impl OutsideNode {
             write.waits_since = write.waits_since.filter(|_| write.open > 0);
         } else if let Some(fingerprint) = fingerprint(batch) {
             let failed = self.failed.entry(partition.clone()).or_default();
-            failed.push(FailedBatch { batch: batch.for_recording(false), fingerprint, failure: trouble, in_flight: write.open });
+            let (batch, in_flight, may_be_last_attempt) = (batch.for_recording(false), write.open, write.is_retrying);
+            failed.push(FailedBatch { batch, fingerprint, failure: trouble, in_flight, may_be_last_attempt });
             failed.drain(..failed.len().saturating_sub(MAX_FAILED_BATCHES));
             if self.failed.len() > MAX_TRACKED_PARTITIONS {
                 self.failed.retain(|partition, _| self.writes.contains_key(partition));
