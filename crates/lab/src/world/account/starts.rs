@@ -28,7 +28,7 @@ impl ClientAccounting {
             Prerequisite::Leader(_) => (is_writer, is_reader && !self.is_member(node)),
             // An admin client can ask for a topic long before it exists. A client that keeps asking in vain may hold records for it.
             Prerequisite::Topic { may_create, .. } => (is_writer && (may_create || !wait.is_over), false),
-            Prerequisite::ProducerId => (true, false),
+            Prerequisite::ProducerId | Prerequisite::TransactionCoordinator | Prerequisite::TransactionPartitions => (true, false),
             Prerequisite::Assignment { .. } | Prerequisite::OffsetReset { .. } => (false, false),
             Prerequisite::GroupCoordinator | Prerequisite::Membership(_) | Prerequisite::Position => (false, true),
         };
@@ -46,7 +46,8 @@ impl ClientAccounting {
         let is_stuck = time.end - time.start > SECOND;
         // A producer does not ask again after a fatal error, so that wait is short.
         let is_refused = match &wait.prerequisite {
-            Prerequisite::ProducerId => wait.until.is_some(),
+            Prerequisite::ProducerId | Prerequisite::TransactionPartitions => wait.until.is_some(),
+            Prerequisite::TransactionCoordinator => !self.faults.is_empty(),
             Prerequisite::Topic { topic, may_create: true } => self.partitions_wanted(0, now).all(|(of, _)| of.topic != *topic),
             _ => false,
         };

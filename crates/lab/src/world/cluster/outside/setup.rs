@@ -31,6 +31,10 @@ pub(crate) enum Prerequisite {
         may_create: bool,
     },
     ProducerId,
+    /// A transaction coordinator that the client can reach.
+    TransactionCoordinator,
+    /// The response to `AddPartitionsToTxn`. Before KIP-890, a producer holds the records for a partition back until it has that.
+    TransactionPartitions,
     /// A group coordinator that the client can reach.
     GroupCoordinator,
     /// The first admission to a group.
@@ -49,6 +53,13 @@ pub(crate) enum Prerequisite {
         group: Rc<str>,
         topic: Topic,
     },
+}
+
+impl Prerequisite {
+    /// Whether every transaction can need it again.
+    fn is_for_transaction(&self) -> bool {
+        matches!(self, Prerequisite::TransactionCoordinator | Prerequisite::TransactionPartitions)
+    }
 }
 
 /// A series of attempts to get a prerequisite.
@@ -116,7 +127,10 @@ impl Setup {
         }
         let wanted =
             prerequisite_of(request).filter(|of| !is_active || !matches!(of, Prerequisite::GroupCoordinator | Prerequisite::Position));
-        self.is_producer |= wanted == Some(Prerequisite::ProducerId) || request.api() == Api::Produce;
+        self.is_producer |= matches!(request.api(), Api::InitProducerId | Api::Produce) || is_transaction_lookup(request);
+        if is_transaction_lookup(request) {
+            self.begin_attempt(now, Prerequisite::ProducerId);
+        }
         self.is_consumer |= wanted == Some(Prerequisite::GroupCoordinator) || matches!(request.api(), Api::Fetch | Api::ListOffsets);
         wanted.into_iter().for_each(|wanted| self.begin_attempt(now, wanted));
         for wanted in assignments_of(request) {
@@ -127,7 +141,7 @@ impl Setup {
 
     /// Handles a request whose connection has ended.
     pub(super) fn on_unanswered(&mut self, now: Micros, request: &Request) {
-        prerequisite_of(request).into_iter().for_each(|wanted| self.on_result(now, wanted, false));
+        self.on_outcome(now, request, false);
     }
 
     /// Handles a response. `has_succeeded` says whether it has no error and [gives the client its prerequisite](Cluster::completes_setup).
@@ -149,12 +163,19 @@ impl Setup {
             self.begin_attempt(now, wanted.clone());
             self.end_attempt(now, &wanted, false);
         }
+        self.on_outcome(now, request, has_succeeded);
+    }
+
+    fn on_outcome(&mut self, now: Micros, request: &Request, has_succeeded: bool) {
+        if is_transaction_lookup(request) {
+            self.on_result(now, Prerequisite::ProducerId, false);
+        }
         prerequisite_of(request).into_iter().for_each(|wanted| self.on_result(now, wanted, has_succeeded));
     }
 
     fn on_result(&mut self, now: Micros, wanted: Prerequisite, has_succeeded: bool) {
         self.end_attempt(now, &wanted, has_succeeded);
-        let is_lasting = !matches!(wanted, Prerequisite::GroupCoordinator | Prerequisite::Position);
+        let is_lasting = !wanted.is_for_transaction() && !matches!(wanted, Prerequisite::GroupCoordinator | Prerequisite::Position);
         if has_succeeded && is_lasting && !self.satisfied.contains(&wanted) && self.satisfied.len() < MAX_WAITS {
             self.satisfied.push(wanted);
         }
@@ -164,7 +185,9 @@ impl Setup {
         if self.satisfied.contains(&wanted) {
             return;
         }
-        let needs_retries = !matches!(wanted, Prerequisite::Assignment { .. } | Prerequisite::OffsetReset { .. });
+        // librdkafka looks for a missing transaction coordinator at growing intervals.
+        let needs_retries =
+            !wanted.is_for_transaction() && !matches!(wanted, Prerequisite::Assignment { .. } | Prerequisite::OffsetReset { .. });
         let given_up_at = self.current(&wanted).and_then(|wait| wait.until).filter(|until| needs_retries && now - until > MAX_RETRY_DELAY);
         given_up_at.into_iter().for_each(|at| self.end_attempt(at, &wanted, true));
         if let Some(wait) = self.current(&wanted) {
@@ -234,12 +257,16 @@ fn has_offset(response: &Response, partition: &TopicPartition) -> bool {
     }
 }
 
+/// Whether the request looks for a transaction coordinator. For a new producer, that is also the first step towards its producer id.
+fn is_transaction_lookup(request: &Request) -> bool {
+    matches!(request, Request::Transaction(TransactionRequest::FindCoordinator { .. }))
+}
+
 fn prerequisite_of(request: &Request) -> Option<Prerequisite> {
     match request {
-        Request::InitProducerId
-        | Request::Transaction(TransactionRequest::FindCoordinator { .. } | TransactionRequest::InitProducerId { .. }) => {
-            Some(Prerequisite::ProducerId)
-        }
+        Request::InitProducerId | Request::Transaction(TransactionRequest::InitProducerId { .. }) => Some(Prerequisite::ProducerId),
+        Request::Transaction(TransactionRequest::FindCoordinator { .. }) => Some(Prerequisite::TransactionCoordinator),
+        Request::Transaction(TransactionRequest::AddPartitions { .. }) => Some(Prerequisite::TransactionPartitions),
         Request::Group(GroupRequest::FindCoordinator { .. }) => Some(Prerequisite::GroupCoordinator),
         Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type != *CONSUMER_PROTOCOL_TYPE => None,
         Request::Group(
@@ -272,7 +299,10 @@ impl Cluster {
                 response => !matches!(response, GroupResponse::JoinGroup { .. }),
             },
             Response::Share(response) => matches!(**response, ShareResponse::Heartbeat { .. }),
-            Response::Error(_) | Response::Transaction(TransactionResponse::FindCoordinator { .. }) => false,
+            Response::Transaction(TransactionResponse::FindCoordinator { error, broker }) => {
+                error.is_none() && is_reachable(NodeId(*broker))
+            }
+            Response::Error(_) => false,
             _ => true,
         }
     }
