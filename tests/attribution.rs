@@ -789,10 +789,15 @@ fn a_transaction_that_is_aborted_after_a_failed_write_is_no_successful_write() {
 #[test]
 fn a_transactional_write_that_waits_for_a_coordinator_gets_no_all_clear() {
     // Why: a producer sends no record before the coordinator has added its partition, so only the prompt writes before the fault counted.
-    for recording in [include_str!("runs/transaction-coordinator-killed.txt"), include_str!("runs/transaction-coordinator-paused.txt")] {
+    for recording in [
+        include_str!("runs/transaction-coordinator-killed.txt"),
+        include_str!("runs/transaction-coordinator-paused.txt"),
+        include_str!("runs/abort-without-group-coordinator.txt"),
+    ] {
         assert_verdict(recording, "write-within 3s", (NotTested, Some(Finding::DelayedStart)));
     }
-    for recording in [include_str!("runs/transaction-coordinator-restarted.txt"), include_str!("runs/abort-without-group-coordinator.txt")]
+    for recording in
+        [include_str!("runs/transaction-coordinator-restarted.txt"), include_str!("runs/offsets-wait-for-group-coordinator.txt")]
     {
         assert_verdict(recording, "write-within 3s", (NotTested, Some(Finding::HeldBack)));
         assert_verdict(recording, "write-within 30s", (Kept, None));

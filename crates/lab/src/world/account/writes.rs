@@ -258,12 +258,9 @@ impl ClientAccounting {
         }
     }
 
-    /// Handles the abort of an external client's transaction. A client that has seen a write fail, or has not found a coordinator, sends
-    /// no commit.
+    /// Handles the abort of an external client's transaction. A client that has seen a write fail sends no commit, so only that write
+    /// shows that the transaction has failed.
     fn abort_external_writes(&mut self, id: &Rc<str>, when: FactAt) {
-        for ((node, _), from) in self.transaction_acks.iter().filter(|((_, of), _)| of == id && !self.faults.is_empty()) {
-            self.tallies.add_producer_wait(Finding::HeldBack, *node, *from..when.at, Some(when.fact));
-        }
         for ((_, partition), writes) in &mut self.writes {
             if writes.transaction.take_if(|of| of == id).is_none() {
                 continue;

@@ -31,9 +31,10 @@ pub(crate) enum Prerequisite {
         may_create: bool,
     },
     ProducerId,
-    /// A transaction coordinator that the client can reach.
+    /// A coordinator that a transactional producer can reach: that of its transaction, or that of the group whose offsets it commits.
     TransactionCoordinator,
     /// The response to `AddPartitionsToTxn`. Before KIP-890, a producer holds the records for a partition back until it has that.
+    /// After `AddOffsetsToTxn`, the wait lasts until the producer sends the offsets, because it may be waiting for a known coordinator.
     TransactionPartitions,
     /// A group coordinator that the client can reach.
     GroupCoordinator,
@@ -80,6 +81,8 @@ pub(crate) struct Setup {
     pub(crate) waits: Vec<SetupWait>,
     /// Whether the client has written or asked for a producer id.
     pub(crate) is_producer: bool,
+    /// Whether the client has looked for a transaction coordinator.
+    is_transactional: bool,
     /// Whether the client has fetched or looked for the coordinator of a group that it has not joined yet.
     pub(crate) is_consumer: bool,
     /// The prerequisites that the client has obtained and does not need again.
@@ -125,12 +128,17 @@ impl Setup {
         if request.api() == Api::InitProducerId {
             self.satisfied.retain(|of| *of != Prerequisite::ProducerId);
         }
+        if request.api() == Api::TxnOffsetCommit {
+            self.end_attempt(now, &Prerequisite::TransactionCoordinator, true);
+            self.end_attempt(now, &Prerequisite::TransactionPartitions, true);
+        }
+        self.is_transactional |= matches!(request, Request::Transaction(TransactionRequest::FindCoordinator { .. }));
+        if self.is_transactional && request.api() == Api::FindCoordinator {
+            self.begin_attempt(now, Prerequisite::TransactionCoordinator);
+        }
         let wanted =
             prerequisite_of(request).filter(|of| !is_active || !matches!(of, Prerequisite::GroupCoordinator | Prerequisite::Position));
-        self.is_producer |= matches!(request.api(), Api::InitProducerId | Api::Produce) || is_transaction_lookup(request);
-        if is_transaction_lookup(request) {
-            self.begin_attempt(now, Prerequisite::ProducerId);
-        }
+        self.is_producer |= wanted == Some(Prerequisite::ProducerId) || request.api() == Api::Produce;
         self.is_consumer |= wanted == Some(Prerequisite::GroupCoordinator) || matches!(request.api(), Api::Fetch | Api::ListOffsets);
         wanted.into_iter().for_each(|wanted| self.begin_attempt(now, wanted));
         for wanted in assignments_of(request) {
@@ -167,10 +175,18 @@ impl Setup {
     }
 
     fn on_outcome(&mut self, now: Micros, request: &Request, has_succeeded: bool) {
-        if is_transaction_lookup(request) {
-            self.on_result(now, Prerequisite::ProducerId, false);
+        // A producer can reconnect to a restarted coordinator without another lookup.
+        if request.api() == Api::FindCoordinator || (has_succeeded && matches!(request, Request::Transaction(_))) {
+            self.on_result(now, Prerequisite::TransactionCoordinator, has_succeeded);
         }
-        prerequisite_of(request).into_iter().for_each(|wanted| self.on_result(now, wanted, has_succeeded));
+        let is_first_step = match request {
+            Request::Transaction(TransactionRequest::FindCoordinator { .. }) => true,
+            Request::Transaction(TransactionRequest::AddPartitions { partitions, .. }) => {
+                partitions.iter().any(|of| is_internal(&of.topic))
+            }
+            _ => false,
+        };
+        prerequisite_of(request).into_iter().for_each(|wanted| self.on_result(now, wanted, has_succeeded && !is_first_step));
     }
 
     fn on_result(&mut self, now: Micros, wanted: Prerequisite, has_succeeded: bool) {
@@ -257,15 +273,12 @@ fn has_offset(response: &Response, partition: &TopicPartition) -> bool {
     }
 }
 
-/// Whether the request looks for a transaction coordinator. For a new producer, that is also the first step towards its producer id.
-fn is_transaction_lookup(request: &Request) -> bool {
-    matches!(request, Request::Transaction(TransactionRequest::FindCoordinator { .. }))
-}
-
 fn prerequisite_of(request: &Request) -> Option<Prerequisite> {
     match request {
-        Request::InitProducerId | Request::Transaction(TransactionRequest::InitProducerId { .. }) => Some(Prerequisite::ProducerId),
-        Request::Transaction(TransactionRequest::FindCoordinator { .. }) => Some(Prerequisite::TransactionCoordinator),
+        Request::InitProducerId
+        | Request::Transaction(TransactionRequest::FindCoordinator { .. } | TransactionRequest::InitProducerId { .. }) => {
+            Some(Prerequisite::ProducerId)
+        }
         Request::Transaction(TransactionRequest::AddPartitions { .. }) => Some(Prerequisite::TransactionPartitions),
         Request::Group(GroupRequest::FindCoordinator { .. }) => Some(Prerequisite::GroupCoordinator),
         Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type != *CONSUMER_PROTOCOL_TYPE => None,
