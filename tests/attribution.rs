@@ -774,7 +774,7 @@ fn a_transaction_that_kafka_python_aborts_by_itself_gets_no_all_clear() {
     // Why: the application's commit succeeded, `read_committed` consumers never got its records, and all promises were kept.
     let recording = include_str!("runs/transaction-aborted-by-epoch-bump.txt");
     assert_eq!(assert_verdict(recording, "nothing-lost", (NotTested, Some(Finding::SilentAbort))), 1);
-    // librdkafka sends the same requests when the application aborts after such an error.
+    // An epoch bump alone is no doubt: librdkafka also bumps its epoch, but makes the application abort.
     assert_verdict(&recording.replace("kafka-python 3.0.13", "librdkafka 2.16.0"), "nothing-lost", (Kept, None));
 }
 

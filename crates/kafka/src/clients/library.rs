@@ -40,8 +40,8 @@ impl Library {
         }
     }
 
-    /// Whether this library recovers from an error in a transaction by bumping its epoch (KIP-360), and then reports the commit of that
-    /// transaction as successful (`TransactionManager.bump_producer_id_and_epoch`). Other libraries make the application abort first.
+    /// Whether this library is known to bump its epoch after an error in a transaction (KIP-360) without making the application abort.
+    /// It can then report the commit of the aborted transaction as successful (`TransactionManager.bump_producer_id_and_epoch`).
     pub fn bumps_epoch_silently(&self) -> bool {
         &*self.name == "kafka-python"
     }

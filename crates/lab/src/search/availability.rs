@@ -96,13 +96,13 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         let (meanwhile, delay) = (steady_writes(traffic, producer, send), found.delay + delay);
         let report = Schedule { meanwhile, injections, delay, ..found.clone() }.run(base)?.report();
         let own = || report.clients.iter().filter(|client| client.name == *producer).map(|client| &client.tally);
-        let rank = |wait: &Option<ClientWait>| wait.as_ref().map(|wait| (wait.duration(), wait.is_ongoing));
-        let longest = |tally: &ClientStats| rank(&tally.longest_ack_wait);
+        let length = |wait: &Option<ClientWait>| wait.as_ref().map(|wait| (wait.duration(), wait.is_ongoing));
+        let longest = |tally: &ClientStats| length(&tally.longest_ack_wait);
         // The follower that is down may lead another partition of the producer. The wait for that one would hide the cost.
         let written = report.partitions.iter().find(|(of, _)| of.topic == send.topic && Some(of.partition) == send.partition);
         let waits = [own().filter_map(longest).max(), written.and_then(|(_, tally)| longest(tally))];
         // A transactional write has succeeded only with its commit, and the producer sends nothing while it waits for that.
-        let commit = own().filter_map(|tally| rank(&tally.longest_commit_wait)).max();
+        let commit = own().filter_map(|tally| length(&tally.longest_commit_wait)).max();
         let (longest_wait, is_ongoing) = waits.into_iter().flatten().min().max(commit).unwrap_or_default();
         Some(Observation { situation, longest_wait, is_ongoing, failed: own().map(|tally| tally.given_up).sum() })
     };

@@ -239,7 +239,7 @@ impl Cluster {
                 is_implicit,
             };
             let earlier = self.outside_mut(client).map(|node| node.take_implicitly_acknowledged(partition, batch));
-            for (failed, awaits_retry) in earlier.unwrap_or_default() {
+            for (failed, has_retry_left) in earlier.unwrap_or_default() {
                 let is_recent = failed.min_timestamp_ms() > Some(self.now / MILLISECOND - MIN_DELIVERY_TIMEOUT_MS);
                 let log = self.brokers.get(&broker.0).and_then(|broker| broker.log(partition));
                 let is_copy = |stored: &&Rc<RecordBatch>| stored.has_same_producer(&failed) && stored.base_sequence == failed.base_sequence;
@@ -251,7 +251,7 @@ impl Cluster {
                         records: failed.records.len() as i32,
                         next_offset: *base_offset,
                         is_transactional: transaction.is_some(),
-                        is_certain: is_known_library && awaits_retry && is_recent,
+                        is_certain: is_known_library && has_retry_left && is_recent,
                         digests: failed.digests(),
                     },
                 };

@@ -466,8 +466,8 @@ impl OutsideNode {
     }
 
     /// Removes and returns the failed batches that the client may report as delivered, now that `later` is acknowledged. Each comes
-    /// with whether it was waiting for a retry, unless it had expired. If `later` was not yet in flight when it failed, the client has
-    /// probably run out of retries for it, because librdkafka retries a batch before it sends further ones.
+    /// with whether the client is known to have had a retry left for it. That is so if its first attempt failed while `later` was in
+    /// flight. librdkafka retries a batch before it sends further ones, so a `later` that was sent afterwards suggests that it gave up.
     pub(super) fn take_implicitly_acknowledged(&mut self, partition: &TopicPartition, later: &RecordBatch) -> Vec<(RecordBatch, bool)> {
         let failed =
             self.failed.get_mut(partition).filter(|_| self.library.as_ref().is_some_and(|of| of.has_implicit_acks() != Some(false)));
