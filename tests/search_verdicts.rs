@@ -187,6 +187,18 @@ fn a_site_fails_with_its_controllers() {
 }
 
 #[test]
+fn an_all_clear_says_that_rack_failures_spared_the_controllers() {
+    // Why: the operator took "kill rack a" for the failure of a site, which would also have taken its controllers.
+    let warns = |racks: &str| {
+        let scenario = format!("cluster brokers=4 controllers=3 {racks}\ntopic orders replicas=1,3,2,4\nproducer p1\nwait 8s\n");
+        let said = headline(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(&scenario, &[FaultKind::Kill], 1) });
+        assert!(said.starts_with("No loss found"), "{said}");
+        said.contains("assumed to be elsewhere")
+    };
+    assert_eq!(["racks=a,a,b,b", "racks=a,a,b,b controller-racks=a,a,b", ""].map(warns), [true, false, false]);
+}
+
+#[test]
 fn acks_1_is_never_called_safe() {
     // Why: a single fault loses such a record only if its ack wins a race, which it may never do in the runs that are tried.
     for seed in 0..8 {

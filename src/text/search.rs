@@ -8,6 +8,7 @@ use super::promise::{describe_evidence, describe_promise};
 use super::report::describe_note;
 use super::say::say;
 use super::time::format_exact_duration;
+use super::what_if::describe_controllers_elsewhere;
 use super::{Arg, Lang, Rich, Word, describe_line_error, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
 use crate::lab::review::RunReview;
@@ -291,6 +292,8 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
         lang.pick("The runs do not wait for timeouts of more than 30 minutes", "30분이 넘는 타임아웃은 만료될 때까지 기다리지 않음")
             .to_owned()
     });
+    let spared_controllers =
+        report.left_out.has_controllers_without_rack.then(|| describe_controllers_elsewhere(lang).text().trim_end_matches('.').to_owned());
     let unwritten = Some(&report.left_out.partitions).filter(|partitions| !partitions.is_empty()).map(|partitions| {
         let args = [Arg::Name(&first_few(partitions))];
         say(lang, "Some partitions differ from all that were written to: %0", "쓰기를 시험한 파티션과 조건이 다른 파티션이 있음: %0", &args)
@@ -299,6 +302,7 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
     warning
         .into_iter()
         .chain(long_timeout)
+        .chain(spared_controllers)
         .chain(unwritten)
         .fold(format!("{found}{left_out}"), |text, warning| format!("{text}. {warning}"))
 }

@@ -163,6 +163,9 @@ pub struct LeftOut {
     /// Whether faults began at only some of the times ahead of a change that the scenario has scheduled.
     #[serde(default)]
     pub has_sampled_lead_times: bool,
+    /// Whether racks fail, and ZooKeeper or some controller is in none of them.
+    #[serde(default)]
+    pub has_controllers_without_rack: bool,
     /// The node classes that were excluded from fault injection.
     pub roles: Vec<NodeClass>,
     /// The number of brokers that do not fail, because each of their partitions is placed like one that is examined, or has nothing to lose.

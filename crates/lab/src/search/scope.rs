@@ -158,6 +158,7 @@ impl Scope {
             kinds,
             unmatched,
             has_long_timeout: durations::has_long_timeout(&trial.world, &spec.lasts),
+            has_controllers_without_rack: world.has_controllers_without_rack() && faults.iter().any(|fault| fault.rack.is_some()),
             roles,
             brokers: nodes.iter().filter(|node| !matters(node)).count(),
             topics: traffic::idle_topics(&trial.world, &traffic),
