@@ -293,6 +293,27 @@ fn a_replay_after_a_reset_is_a_second_effect_if_it_joins_the_first_output() {
 }
 
 #[test]
+fn committed_input_that_is_read_again_is_no_second_effect_without_a_surplus_of_outputs() {
+    // Why: a correct pipeline that rebuilt its state from its input was called broken, because two of its tombstones were equal.
+    for recording in [include_str!("runs/state-rebuilt-from-input.txt"), include_str!("runs/state-rebuilt-by-other-consumer.txt")] {
+        assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+        assert!(run(recording).review().has_passed(), "{}", report(&run(recording)));
+    }
+    // Each input has two outputs. The pipeline goes back over the first input, and then gets a second one.
+    for back in ["seek c1 in-0 0", "close c1 · reset g in-0@0 · start c1"] {
+        let scenario = |outputs: &[&str]| {
+            let outputs: String = outputs.iter().map(|value| format!("produce tx out value={value} · ")).collect();
+            format!(
+                "{PIPELINE} · produce tx out value=done · offsets tx c1 · commit tx · wait 1s · {back} · wait 10s · produce seed in value=b \
+                 · wait 1s · begin tx · {outputs}offsets tx c1 · commit tx · wait 2s"
+            )
+        };
+        assert_verdict(&scenario(&["B", "done"]), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+        assert_verdict(&scenario(&["A", "done", "B", "done"]), "effect-once", (Broken, Some(Finding::EffectTwice)));
+    }
+}
+
+#[test]
 fn a_replay_into_a_new_output_topic_is_not_a_second_effect() {
     // Why: this is how Kafka Streams is reset, and the correct application broke a default promise.
     let recording = include_str!("runs/reprocessing-after-reset.txt");

@@ -31,14 +31,10 @@ impl<'a> Pipelines<'a> {
         }
         let with_surplus: BTreeSet<i64> = self.offset_commits.keys().copied().filter(|producer| sizes.has_surplus(*producer)).collect();
         let repeating: BTreeSet<i64> = with_surplus.iter().copied().filter(|producer| sizes.repeats_keys(*producer)).collect();
-        // An application may drop the input that it has seen before, so the outputs must be more than its new input explains.
-        let has_effect = |commit: &TransactionalCommit, repeated: u64| {
-            let is_unexplained = || duplicating.contains(&commit.producer_id) || sizes.exceeds_new_input(commit, repeated);
-            self.outputs.is_empty() || (first_outputs.contains_key(&commit.when.fact) && is_unexplained())
-        };
+        let equal_outputs = self.count_equal_outputs();
         let mut suspects = Vec::new();
         for input in self.inputs {
-            find_overlapping_commits(input, &duplicating, &advancing, &output_topics, has_effect, findings);
+            self.find_overlapping_commits(input, &equal_outputs, &advancing, &output_topics, findings);
             // Output that was committed without offsets may come from input that the group then read again.
             let mut other_output = without_offsets.iter().filter(|batch| !self.is_source(input.group, batch));
             let is_read_again = other_output.any(|batch| input.progress.rewinds.last() > Some(&batch.appended.fact));
@@ -76,6 +72,73 @@ impl<'a> Pipelines<'a> {
             self.find_repeated_outputs(&inputs, &advancing, findings);
             self.find_uncommitted_rereads(&inputs, findings);
             self.find_separate_commits(&inputs, &first_outputs, &without_offsets, findings);
+        }
+    }
+
+    /// For the fact number of each commit of offsets, how many outputs of its transaction equal one of an earlier transaction.
+    fn count_equal_outputs(&self) -> BTreeMap<u64, u64> {
+        let mut counts = BTreeMap::new();
+        let commits = self.by_content.repeats().map(|(_, one, other)| (self.commit_of(one), self.commit_of(other)));
+        for later in commits.filter(|(one, other)| one != other).filter_map(|(one, other)| one.max(other)) {
+            *counts.entry(later).or_default() += 1;
+        }
+        counts
+    }
+
+    /// Finds the commits that cover input which an earlier commit had covered. `advancing` holds the fact numbers of the commits that
+    /// move the offset of any partition forward.
+    fn find_overlapping_commits(
+        &self,
+        input: &Input,
+        equal_outputs: &BTreeMap<u64, u64>,
+        advancing: &BTreeSet<u64>,
+        output_topics: &OutputTopics,
+        findings: &mut Findings,
+    ) {
+        let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, read, .. } = input.progress;
+        for commit in plain_commits.iter().filter(|_| !transactional_commits.is_empty()) {
+            input.report(findings, Finding::PlainCommit, commit.offsets.clone(), commit);
+        }
+        // No transaction has processed the input before the group's first position.
+        let (start, mut committed_to, mut read_since) = (input.progress.start.unwrap_or(0), 0, None);
+        for commit in transactional_commits {
+            // Some outputs, such as tombstones, are equal by nature. So there must be an equal output for each input that is in question.
+            let equal = equal_outputs.get(&commit.when.fact).copied().unwrap_or(0);
+            let has_equal_outputs = |offsets: &Range<i64>| equal >= read.within(offsets.clone()).len().max(1);
+            let mut report = |is_certain: bool, offsets: Range<i64>| {
+                let may_be_new = !input.lost_reads.within(offsets.clone()).is_empty();
+                let is_doubtful = !has_equal_outputs(&offsets) && (may_be_new || is_rebuild(input, &offsets, commit, output_topics));
+                input.report(
+                    findings,
+                    if is_certain && !is_doubtful { Finding::EffectTwice } else { Finding::UncertainEffect },
+                    offsets,
+                    commit,
+                );
+            };
+            let (before, after) = (commit.offsets.start, commit.offsets.end);
+            // An offset that moves back does no harm as long as nothing is read and processed again.
+            let is_read_again = *has_overlapping_readers || input.has_gone_back_in(read_since.unwrap_or(0)..commit.when.fact);
+            let overlap = before.max(start)..after.min(committed_to);
+            // An application may drop the input that it has seen before, so the outputs must be more than its new input explains.
+            let has_surplus =
+                |repeated| output_topics.contains_key(&commit.when.fact) && self.sizes.exceeds_new_input(input, commit, repeated);
+            let is_processed_again = is_read_again && (self.outputs.is_empty() || has_surplus(overlap.clone().count() as u64));
+            // The group's offset has moved back since an earlier commit.
+            report(is_processed_again, overlap);
+            if after > committed_to {
+                (committed_to, read_since) = (after, commit.read_in.map(|read_in| read_in + 1));
+            }
+            let reread = commit.reading_from..before.min(after);
+            if after < before {
+                let repeated = commit.reading_from.max(start)..after;
+                report(is_processed_again && !repeated.is_empty(), if repeated.is_empty() { after..before } else { repeated });
+            } else if commit.is_reread || (commit.follows_other_producer && *has_overlapping_readers) {
+                // An application may read committed input again only to rebuild its state.
+                report(has_equal_outputs(&reread) && has_surplus(0), reread);
+            } else if commit.follows_other_producer && equal > 0 {
+                // With new input, the outputs may be equal by nature.
+                report(!advancing.contains(&commit.when.fact), reread);
+            }
         }
     }
 
@@ -181,56 +244,4 @@ fn is_rebuild(input: &Input, offsets: &Range<i64>, commit: &TransactionalCommit,
     !offsets.is_empty()
         && resets.iter().any(|(to, read)| *to <= offsets.start && was_read(read))
         && output_topics.get(&commit.when.fact).is_none_or(|own| earlier_topics.all(|earlier| earlier.is_disjoint(own)))
-}
-
-/// Finds the commits that cover input which an earlier commit had covered. `duplicating` holds the producers with equal outputs, and
-/// `advancing` the fact numbers of the commits that move the offset of any partition forward.
-fn find_overlapping_commits(
-    input: &Input,
-    duplicating: &BTreeSet<i64>,
-    advancing: &BTreeSet<u64>,
-    output_topics: &OutputTopics,
-    has_effect: impl Fn(&TransactionalCommit, u64) -> bool,
-    findings: &mut Findings,
-) {
-    let GroupProgress { has_overlapping_readers, plain_commits, transactional_commits, .. } = input.progress;
-    for commit in plain_commits.iter().filter(|_| !transactional_commits.is_empty()) {
-        input.report(findings, Finding::PlainCommit, commit.offsets.clone(), commit);
-    }
-    let mut report = |finding, offsets: Range<i64>, commit: &TransactionalCommit| {
-        let may_be_new = !input.lost_reads.within(offsets.clone()).is_empty();
-        let is_doubtful = !duplicating.contains(&commit.producer_id) && (may_be_new || is_rebuild(input, &offsets, commit, output_topics));
-        input.report(findings, if is_doubtful { Finding::UncertainEffect } else { finding }, offsets, commit);
-    };
-    // No transaction has processed the input before the group's first position.
-    let (start, mut committed_to, mut read_since) = (input.progress.start.unwrap_or(0), 0, None);
-    for commit in transactional_commits {
-        let (before, after) = (commit.offsets.start, commit.offsets.end);
-        // An offset that moves back does no harm as long as nothing is read and processed again.
-        let is_read_again = *has_overlapping_readers || input.has_gone_back_in(read_since.unwrap_or(0)..commit.when.fact);
-        let overlap = before.max(start)..after.min(committed_to);
-        let went_back = if is_read_again && has_effect(commit, overlap.clone().count() as u64) {
-            Finding::EffectTwice
-        } else {
-            Finding::UncertainEffect
-        };
-        // The group's offset has moved back since an earlier commit.
-        report(went_back, overlap, commit);
-        if after > committed_to {
-            (committed_to, read_since) = (after, commit.read_in.map(|read_in| read_in + 1));
-        }
-        let reread = commit.reading_from..before.min(after);
-        if after < before {
-            let repeated = commit.reading_from.max(start)..after;
-            let (finding, offsets) = if repeated.is_empty() { (Finding::UncertainEffect, after..before) } else { (went_back, repeated) };
-            report(finding, offsets, commit);
-        } else if commit.is_reread || (commit.follows_other_producer && *has_overlapping_readers) {
-            let finding = if duplicating.contains(&commit.producer_id) { Finding::EffectTwice } else { Finding::UncertainEffect };
-            report(finding, reread, commit);
-        } else if commit.follows_other_producer && duplicating.contains(&commit.producer_id) {
-            // With new input, the outputs may be equal by nature.
-            let finding = if advancing.contains(&commit.when.fact) { Finding::UncertainEffect } else { Finding::EffectTwice };
-            report(finding, reread, commit);
-        }
-    }
 }

@@ -66,9 +66,14 @@ impl TransactionSizes {
         self.0.range((producer, 0)..(producer, u64::MAX)).all(|(_, size)| size.outputs == size.inputs)
     }
 
-    /// Whether a transaction has more outputs than inputs, if `repeated` of those are left out.
-    pub(super) fn exceeds_new_input(&self, commit: &TransactionalCommit, repeated: u64) -> bool {
-        self.0.get(&(commit.producer_id, commit.when.fact)).is_none_or(|size| size.outputs + repeated > size.inputs)
+    /// Whether a transaction has more outputs than its inputs explain, if `repeated` of those are left out. An input explains one output,
+    /// or as many as an input had in an earlier transaction of the same pipeline.
+    pub(super) fn exceeds_new_input(&self, input: &Input, commit: &TransactionalCommit, repeated: u64) -> bool {
+        let Some(size) = self.0.get(&(commit.producer_id, commit.when.fact)) else { return true };
+        let new = size.inputs.saturating_sub(repeated);
+        let earlier = input.producers.iter().flat_map(|producer| self.0.range((*producer, 0)..(*producer, commit.when.fact)));
+        let mut earlier = earlier.map(|(_, other)| other).filter(|other| other.inputs > 0);
+        size.outputs > new && (new == 0 || earlier.all(|other| size.outputs * other.inputs > other.outputs * new))
     }
 
     /// Whether a transaction of this producer may have written the outputs of the previous one again, besides its own. It then has all of
