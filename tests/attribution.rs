@@ -17,6 +17,16 @@ fn a_consumer_that_never_commits_may_have_read_for_the_group() {
 }
 
 #[test]
+fn a_consumer_that_fills_a_gap_may_have_read_for_the_group() {
+    // Why: the records were "never read", although a second consumer of the group had read them just after the member's seek.
+    for recording in [include_str!("runs/backfill.txt"), include_str!("runs/backfill-after-lookup.txt")] {
+        assert_verdict(recording, "read-all", (NotTested, Some(Finding::PossibleSkip)));
+    }
+    // A test that reads the whole topic afterwards does not hide the skip.
+    assert_eq!(assert_verdict(include_str!("runs/skip-then-audit.txt"), "read-all", (Broken, Some(Finding::Skipped))), 5);
+}
+
+#[test]
 fn a_retry_may_take_several_transactions() {
     // Why: the transaction for the filtered record has no output, and was compared with the whole aborted one.
     assert_verdict(include_str!("runs/split-retry.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));

@@ -162,7 +162,7 @@ impl Fates<'_> {
         skipped.add_all(&from_start(&unreadable).within(0..wanted_to).without(&read.without(&missed)));
         let jump = |offset| progress.jumps.latest_over(offset);
         skipped.add_all(&self.skipped_before_replacement(&expected, &read, &progress.jumps, summary));
-        let delegated = self.possibly_read_for(progress, &skipped, summary);
+        let delegated = self.possibly_read_for(group, progress, &skipped, summary);
         summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
         let mut skipped = skipped.without(&delegated);
         // A later test may use the group's name again, or an operator may have deleted the group by mistake.
@@ -322,21 +322,20 @@ impl Fates<'_> {
     }
 
     /// The skipped records that an external consumer may have read for the group, such as an instance that ended before its first commit.
-    /// If the group's coordinator assigns the partition, only a read before the group passed the record counts.
-    fn possibly_read_for(&self, progress: &GroupProgress, skipped: &RecordSet, summary: &Summary) -> RecordSet {
+    /// If the group's coordinator assigns the partition, a later read may be that of a test which checks the topic. It counts only if the
+    /// consumer has fetched the group's offsets, or has read a skipped record but not an earlier one that the group has read.
+    fn possibly_read_for(&self, group: &str, progress: &GroupProgress, skipped: &RecordSet, summary: &Summary) -> RecordSet {
         let mut records = RecordSet::default();
-        for reads in self.reads_of_unknown_groups(summary).filter(|reads| !reads.records.intersection(skipped).is_empty()) {
-            if progress.is_manual {
+        for (node, reads) in self.audit.reads_without_group.iter().filter(|(node, _)| summary.is_external(**node)) {
+            let Some(first) = reads.records.intersection(skipped).lowest() else { continue };
+            let fills_gap = !progress.read.within(0..first.offset).without(&reads.records).is_empty();
+            if progress.is_manual || fills_gap || has_looked_up(*node, group, summary) {
                 records.add_all(&reads.records);
             } else {
                 progress.jumps.0.iter().for_each(|(offsets, when)| records.add_all(&reads.before(when.fact).within(offsets.clone())));
             }
         }
         records.intersection(skipped)
-    }
-
-    fn reads_of_unknown_groups(&self, summary: &Summary) -> impl Iterator<Item = &UngroupedReads> {
-        self.audit.reads_without_group.iter().filter(|(node, _)| summary.is_external(**node)).map(|(_, reads)| reads)
     }
 }
 
