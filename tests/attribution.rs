@@ -27,6 +27,23 @@ fn a_consumer_that_fills_a_gap_may_have_read_for_the_group() {
 }
 
 #[test]
+fn a_monitor_of_the_input_does_not_read_for_a_pipeline() {
+    // Why: the member left before the markers of its last transaction were written, and the monitor was then taken for its successor.
+    let skipping = include_str!("runs/monitor-beside-skipping-member.txt");
+    assert_eq!(assert_verdict(skipping, "effect-once", (NotTested, Some(Finding::PossibleSkip))), 2);
+    assert_verdict(include_str!("runs/monitor-beside-correct-member.txt"), "effect-once", (Kept, None));
+    // Why: a transaction does not name its consumer, so the monitor's reads hid the two records that the pipeline never fetched.
+    for recording in [
+        include_str!("runs/monitor-before-first-commit.txt"),
+        include_str!("runs/monitor-after-first-commit.txt"),
+        include_str!("runs/monitor-throughout.txt"),
+    ] {
+        assert_eq!(assert_verdict(recording, "read-all", (NotTested, Some(Finding::PossibleSkip))), 2);
+    }
+    assert!(run(include_str!("runs/monitor-beside-correct-assign.txt")).review().has_passed());
+}
+
+#[test]
 fn a_retry_may_take_several_transactions() {
     // Why: the transaction for the filtered record has no output, and was compared with the whole aborted one.
     assert_verdict(include_str!("runs/split-retry.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));

@@ -376,8 +376,8 @@ impl ClientAccounting {
             }
             return;
         }
-        if let Fact::OffsetsCommitted { group, offsets, producer_id: Some(_) } = &entry.fact {
-            self.find_readers_of_transaction(at, group, offsets);
+        if let Fact::OffsetsCommitted { group, offsets, producer_id: Some(producer_id) } = &entry.fact {
+            self.find_readers_of_transaction(at, group, offsets, *producer_id);
         }
         if let Some((partition, overwrite)) = Overwrite::of(at, &entry.fact) {
             self.on_overwrite(partition, overwrite);

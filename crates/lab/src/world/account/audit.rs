@@ -166,13 +166,22 @@ impl Audit {
         (0..end).rev().take_while(is_marker).last().unwrap_or(end)
     }
 
-    /// Finds the consumer that has read for a group without members, if a transaction commits `offset` for that group. The request comes
-    /// from the producer, so it does not name the consumer.
-    pub(super) fn unknown_reader(&self, group: &Rc<str>, partition: &TopicPartition, offset: i64) -> Option<NodeId> {
-        let of = self.existing(partition)?;
-        let unknown = GroupProgress::default();
-        let progress = of.groups.get(group).unwrap_or(&unknown);
-        of.reads_without_group.iter().rfind(|(_, reads)| progress.is_explained_by(reads, offset)).map(|(node, _)| *node)
+    /// Guesses which of the `external` consumers has read for a group without members, if the latest transaction of `producer_id`
+    /// commits `offset` for that group. The request comes from the producer, so it does not name the consumer.
+    pub(super) fn presume_reader(
+        &mut self,
+        group: &Rc<str>,
+        (partition, offset): &(TopicPartition, i64),
+        producer_id: i64,
+        external: &BTreeSet<NodeId>,
+    ) -> Option<NodeId> {
+        let began = self.decisions.iter().rfind(|of| of.producer_id == producer_id).map_or(u64::MAX, |of| of.facts.start);
+        let of = self.topics.get_mut(&partition.topic)?.partitions.get_mut(&partition.partition)?;
+        let unexplained = of.groups.get(group).unwrap_or(&GroupProgress::default()).unexplained_offsets(*offset, began)?;
+        let mut candidates = of.reads_without_group.iter().filter(|(node, _)| external.contains(node));
+        let node = *candidates.rfind(|(_, reads)| !reads.records.within(unexplained.clone()).is_empty())?.0;
+        of.groups.entry(group.clone()).or_default().presume_member(node);
+        Some(node)
     }
 
     /// Lets a consumer that assigns its partitions itself read them for a group.
@@ -260,8 +269,10 @@ impl Audit {
             transactions,
             ..
         } = of;
-        let of_groups =
-            groups.iter_mut().flat_map(|(_, progress)| [&mut progress.read, &mut progress.read_after_commit, &mut progress.before_start]);
+        let of_groups = groups.iter_mut().flat_map(|(_, progress)| {
+            let GroupProgress { read, read_after_commit, before_start, presumed_reads, .. } = progress;
+            [read, read_after_commit, before_start].into_iter().chain(presumed_reads.values_mut())
+        });
         let of_others = reads_without_group.iter_mut().flat_map(|(_, reads)| [&mut reads.records, &mut reads.passed]);
         let Transactions { unrequested, confirmed, .. } = transactions;
         let sets = [written, appended, acknowledged, read, unidentified, committed_reads, compacted, unrequested, confirmed];

@@ -109,7 +109,7 @@ impl Audit {
             Fact::RequestFailed { request: Api::Fetch, partition: Some(partition), error: Some(ErrorCode::OffsetOutOfRange) } => {
                 self.partition(partition).reads_without_group.get_mut(&node)?.on_out_of_range();
             }
-            Fact::FetchConnectionClosed { partition } => self.partition(partition).on_disconnected(node),
+            Fact::FetchConnectionClosed { partition } => self.partition(partition).on_disconnected(node, when),
             Fact::RequestFailed { request, partition, .. } => {
                 if matches!(request, Api::Produce | Api::InitProducerId | Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn) {
                     self.last_trouble = when.fact;
@@ -242,7 +242,7 @@ impl Audit {
                 }
             }
             Fact::GroupDeleted { group } => self.partitions_of(group).for_each(|progress| progress.stored_commit = None),
-            Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
+            Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.on_empty(when)),
             // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).
             Fact::PartitionsAdded { topic, from, to } => {
                 let partitions = &mut self.topics.get_mut(topic)?.partitions;
@@ -262,7 +262,7 @@ impl Audit {
             Fact::Disconnected => {
                 self.last_exits.insert(node, when.fact);
                 self.last_trouble = if self.senders.contains(&node) { when.fact } else { self.last_trouble };
-                self.all_partitions().for_each(|of| of.on_disconnected(node));
+                self.all_partitions().for_each(|of| of.on_disconnected(node, when));
             }
             Fact::ConnectionLost { .. } if self.senders.contains(&node) => self.last_trouble = when.fact,
             Fact::Stopped if node.0 < FIRST_CLIENT => self.last_trouble = when.fact,

@@ -197,6 +197,9 @@ pub(super) struct GroupProgress {
     pub(super) order: ReadOrder,
     /// The records that were first read after a transaction had committed past them, and that no transaction has committed since.
     pub(super) read_after_commit: RecordSet,
+    /// What each presumed member has read: a consumer that only the offset of a transaction connects to the group. If there is any,
+    /// `None` has the reads of all other members.
+    pub(super) presumed_reads: BTreeMap<Option<NodeId>, RecordSet>,
     pub(super) jumps: Jumps,
     /// The fact numbers of the reads that began below the end of the previous one.
     pub(super) rewinds: Vec<u64>,
@@ -219,6 +222,8 @@ pub(super) struct GroupProgress {
     pub(super) is_reset_by_member: bool,
     /// Whether the owner has disconnected since its latest read.
     is_owner_gone: bool,
+    /// The number of the fact since which the group has been empty or its owner has been gone.
+    left_in: Option<u64>,
     /// Whether the owner has not shown its position since its latest assignment.
     awaits_position: bool,
     /// The latest committed offset, with the producer id if a transaction committed it.
@@ -292,7 +297,7 @@ impl GroupProgress {
         for fetch in &reads.fetches {
             self.on_read(node, &fetch.ranges, fetch.when);
             if fetch.has_disconnected {
-                self.on_disconnected(node);
+                self.on_disconnected(node, fetch.when);
             }
             if let Some(offset) = fetch.lookup {
                 self.on_lookup(node, offset);
@@ -301,17 +306,29 @@ impl GroupProgress {
         self.fetched_before_restart = self.fetched_before_restart.or(reads.fetched_before_restart);
     }
 
-    /// Whether a consumer outside of the group must have made `reads` for it, given that the group now commits `offset`.
-    pub(super) fn is_explained_by(&self, reads: &UngroupedReads, offset: i64) -> bool {
+    /// The offsets that a consumer outside of the group must have read for it, if a transaction that began in the fact `began` commits
+    /// `offset`. The offset counts only once the markers are written, so a member that has left meanwhile still explains it.
+    pub(super) fn unexplained_offsets(&self, offset: i64, began: u64) -> Option<Range<i64>> {
+        let had_left = self.left_in.is_some_and(|left_in| left_in < began);
         // What a former owner had fetched ahead does not explain the commit.
-        let committed = self.committed_or_start().filter(|_| self.is_empty || self.is_owner_gone);
-        let unexplained = committed.unwrap_or(self.position)..offset;
-        (!self.was_assigned || self.is_empty || self.is_manual) && !reads.records.within(unexplained).is_empty()
+        let from = self.committed_or_start().filter(|_| had_left).unwrap_or(self.position);
+        (!self.was_assigned || self.is_manual || (self.is_empty && had_left)).then_some(from..offset)
     }
 
-    pub(super) fn on_disconnected(&mut self, node: NodeId) {
+    pub(super) fn presume_member(&mut self, node: NodeId) {
+        self.presumed_reads.entry(None).or_insert_with(|| self.read.clone());
+        self.presumed_reads.entry(Some(node)).or_default();
+    }
+
+    pub(super) fn on_empty(&mut self, when: FactAt) {
+        self.is_empty = true;
+        self.left_in.get_or_insert(when.fact);
+    }
+
+    pub(super) fn on_disconnected(&mut self, node: NodeId, when: FactAt) {
         if self.members.last() == Some(&node) {
             self.is_owner_gone = true;
+            self.left_in.get_or_insert(when.fact);
             // A consumer with `assign` gets no new assignment that would show its restart.
             self.interrupt(if self.is_manual { Interruption::Rejoined } else { Interruption::Disconnected });
         }
@@ -364,7 +381,7 @@ impl GroupProgress {
         self.members.retain(|member| *member != node);
         self.members.push(node);
         self.all_members.insert(node);
-        self.awaits_position = is_external;
+        (self.awaits_position, self.left_in) = (is_external, None);
         (self.was_assigned, self.is_empty, self.is_manual, self.is_owner_gone) = (true, false, false, false);
     }
 
@@ -420,6 +437,10 @@ impl GroupProgress {
         }
         self.order.add(ranges, &self.read);
         ranges.iter().for_each(|range| self.read.add(*range));
+        let presumed = Some(node).filter(|_| self.is_manual && self.presumed_reads.contains_key(&Some(node)));
+        if let Some(records) = self.presumed_reads.get_mut(&presumed) {
+            ranges.iter().for_each(|range| records.add(*range));
+        }
         let is_owner = self.members.last() == Some(&node);
         self.has_overlapping_readers |= !is_owner || self.last_read.is_some_and(|(reader, end)| reader != node && first.from < end);
         if !is_owner {
@@ -443,6 +464,7 @@ impl GroupProgress {
             });
         }
         (self.last_read, self.is_owner_gone) = (Some((node, last.to)), false);
+        self.left_in = self.left_in.filter(|_| self.is_empty);
         self.uncommitted_reads.extend(ranges.iter().map(|range| (range.from..range.to, when.fact)));
     }
 

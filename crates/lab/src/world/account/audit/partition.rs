@@ -79,8 +79,8 @@ impl PartitionAudit {
         read.any(|read| ranges.iter().any(|range| read.overlaps(*range)))
     }
 
-    pub(super) fn on_disconnected(&mut self, node: NodeId) {
-        self.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node));
+    pub(super) fn on_disconnected(&mut self, node: NodeId, when: FactAt) {
+        self.groups.iter_mut().for_each(|(_, progress)| progress.on_disconnected(node, when));
         self.reads_without_group.get_mut(&node).into_iter().for_each(UngroupedReads::on_disconnected);
         self.departed.insert(node);
     }

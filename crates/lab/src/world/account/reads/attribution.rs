@@ -170,10 +170,11 @@ impl ClientAccounting {
         at: Micros,
         group: &Rc<str>,
         offsets: &[(TopicPartition, i64)],
+        producer_id: i64,
     ) {
         let mut readers = SortedMap::<NodeId, Vec<TopicPartition>>::new();
-        for (partition, offset) in offsets {
-            if let Some(node) = self.audit.unknown_reader(group, partition, *offset).filter(|node| self.outside.contains(node)) {
+        for commit @ (partition, _) in offsets {
+            if let Some(node) = self.audit.presume_reader(group, commit, producer_id, &self.outside) {
                 readers.entry(node).or_default().push(partition.clone());
             }
         }

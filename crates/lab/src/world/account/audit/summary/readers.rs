@@ -162,7 +162,8 @@ impl Fates<'_> {
         skipped.add_all(&from_start(&unreadable).within(0..wanted_to).without(&read.without(&missed)));
         let jump = |offset| progress.jumps.latest_over(offset);
         skipped.add_all(&self.skipped_before_replacement(&expected, &read, &progress.jumps, summary));
-        let delegated = self.possibly_read_for(group, progress, &skipped, summary);
+        let mut delegated = self.possibly_read_for(group, progress, &skipped, summary);
+        delegated.add_all(&self.read_only_by_presumed_members(group, progress, summary).intersection(&expected));
         summary.tallies.findings.add(Finding::PossibleSkip, delegated.len(), case(&delegated, &jump));
         let mut skipped = skipped.without(&delegated);
         // A later test may use the group's name again, or an operator may have deleted the group by mistake.
@@ -319,6 +320,19 @@ impl Fates<'_> {
         let from = earlier.filter_map(|reads| reads.position).min().unwrap_or(i64::MAX);
         let to = of.history.first_stored_after(reader.since).map_or(i64::MAX, |(offset, _)| offset);
         self.stored.without(&self.open).within(from..to.max(from))
+    }
+
+    /// The committed records that no consumer with a known tie to the group has read, such as a lookup of its offsets. A presumed member
+    /// may then be a stranger that reads the same topic. If no consumer has such a tie, the presumed ones are trusted.
+    fn read_only_by_presumed_members(&self, group: &str, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+        let Some(commit) = progress.transactional_commits.last().filter(|_| !progress.presumed_reads.is_empty()) else {
+            return RecordSet::default();
+        };
+        let members = progress.presumed_reads.iter().map(|(node, records)| (*node, records));
+        let others = self.audit.reads_without_group.iter().map(|(node, reads)| (Some(*node), &reads.records));
+        let tied = members.chain(others).filter(|(node, _)| node.is_none_or(|node| has_looked_up(node, group, summary)));
+        let known: RecordSet = tied.flat_map(|(_, records)| records.ranges()).collect();
+        if known.is_empty() { known } else { progress.read.within(0..commit.offsets.end).without(&known) }
     }
 
     /// The skipped records that an external consumer may have read for the group, such as an instance that ended before its first commit.
