@@ -216,6 +216,18 @@ fn a_broker_for_an_internal_topic_gets_a_rack_of_its_own() {
 }
 
 #[test]
+fn the_cost_admits_that_a_producer_of_a_waiting_line_was_not_measured() {
+    // Why: `acks=all` seemed to cost nothing, because the only producer that it changes starts after the search has begun.
+    let is_admitted = |lines: &str| {
+        let scenario = format!("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nwait 8s\n{lines}\n");
+        let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(&scenario, &[FaultKind::Stop], 1) }));
+        remedy(&all, "acks=all").has_unmeasured_writes
+    };
+    assert!(is_admitted("after 1s producer q acks=1\nafter 2s send q t value=1"));
+    assert!(!is_admitted("producer q acks=1\nafter 2s send q t value=1"));
+}
+
+#[test]
 fn the_cost_is_measured_first_for_the_topic_that_is_harmed() {
     // Why: six other pairs of a producer and a topic were measured, so `acks=all` seemed to cost nothing.
     let scenario = "cluster brokers=3 min.insync.replicas=2\ntopic a replication=3\ntopic b replication=3\ntopic orders replication=3\n\

@@ -7,6 +7,7 @@ use super::traffic::{self, after};
 use super::what_if::LARGE_CLUSTER_BROKERS;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::world::World;
 use crate::world::account::{ClientStats, ClientWait};
 use crate::world::command::{Command, Rate, SendSpec, When};
 use serde::{Deserialize, Serialize};
@@ -84,6 +85,17 @@ pub(super) type Measurement = Vec<Observation>;
 pub(super) fn writers(traffic: &[Command]) -> Vec<(&Rc<str>, &SendSpec)> {
     let mut known = BTreeSet::new();
     traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic, send.partition))).collect()
+}
+
+/// Whether a producer has written to a topic between the worlds `start` and `end`, although it is not one of that topic's [`writers`].
+/// A waiting line or a stream of the scenario can do that.
+pub(super) fn has_other_writers(start: &World, end: &World, traffic: &[Command]) -> bool {
+    let writers = writers(traffic);
+    end.producers().any(|(node, producer)| {
+        let latest = start.ledger.recent_sends(*node).next_back().map(|sent| sent.record);
+        let mut sends = end.ledger.recent_sends(*node).rev().take_while(|sent| Some(sent.record) != latest);
+        sends.any(|sent| !writers.iter().any(|(name, send)| **name == producer.name && send.topic == sent.partition.topic))
+    })
 }
 
 /// Measures a few [`writers`], first those of the harmed partition. `found` gives the faults, and `harmed` the partition that they harm.

@@ -142,8 +142,8 @@ pub struct RemedyTrials {
     spec: SearchSpec,
     /// The traffic of the first search. The cost of every remedy is measured with it.
     traffic: Vec<Command>,
-    /// Whether that traffic leaves out some topics or partitions.
-    has_unwritten_partitions: bool,
+    /// Whether that traffic leaves out some topics or partitions, or a producer that writes in the found run.
+    is_traffic_partial: bool,
     /// Whether the milder form of the found run has a kind of fault that is not in `spec`.
     leaves_out_milder_form: bool,
     found: Schedule,
@@ -175,7 +175,7 @@ impl RemedyTrials {
         let mut trials = RemedyTrials {
             spec,
             traffic: report.traffic.clone(),
-            has_unwritten_partitions: !report.left_out.topics.is_empty() || !report.left_out.partitions.is_empty(),
+            is_traffic_partial: !report.left_out.topics.is_empty() || !report.left_out.partitions.is_empty(),
             leaves_out_milder_form: report.milder.iter().flat_map(|run| &run.kinds).any(|kind| !report.question.kinds.contains(kind)),
             found: Schedule::default(),
             harmed: None,
@@ -197,6 +197,8 @@ impl RemedyTrials {
         let all = remedies(&spec.scenario, &scope, found, harmed.map(|harmed| &harmed.topic), has_skip).into_iter().enumerate();
         trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
         trials.waits_without = availability::measure(&scope.base, &report.traffic, found, harmed);
+        trials.is_traffic_partial |=
+            run.as_ref().is_some_and(|run| availability::has_other_writers(&scope.base.world, &run.world, &report.traffic));
         trials.given_up_without = run.as_ref().map_or(0, given_up);
         trials.refused_without = report.evidence.refused.clone();
         trials.world_without = scope.world_with_later_topics();
@@ -271,7 +273,7 @@ impl RemedyTrials {
             depends_on_timing: false,
             longest_wait: 0,
             breaking_seed: None,
-            has_unmeasured_writes: self.has_unwritten_partitions || availability::writers(&self.traffic).len() > self.waits_without.len(),
+            has_unmeasured_writes: self.is_traffic_partial || availability::writers(&self.traffic).len() > self.waits_without.len(),
             rollout: Rollout::new(&self.spec.scenario, &remedy, &self.world_without, &search.scope),
             waits: availability::compare(
                 &self.waits_without,
