@@ -65,3 +65,22 @@ fn the_odds_count_a_tombstone_from_before_the_restarts() {
         assert_eq!((outcome.lost_at.is_some(), outcome.is_lost_in_compaction), (is_missed, is_missed));
     }
 }
+
+#[test]
+fn a_record_is_lost_with_the_one_that_replaced_it() {
+    // Why: the old leader had compacted it, so it did not count, although the new leader has no value for its key.
+    let scenario = |writes: &str| {
+        format!(
+            "cluster brokers=3 log.cleaner.backoff.ms=1000 · topic t replicas=1,2 unclean.leader.election.enable=true cleanup.policy=compact \
+             segment.ms=1000 min.cleanable.dirty.ratio=0.01 delete.retention.ms=1000 · producer p · producer z acks=0 · produce p t key=j value=1 \
+             · {writes} · produce z t key=k value=B · wait 2s · produce z t key=m value=1 · wait 20s · kill 1 · start 2 · wait 20s"
+        )
+    };
+    let unreplicated = scenario("stop 2 · produce p t key=k value=A");
+    for end in ["start 1 · wait 20s", "produce p t key=n value=1 count=3"] {
+        assert_eq!(assert_verdict(&format!("{unreplicated} · {end}"), "nothing-lost", (Broken, Some(Finding::LostInCompaction))), 1);
+    }
+    assert_verdict(&scenario("produce p t key=k value=A · stop 2"), "nothing-lost", (Kept, None));
+    let expired = "produce p t key=k · wait 2s · produce p t key=n value=1 · wait 20s · produce p t key=o value=1 · wait 20s · stop 2";
+    assert_verdict(&scenario(expired), "nothing-lost", (Kept, None));
+}

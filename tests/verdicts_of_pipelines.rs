@@ -314,6 +314,12 @@ fn committed_input_that_is_read_again_is_no_second_effect_without_a_surplus_of_o
 }
 
 #[test]
+fn a_new_input_may_explain_all_outputs_after_a_reset() {
+    // Why: a pipeline that dropped the replayed inputs was called broken, because its next input had three outputs.
+    assert_verdict(include_str!("runs/replay-dropped-after-reset.txt"), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+}
+
+#[test]
 fn a_replay_into_a_new_output_topic_is_not_a_second_effect() {
     // Why: this is how Kafka Streams is reset, and the correct application broke a default promise.
     let recording = include_str!("runs/reprocessing-after-reset.txt");

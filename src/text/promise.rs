@@ -122,8 +122,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%1|이 ack를 받기 전에 레코드 %0개가 실패했습니다. librdkafka는 시간이나 재시도 횟수가 남아 있으면 이런 레코드가 저장되지 않았는데도 전달됐다고 보고합니다.",
         ),
         Finding::LostInCompaction => (
-            "Compaction has undone %0 acknowledged record|s on a current or former leader; the first is %1. A replica that is behind for longer than delete.retention.ms misses tombstones and abort markers, and an unclean election can lose a marker.",
-            "현재 또는 이전 리더에서 컴팩션으로 ack를 받은 레코드 %0개가 무효가 되었습니다. 첫 레코드는 %1입니다. delete.retention.ms보다 오래 뒤처진 복제본은 툼스톤과 중단 마커를 놓치고, unclean 선출로도 마커가 유실될 수 있습니다.",
+            "Compaction has undone %0 acknowledged record|s on a current or former leader; the first is %1. A replica that is behind for longer than delete.retention.ms misses tombstones and abort markers, and an unclean election can lose a marker or the record that replaced another.",
+            "현재 또는 이전 리더에서 컴팩션으로 ack를 받은 레코드 %0개가 무효가 되었습니다. 첫 레코드는 %1입니다. delete.retention.ms보다 오래 뒤처진 복제본은 툼스톤과 중단 마커를 놓치고, unclean 선출로도 마커나 이전 값을 대체한 레코드가 유실될 수 있습니다.",
         ),
         Finding::LostAfterRead => ("%0 record|s read and then lost, such as %1.", "읽은 뒤 유실된 레코드가 %0개입니다(예: %1)."),
         Finding::MissingWithoutAck => ("%0 record|s sent with `acks=0` went missing.", "`acks=0`으로 보낸 레코드 %0개가 사라졌습니다."),

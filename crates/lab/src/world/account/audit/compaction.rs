@@ -15,6 +15,8 @@ pub(super) struct Compaction {
     without_key: RecordSet,
     /// The records that are followed by an aborted record with the same key, which the log takes for committed.
     followed_by_aborted: RecordSet,
+    /// The latest records of their keys that a leader has removed in favour of a record which was lost afterwards.
+    pub(super) replaced_by_lost: RecordSet,
     /// The records that are [lost in](Compaction::lost_in) the leader's log.
     pub(super) lost: RecordSet,
 }
@@ -32,7 +34,7 @@ impl Compaction {
             versions: records.versions(partition, &stored.without(revived)),
             followed_by_aborted,
             without_key: records.without_key(partition),
-            lost: RecordSet::default(),
+            ..Compaction::default()
         }
     }
 
@@ -61,7 +63,7 @@ impl Compaction {
 
     /// The `acknowledged` records that are the latest of their key, and that `log` lacks after compaction. That is normal only for a
     /// tombstone that has taken all earlier values with it. A follower that has missed a tombstone keeps such a value, and one that has
-    /// missed an abort marker lets the aborted record replace a committed one.
+    /// missed an abort marker lets the aborted record replace a committed one. A record can also be gone together with its replacement.
     pub(super) fn lost_in(&self, log: &Log, replicas: &[&Log], acknowledged: RecordSet) -> RecordSet {
         let (mut latest, mut with_wrong_value) = (acknowledged.without(&self.without_key), self.followed_by_aborted.clone());
         for (last, earlier) in self.versions.iter().filter_map(|versions| versions.split_last()) {
@@ -75,7 +77,9 @@ impl Compaction {
             batches.flat_map(|batch| batch.decode().unwrap_or_default()).any(|(at, record)| at == position.offset && record.value.is_some())
         };
         let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
-        missing.filter(|position| with_wrong_value.has(*position) || has_value(*position)).map(Into::into).collect()
+        let undone = missing.filter(|position| with_wrong_value.has(*position) || has_value(*position));
+        let replaced = latest.intersection(&self.replaced_by_lost).within(log.start_offset()..i64::MAX);
+        undone.chain(replaced.iter().filter(|position| batch_with(log, *position).is_none())).map(Into::into).collect()
     }
 
     /// The records that a broker lacked when it became the leader in one of these `epochs`. Each was the latest record of its key at that

@@ -422,6 +422,21 @@ impl Records {
         by_key.into_values().filter(|positions| positions.len() > 1).collect()
     }
 
+    /// For each key whose latest `stored` record in a partition is followed by `lost` ones, that record and the number of the fact that
+    /// appended the first of those.
+    pub(super) fn followed_by_lost(&self, partition: i32, stored: &RecordSet, lost: &RecordSet) -> Vec<(OffsetAndEpoch, u64)> {
+        let mut by_key = BTreeMap::<u64, Vec<&StoredCopy>>::new();
+        for record in self.records.values().filter(|record| record.has_key() && !lost.is_empty()) {
+            by_key.entry(record.key).or_default().extend(record.copies.iter().filter(|copy| copy.partition == partition));
+        }
+        let pair = |copies: Vec<&StoredCopy>| {
+            let latest = copies.iter().map(|copy| copy.position).filter(|position| stored.has(*position)).max()?;
+            let later = copies.iter().filter(|copy| copy.position > latest && lost.has(copy.position));
+            Some((latest, later.map(|copy| copy.appended.fact).min()?))
+        };
+        by_key.into_values().filter_map(pair).collect()
+    }
+
     /// The positions of the records of a partition that have no key.
     pub(super) fn without_key(&self, partition: i32) -> RecordSet {
         let copies = self.records.values().filter(|record| !record.has_key()).flat_map(|record| &record.copies);

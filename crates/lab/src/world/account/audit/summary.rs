@@ -505,7 +505,14 @@ impl<'a> Fates<'a> {
         }
         let (world, partition, now) = (summary.world, &self.partition, summary.now);
         let case = |records: &RecordSet| records.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
-        self.compaction = Compaction::new(records, partition.partition, &self.stored.without(&self.open), &self.revived);
+        let committed = self.stored.without(&self.open);
+        self.compaction = Compaction::new(records, partition.partition, &committed, &self.revived);
+        for (record, replaced_in) in records.followed_by_lost(partition.partition, &committed, &self.losses.gone.without(&self.aborted)) {
+            // A tombstone may have expired before the next record of its key was written.
+            if self.audit.compacted.has(record) && !self.audit.was_compacted_before(record, replaced_in) {
+                self.compaction.replaced_by_lost.add(record);
+            }
+        }
         let logs: Vec<&Log> = world.brokers.values().filter_map(|broker| broker.log(partition)).collect();
         let lost_in = |log| self.compaction.lost_in(log, &logs, self.acknowledged.intersection(&self.stored));
         if !self.audit.unidentified.is_empty() {

@@ -105,39 +105,46 @@ impl<'a> Pipelines<'a> {
             // Some outputs, such as tombstones, are equal by nature. So there must be an equal output for each input that is in question.
             let equal = equal_outputs.get(&commit.when.fact).copied().unwrap_or(0);
             let has_equal_outputs = |offsets: &Range<i64>| equal >= read.within(offsets.clone()).len().max(1);
-            let mut report = |is_certain: bool, offsets: Range<i64>| {
+            let mut report = |finding, offsets: Range<i64>| {
                 let may_be_new = !input.lost_reads.within(offsets.clone()).is_empty();
                 let is_doubtful = !has_equal_outputs(&offsets) && (may_be_new || is_rebuild(input, &offsets, commit, output_topics));
-                input.report(
-                    findings,
-                    if is_certain && !is_doubtful { Finding::EffectTwice } else { Finding::UncertainEffect },
-                    offsets,
-                    commit,
-                );
+                input.report(findings, if is_doubtful { Finding::UncertainEffect } else { finding }, offsets, commit);
             };
+            let twice_if = |is_certain| if is_certain { Finding::EffectTwice } else { Finding::UncertainEffect };
             let (before, after) = (commit.offsets.start, commit.offsets.end);
             // An offset that moves back does no harm as long as nothing is read and processed again.
             let is_read_again = *has_overlapping_readers || input.has_gone_back_in(read_since.unwrap_or(0)..commit.when.fact);
             let overlap = before.max(start)..after.min(committed_to);
+            let repeated = overlap.clone().count() as u64;
             // An application may drop the input that it has seen before, so the outputs must be more than its new input explains.
             let has_surplus =
                 |repeated| output_topics.contains_key(&commit.when.fact) && self.sizes.exceeds_new_input(input, commit, repeated);
-            let is_processed_again = is_read_again && (self.outputs.is_empty() || has_surplus(overlap.clone().count() as u64));
+            let went_back = if !is_read_again || self.outputs.is_empty() {
+                twice_if(is_read_again)
+            } else if !has_surplus(repeated) {
+                Finding::UncertainEffect
+            } else if self.sizes.inputs(commit) > repeated && !has_equal_outputs(&overlap) {
+                // A new input may have more outputs than any before it.
+                Finding::PossibleRepeat
+            } else {
+                Finding::EffectTwice
+            };
             // The group's offset has moved back since an earlier commit.
-            report(is_processed_again, overlap);
+            report(went_back, overlap);
             if after > committed_to {
                 (committed_to, read_since) = (after, commit.read_in.map(|read_in| read_in + 1));
             }
             let reread = commit.reading_from..before.min(after);
             if after < before {
-                let repeated = commit.reading_from.max(start)..after;
-                report(is_processed_again && !repeated.is_empty(), if repeated.is_empty() { after..before } else { repeated });
+                let again = commit.reading_from.max(start)..after;
+                let (finding, offsets) = if again.is_empty() { (Finding::UncertainEffect, after..before) } else { (went_back, again) };
+                report(finding, offsets);
             } else if commit.is_reread || (commit.follows_other_producer && *has_overlapping_readers) {
                 // An application may read committed input again only to rebuild its state.
-                report(has_equal_outputs(&reread) && has_surplus(0), reread);
+                report(twice_if(has_equal_outputs(&reread) && has_surplus(0)), reread);
             } else if commit.follows_other_producer && equal > 0 {
                 // With new input, the outputs may be equal by nature.
-                report(!advancing.contains(&commit.when.fact), reread);
+                report(twice_if(!advancing.contains(&commit.when.fact)), reread);
             }
         }
     }

@@ -66,6 +66,11 @@ impl TransactionSizes {
         self.0.range((producer, 0)..(producer, u64::MAX)).all(|(_, size)| size.outputs == size.inputs)
     }
 
+    /// The number of inputs that a transaction commits, in all partitions.
+    pub(super) fn inputs(&self, commit: &TransactionalCommit) -> u64 {
+        self.0.get(&(commit.producer_id, commit.when.fact)).map_or(0, |size| size.inputs)
+    }
+
     /// Whether a transaction has more outputs than its inputs explain, if `repeated` of those are left out. An input explains one output,
     /// or as many as an input had in an earlier transaction of the same pipeline.
     pub(super) fn exceeds_new_input(&self, input: &Input, commit: &TransactionalCommit, repeated: u64) -> bool {
