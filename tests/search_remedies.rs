@@ -228,6 +228,15 @@ fn the_cost_admits_that_a_producer_of_a_waiting_line_was_not_measured() {
 }
 
 #[test]
+fn a_long_linger_does_not_hide_the_cost_of_a_remedy() {
+    // Why: the dead follower had left the ISR before the first batch was sent, so `acks=all` seemed to cost nothing.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1 linger.ms=30000\nwait 8s\n";
+    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
+    let waits = &remedy(&all, "acks=all").waits;
+    assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.with > of.without + 6 * SECOND), "{waits:?}");
+}
+
+#[test]
 fn the_cost_is_measured_first_for_the_topic_that_is_harmed() {
     // Why: six other pairs of a producer and a topic were measured, so `acks=all` seemed to cost nothing.
     let scenario = "cluster brokers=3 min.insync.replicas=2\ntopic a replication=3\ntopic b replication=3\ntopic orders replication=3\n\

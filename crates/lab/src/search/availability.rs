@@ -123,7 +123,9 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         let runs = match situation {
             Situation::NoFault => vec![Vec::new()],
             Situation::FoundFaults => vec![found.injections.clone()],
-            Situation::FollowerDown | Situation::LeaderDown => outages(base, send, situation == Situation::LeaderDown, found.begin),
+            Situation::FollowerDown | Situation::LeaderDown => {
+                outages(base, send, situation == Situation::LeaderDown, found.begin + outage_delay(&base.world, producer))
+            }
         };
         let delays = if situation == Situation::NoFault || base.world.brokers.len() >= LARGE_CLUSTER_BROKERS { &[0][..] } else { &DELAYS };
         let runs = runs.iter().flat_map(|faults| delays.iter().map(move |delay| (faults.clone(), *delay)));
@@ -163,6 +165,13 @@ pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckW
         Some(AckWaits { more_failed: pairs().map(|of| of.more_failed).max()?, ..pairs().max_by_key(|of| of.with - of.without)? })
     };
     Situation::ALL.into_iter().filter_map(worst).collect()
+}
+
+/// How long after the first write an outage begins. With a long `linger.ms`, the cluster could recover while the batch is still in the
+/// producer, so the outage begins just before it is sent. A commit sends the batch at once.
+fn outage_delay(world: &World, producer: &str) -> Micros {
+    let config = world.client(producer).and_then(|node| world.producer(node)).map(|producer| producer.client.config());
+    config.filter(|config| config.transactional_id.is_none()).map_or(0, |config| (config.linger - WRITE_INTERVAL).max(0))
 }
 
 /// The faults of one run for the leader, or for each follower, of the partition that `send` writes to. That broker is killed.
