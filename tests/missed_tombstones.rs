@@ -84,3 +84,29 @@ fn a_record_is_lost_with_the_one_that_replaced_it() {
     let expired = "produce p t key=k · wait 2s · produce p t key=n value=1 · wait 20s · produce p t key=o value=1 · wait 20s · stop 2";
     assert_verdict(&scenario(expired), "nothing-lost", (Kept, None));
 }
+
+#[test]
+fn what_the_old_leader_has_removed_does_not_hide_the_loss_in_an_unclean_election() {
+    let scenario = |writes: &str| {
+        format!(
+            "cluster brokers=3 log.cleaner.backoff.ms=1000 · topic t replicas=1,2 unclean.leader.election.enable=true cleanup.policy=compact \
+             segment.ms=1000 min.cleanable.dirty.ratio=0.01 delete.retention.ms=3000 · producer p enable.idempotence=false · producer z acks=0 \
+             · produce p t key=k value=A · {writes} · wait 2s · produce z t key=m value=C · wait 20s · produce z t key=m value=D · wait 20s \
+             · kill 1 · start 2 · wait 20s"
+        )
+    };
+    // Why: the tombstone had expired on the old leader, and the new one, which serves the deleted value, never reached its offset.
+    for end in ["wait 1s", "produce p t key=n value=1 count=3"] {
+        let deleted = format!("{} · {end}", scenario("stop 2 · produce p t key=k"));
+        assert_eq!(assert_verdict(&deleted, "nothing-lost", (Broken, Some(Finding::LostInCompaction))), 1);
+    }
+    // Why: the first copy of a retried record stood for the lost one, although the only broker that had it had removed it.
+    let retried = "on Produce t lose response · produce p t key=j value=B";
+    assert_eq!(assert_verdict(&scenario(&format!("stop 2 · {retried}")), "nothing-lost", (Broken, Some(Finding::Lost))), 1);
+    assert_verdict(&scenario(&format!("{retried} · produce p t key=k · stop 2")), "nothing-lost", (Kept, None));
+    let emptied = format!(
+        "cluster brokers=3 · topic t replicas=1 · producer p enable.idempotence=false · {retried} · delete-records t-0 1 · lose-disk 1 \
+         · start 1 · wait 20s"
+    );
+    assert_verdict(&emptied, "nothing-lost", (Broken, Some(Finding::Lost)));
+}

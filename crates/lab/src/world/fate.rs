@@ -454,7 +454,10 @@ impl RecordLedger {
         let mut lost = gone.clone();
         if !lost.is_empty() {
             lost = lost.without(&self.uncommitted(partition));
-            let surviving = of.twins.iter().filter(|copies| copies.iter().any(|copy| !gone.has(*copy)));
+            // A copy that a former leader has removed is not in `gone`, even if the present leader has never had it.
+            let survives =
+                |copy: &OffsetAndEpoch| !gone.has(*copy) && (of.written.has(*copy) || has_reached_leader(cluster, partition, *copy));
+            let surviving = of.twins.iter().filter(|copies| copies.iter().any(survives));
             surviving.flatten().for_each(|copy| lost.remove((*copy).into()));
         }
         Losses { acknowledged: lost.intersection(&of.acknowledged), read: lost.intersection(&of.read), gone }
@@ -645,6 +648,15 @@ impl PartitionLedger {
 
     fn lost_after_acknowledgement(&self) -> usize {
         self.lost.intersection(&self.acknowledged).len() as usize
+    }
+}
+
+/// Whether a partition's leader has or has removed a record. Without a leader, any replica counts, because it may be elected.
+pub(super) fn has_reached_leader(cluster: &Cluster, partition: &TopicPartition, record: OffsetAndEpoch) -> bool {
+    let has_had = |log| RecordSet::from_iter([OffsetRange::from(record)]).missing_in(log).is_empty();
+    match leader_log(cluster, partition) {
+        Some((log, _)) => has_had(log),
+        None => cluster.brokers.values().filter_map(|broker| broker.log(partition)).any(has_had),
     }
 }
 

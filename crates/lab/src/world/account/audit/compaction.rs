@@ -64,12 +64,19 @@ impl Compaction {
     /// The `acknowledged` records that are the latest of their key, and that `log` lacks after compaction. That is normal only for a
     /// tombstone that has taken all earlier values with it. A follower that has missed a tombstone keeps such a value, and one that has
     /// missed an abort marker lets the aborted record replace a committed one. A record can also be gone together with its replacement.
-    pub(super) fn lost_in(&self, log: &Log, replicas: &[&Log], acknowledged: RecordSet) -> RecordSet {
+    /// `removed` are the records that leaders have removed. After an unclean election, `log` may never have reached their offsets.
+    pub(super) fn lost_in(&self, log: &Log, replicas: &[&Log], removed: &RecordSet, acknowledged: RecordSet) -> RecordSet {
         let (mut latest, mut with_wrong_value) = (acknowledged.without(&self.without_key), self.followed_by_aborted.clone());
+        let mut needed = self.replaced_by_lost.clone();
         for (last, earlier) in self.versions.iter().filter_map(|versions| versions.split_last()) {
             earlier.iter().for_each(|version| latest.remove((*version).into()));
             if earlier.iter().any(|version| version.offset >= log.start_offset() && !is_compacted_in(log, version.offset)) {
                 with_wrong_value.add(*last);
+            }
+            if removed.has(*last)
+                && earlier.iter().any(|version| version.offset >= log.start_offset() && batch_with(log, *version).is_some())
+            {
+                needed.add(*last);
             }
         }
         let has_value = |position: OffsetAndEpoch| {
@@ -78,8 +85,8 @@ impl Compaction {
         };
         let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
         let undone = missing.filter(|position| with_wrong_value.has(*position) || has_value(*position));
-        let replaced = latest.intersection(&self.replaced_by_lost).within(log.start_offset()..i64::MAX);
-        undone.chain(replaced.iter().filter(|position| batch_with(log, *position).is_none())).map(Into::into).collect()
+        let needed = latest.intersection(&needed).within(log.start_offset()..i64::MAX);
+        undone.chain(needed.iter().filter(|position| batch_with(log, *position).is_none())).map(Into::into).collect()
     }
 
     /// The records that a broker lacked when it became the leader in one of these `epochs`. Each was the latest record of its key at that

@@ -14,7 +14,7 @@ use crate::world::World;
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::report::ReportedClient;
 use crate::world::account::summary::Summary;
-use crate::world::fate::Losses;
+use crate::world::fate::{Losses, has_reached_leader};
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -71,7 +71,7 @@ impl Audit {
                 summary.coverage.has_merged_records |=
                     is_known_by_content && copies.iter().filter(|copy| is_stored(copy, &fates)).count() > 1;
                 commit_surviving_copies(copies, &mut fates);
-                count_once(copies, &mut fates);
+                count_once(summary.world, copies, &mut fates);
             }
             for copy in topic.records.unrequested_copies() {
                 fates.get_mut(&copy.partition).into_iter().for_each(|of| of.unrequested.add(copy.position));
@@ -207,8 +207,8 @@ fn commit_surviving_copies(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fat
 }
 
 /// Makes the copies of one record count as one acknowledged or read record, which is lost only if all of them are.
-fn count_once(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
-    let is_stored = copies.iter().any(|copy| fates.get(&copy.partition).is_some_and(|of| of.stored.has(copy.position)));
+fn count_once(world: &World, copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
+    let is_stored = copies.iter().any(|copy| fates.get(&copy.partition).is_some_and(|of| of.has_survived(world, copy.position)));
     let mut is_counted = [false, false, is_stored, is_stored];
     let mut readers = Vec::new();
     for copy in copies {
@@ -439,6 +439,13 @@ impl<'a> Fates<'a> {
         }
     }
 
+    /// Whether a copy is stored, and can stand for a lost one. One that a former leader has removed does not count as lost, but the
+    /// present leader may never have had it.
+    fn has_survived(&self, world: &World, position: OffsetAndEpoch) -> bool {
+        let was_removed = || self.audit.compacted.has(position) || self.audit.removals.last().is_some_and(|(_, of)| of.has(position));
+        self.stored.has(position) && (self.deleted_at.is_some() || !was_removed() || has_reached_leader(world, &self.partition, position))
+    }
+
     /// Whether a consumer has read this copy of a record, outside of transactions that have not committed.
     fn was_read(&self, position: OffsetAndEpoch) -> bool {
         self.audit.read.has(position) && !self.aborted.has(position) && !self.open.has(position)
@@ -514,7 +521,7 @@ impl<'a> Fates<'a> {
             }
         }
         let logs: Vec<&Log> = world.brokers.values().filter_map(|broker| broker.log(partition)).collect();
-        let lost_in = |log| self.compaction.lost_in(log, &logs, self.acknowledged.intersection(&self.stored));
+        let lost_in = |log| self.compaction.lost_in(log, &logs, &self.audit.compacted, self.acknowledged.intersection(&self.stored));
         if !self.audit.unidentified.is_empty() {
             // Only a former follower can have missed a tombstone or a marker.
             let doubts = if self.audit.leaders.len() > 1 { self.audit.unidentified.len() } else { 0 };
