@@ -320,6 +320,12 @@ fn a_new_input_may_explain_all_outputs_after_a_reset() {
 }
 
 #[test]
+fn a_single_transaction_with_a_surplus_gets_no_all_clear_after_a_reread() {
+    // Why: two of four inputs took effect twice, but there was no other transaction to compare the six outputs with.
+    assert_verdict(include_str!("runs/buffer-kept-at-rebalance.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}
+
+#[test]
 fn a_replay_into_a_new_output_topic_is_not_a_second_effect() {
     // Why: this is how Kafka Streams is reset, and the correct application broke a default promise.
     let recording = include_str!("runs/reprocessing-after-reset.txt");

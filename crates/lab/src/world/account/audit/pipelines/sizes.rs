@@ -55,10 +55,14 @@ impl TransactionSizes {
         (self.0.get(&own).cloned().unwrap_or_default(), others.map(|(_, size)| size))
     }
 
-    /// Whether a transaction of this producer has more outputs than inputs, and more per input than some other transaction.
+    /// Whether a transaction of this producer has more outputs than inputs, and either no whole number of them per input, or more per
+    /// input than some other transaction.
     pub(super) fn has_surplus(&self, producer: i64) -> bool {
         let mut own = self.0.range((producer, 0)..(producer, u64::MAX)).map(|(_, size)| size).filter(|size| size.outputs > size.inputs);
-        own.any(|size| self.0.values().any(|other| other.outputs > 0 && size.outputs * other.inputs > other.outputs * size.inputs))
+        own.any(|size| {
+            size.outputs.checked_rem(size.inputs).is_some_and(|rest| rest > 0)
+                || self.0.values().any(|other| other.outputs > 0 && size.outputs * other.inputs > other.outputs * size.inputs)
+        })
     }
 
     /// Whether each transaction of this producer has as many outputs as inputs.
