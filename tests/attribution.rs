@@ -797,6 +797,12 @@ fn a_refused_batch_that_librdkafka_reports_as_delivered_is_lost() {
 }
 
 #[test]
+fn an_ack_does_not_stand_for_a_batch_of_an_aborted_transaction() {
+    // Why: the record had failed in the client, but the next transaction's ack counted for it too, and it was called lost.
+    assert_eq!(assert_verdict(include_str!("runs/abort-after-last-retry.txt"), "nothing-lost", (Kept, None)), 1);
+}
+
+#[test]
 fn a_transaction_that_kafka_python_aborts_by_itself_gets_no_all_clear() {
     // Why: the application's commit succeeded, `read_committed` consumers never got its records, and all promises were kept.
     let recording = include_str!("runs/transaction-aborted-by-epoch-bump.txt");

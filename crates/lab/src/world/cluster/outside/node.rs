@@ -241,9 +241,12 @@ impl OutsideNode {
                 }
                 return vec![Fact::OffsetsRequested { id: id.clone(), max_block: None }];
             }
-            Request::Transaction(TransactionRequest::EndTxn { id, .. } | TransactionRequest::InitProducerId { id, .. }) => {
+            Request::Transaction(TransactionRequest::EndTxn { id, producer, .. }) => {
                 self.transactions.remove(id);
+                // An abort fails the batches that await a retry, so no later ack can stand for them.
+                self.failed.iter_mut().for_each(|(_, failed)| failed.retain(|of| of.batch.producer_id != producer.id));
             }
+            Request::Transaction(TransactionRequest::InitProducerId { id, .. }) => _ = self.transactions.remove(id),
             Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER_PROTOCOL_TYPE => {
                 self.group = Some(join.group.clone())
             }
