@@ -27,29 +27,6 @@ fn a_consumer_that_fills_a_gap_may_have_read_for_the_group() {
 }
 
 #[test]
-fn a_monitor_of_the_input_does_not_read_for_a_pipeline() {
-    // Why: the member left before the markers of its last transaction were written, and the monitor was then taken for its successor.
-    let skipping = include_str!("runs/monitor-beside-skipping-member.txt");
-    assert_eq!(assert_verdict(skipping, "effect-once", (NotTested, Some(Finding::PossibleSkip))), 2);
-    assert_verdict(include_str!("runs/monitor-beside-correct-member.txt"), "effect-once", (Kept, None));
-    // Why: a transaction does not name its consumer, so the monitor's reads hid the two records that the pipeline never fetched.
-    for recording in [
-        include_str!("runs/monitor-before-first-commit.txt"),
-        include_str!("runs/monitor-after-first-commit.txt"),
-        include_str!("runs/monitor-throughout.txt"),
-    ] {
-        assert_eq!(assert_verdict(recording, "read-all", (NotTested, Some(Finding::PossibleSkip))), 2);
-    }
-    assert!(run(include_str!("runs/monitor-beside-correct-assign.txt")).review().has_passed());
-}
-
-#[test]
-fn a_retry_may_take_several_transactions() {
-    // Why: the transaction for the filtered record has no output, and was compared with the whole aborted one.
-    assert_verdict(include_str!("runs/split-retry.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-}
-
-#[test]
 fn a_consumers_own_lower_commit_is_no_reset() {
     // Why: a consumer with `assign` is no member, so its stale commit passed for an operator's reset and excused the records read again.
     assert_eq!(assert_verdict(include_str!("runs/assign-stale-commit.txt"), "read-once", (Broken, Some(Finding::ReadTwice))), 2);
@@ -64,34 +41,6 @@ fn a_consumers_own_lower_commit_is_no_reset() {
     };
     assert_verdict(&scenario("poll c off · seek c in-0 2 · commit c · kill c"), "read-once", (Broken, Some(Finding::ReadTwice)));
     assert_verdict(&scenario("kill c · reset g in-0@2"), "read-once", (Kept, None));
-}
-
-#[test]
-fn a_pipeline_that_reads_aborted_input_gets_no_all_clear() {
-    // Why: `read_uncommitted` is the default of the Java client, and a record that is aborted and sent again then takes effect twice.
-    let scenario = |isolation| {
-        format!(
-            "cluster brokers=3 · topic in · topic out · producer source transactional.id=s · producer tx transactional.id=t \
-             · begin source · produce source in value=a · abort source · begin source · produce source in value=a · commit source \
-             · consumer c topics=in group=g auto.offset.reset=earliest enable.auto.commit=false isolation.level={isolation} · wait 5s \
-             · begin tx · produce tx out value=A · offsets tx c · commit tx · wait 1s"
-        )
-    };
-    assert_verdict(&scenario("read_uncommitted"), "effect-once", (NotTested, Some(Finding::AbortedInput)));
-    assert!(!run(&scenario("read_uncommitted")).review().has_passed(), "it fails a run without promises too");
-    assert_verdict(&scenario("read_committed"), "effect-once", (Kept, None));
-}
-
-#[test]
-fn offsets_for_the_wrong_group_get_no_all_clear() {
-    // Why: neither group looked like a pipeline, so the report left the promise out and said that all were kept.
-    assert_verdict(include_str!("runs/wrong-group.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-}
-
-#[test]
-fn an_input_whose_offsets_are_never_committed_gets_no_all_clear() {
-    // Why: only partitions with transactional commits were checked, so the other topic was processed twice unnoticed.
-    assert_verdict(include_str!("runs/one-input-committed.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }
 
 #[test]
@@ -121,18 +70,6 @@ fn a_record_that_is_stored_long_after_it_failed_leaves_no_gap() {
 }
 
 #[test]
-fn a_transaction_that_repeats_the_previous_outputs_gets_no_all_clear() {
-    // Why: the offsets were in order and no two outputs were equal, although five inputs had taken effect twice.
-    assert_verdict(include_str!("runs/kept-buffer.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-}
-
-#[test]
-fn a_generated_key_that_never_comes_again_proves_no_omission() {
-    // Why: a correct pipeline that gives each output a new UUID was called broken.
-    assert_verdict(include_str!("runs/generated-keys.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-}
-
-#[test]
 fn a_transaction_is_judged_as_its_producer_saw_it() {
     // Why: a delayed EndTxn ends the next transaction (KAFKA-17754). The markers alone made that look like the application's decision.
     let late_abort = include_str!("runs/late-abort.txt");
@@ -149,22 +86,6 @@ fn a_transaction_is_judged_as_its_producer_saw_it() {
 fn a_missed_tombstone_is_a_skip() {
     // Why: every record that compaction had removed was excused, although no later record replaces a tombstone.
     assert_eq!(assert_verdict(include_str!("runs/missed-tombstone.txt"), "read-all", (Broken, Some(Finding::Skipped))), 1);
-}
-
-#[test]
-fn an_abort_is_not_blamed_on_one_input_if_another_is_read_again() {
-    // Why: a correct pipeline was called broken, because the transaction after the abort was for a topic that it filters.
-    let recording = include_str!("runs/two-inputs.txt");
-    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-    assert!(run(recording).review().has_passed());
-}
-
-#[test]
-fn a_commit_without_its_refused_records_gets_no_all_clear() {
-    // Why: the offsets were in order, although 18 of 20 inputs had no output.
-    let recording = include_str!("runs/refused-outputs.txt");
-    assert_eq!(assert_verdict(recording, "effect-once", (NotTested, Some(Finding::MissingFromCommit))), 18);
-    assert!(!run(recording).review().has_passed());
 }
 
 #[test]
@@ -241,12 +162,6 @@ fn a_record_waits_for_the_group_of_a_consumer_with_assign() {
 }
 
 #[test]
-fn input_that_is_read_again_within_a_transaction_gets_no_all_clear() {
-    // Why: the offsets were right and the outputs differed, so nothing showed that three inputs were processed twice.
-    assert_verdict(include_str!("runs/reread-in-transaction.txt"), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
-}
-
-#[test]
 fn a_transaction_marker_neither_hides_a_wait_nor_causes_one() {
     // Why: the wait was looked up at the next offset, which held a marker. A share group seemed to wait for that marker for ever.
     let scenario = |consumer, rest| {
@@ -266,30 +181,6 @@ fn a_long_backlog_does_not_hide_a_wait() {
     let scenario = "cluster brokers=1 · topic t · producer p linger.ms=0 · consumer c assign=t-0 · wait 1s · produce p t · wait 1s \
         · poll c off · rate p t 200/s · wait 90s · rate p off · poll c on · wait 10s";
     assert_verdict(scenario, "read-within 70s", (Broken, Some(Finding::ReadDelay)));
-}
-
-#[test]
-fn a_producer_without_offsets_may_or_may_not_belong_to_a_pipeline() {
-    // Why: its commits were ignored, so a repeated input went unnoticed. Its aborts were blamed on a pipeline that only filters.
-    let consumer = |name| format!("consumer {name} topics=in group=g auto.offset.reset=earliest enable.auto.commit=false · wait 5s");
-    let scenario = |rest: &str| {
-        format!(
-            "cluster brokers=3 · topic in · topic out · producer p · producer x transactional.id=x · producer y transactional.id=y \
-             · produce p in key=a · {} · {rest} · wait 1s",
-            consumer("c")
-        )
-    };
-    let output = |producer, value| format!("begin {producer} · produce {producer} out key=a value={value}");
-    let again = format!("{} · commit x · close c · {} · {} · offsets y d · commit y", output("x", 1), consumer("d"), output("y", 2));
-    assert_verdict(&scenario(&again), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
-    let filter = format!(
-        "{} · offsets y c · commit y · produce p in key=b count=2 · wait 1s · begin x · produce x out key=z count=2 · abort x \
-         · {} · offsets y c · commit y",
-        output("y", 1),
-        output("y", 2)
-    );
-    assert_verdict(&scenario(&filter), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-    assert!(run(&scenario(&filter.replace("x out", "x other"))).review().has_passed());
 }
 
 #[test]
@@ -366,43 +257,6 @@ fn deleting_a_topic_does_not_erase_the_wait_of_its_unread_records() {
 }
 
 #[test]
-fn an_abort_without_stored_output_can_lose_input() {
-    // Why: only aborted records counted as evidence, so a run that lost four inputs passed.
-    let recording = include_str!("runs/empty-abort.txt");
-    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-    assert!(!run(recording).review().has_passed());
-}
-
-#[test]
-fn transactional_input_does_not_replace_aborted_output() {
-    // Why: the input has the same keys and was committed too, so the aborted output seemed to have been sent again.
-    assert_verdict(include_str!("runs/transactional-input.txt"), "effect-once", (Broken, Some(Finding::NoEffect)));
-}
-
-#[test]
-fn offsets_that_are_committed_twice_without_output_are_no_second_effect() {
-    // Why: the promise was called broken, although each input is in the output once.
-    assert_verdict(include_str!("runs/separate-commits.txt"), "effect-once", (NotTested, Some(Finding::SeparateCommit)));
-    assert!(!run(include_str!("runs/separate-commits.txt")).review().has_passed(), "it fails a run without promises too");
-}
-
-#[test]
-fn an_output_that_comes_again_only_after_a_restart_fails_the_run() {
-    // Why: a commit that is too low by one is a common bug, and it passed like a pipeline that writes equal outputs on purpose.
-    let recording = include_str!("runs/off-by-one.txt");
-    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
-    assert!(!run(recording).review().has_passed());
-    let step = |input| format!("produce p in value={input} · wait 1s · begin x · produce x out value=ok · offsets x c · commit x");
-    let on_purpose = format!(
-        "cluster brokers=3 · topic in · topic out · producer p · producer x transactional.id=x \
-         · consumer c topics=in group=g auto.offset.reset=earliest enable.auto.commit=false · wait 5s · {} · {} · wait 1s",
-        step("a"),
-        step("b")
-    );
-    assert!(run(&on_purpose).review().has_passed());
-}
-
-#[test]
 fn a_retry_can_follow_an_ack_that_the_client_did_not_read() {
     // Why: it was taken for an equal record that was written on purpose, so four stored records were reported as lost.
     assert_eq!(assert_verdict(include_str!("runs/unread-ack.txt"), "nothing-lost", (Broken, Some(Finding::Lost))), 1);
@@ -431,15 +285,6 @@ fn a_share_group_reads_again_when_a_new_leader_has_forgotten_the_delivery() {
 }
 
 #[test]
-fn a_commit_marker_that_is_lost_leaves_the_transaction_hanging() {
-    // Why: the marker had been appended once, so the records counted as committed although no `read_committed` consumer can read them.
-    let scenario = "cluster brokers=3 · topic a replicas=1 flush.messages=2 · producer p transactional.id=t · begin p \
-        · produce p a count=2 · commit p · wait 1s · power-loss 1 · wait 12s · start 1 · wait 1m";
-    assert_verdict(scenario, "nothing-lost", (NotTested, Some(Finding::HangingTransaction)));
-    assert_verdict(scenario, "effect-once", (NotTested, None));
-}
-
-#[test]
 fn a_slow_ack_explains_the_retries_of_the_records_behind_it() {
     // Why: the last request of the queue was answered at once, so all 17 duplicates passed for equal records written on purpose.
     assert_eq!(assert_verdict(include_str!("runs/slow-acks.txt"), "stored-once", (Broken, Some(Finding::StoredTwice))), 17);
@@ -452,22 +297,6 @@ fn before_3_7_a_topic_with_too_few_replicas_refuses_every_write() {
         |profile| format!("cluster brokers=3 {profile} · topic t replicas=1 min.insync.replicas=2 · producer p · send p t · wait 20s");
     assert_eq!(run(&format!("{} · promise write-within 10s", scenario("profile=3.4-kraft"))).review().verdicts[0].outcome, Broken);
     assert_verdict(&scenario("profile=3.9-kraft"), "write-within 10s", (Kept, None));
-}
-
-#[test]
-fn going_back_in_another_partition_does_not_excuse_an_omission() {
-    // Why: only in-1 has the key of the aborted output, but the run passed because that key is also used by other inputs.
-    let recording = include_str!("runs/wrong-rewind.txt");
-    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-    assert!(!run(recording).review().has_passed());
-}
-
-#[test]
-fn a_second_omission_does_not_hide_the_first() {
-    // Why: two transactions had too few outputs, so neither was an exception, and the run passed.
-    let recording = include_str!("runs/two-omissions.txt");
-    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-    assert!(!run(recording).review().has_passed());
 }
 
 #[test]
@@ -668,33 +497,11 @@ fn the_deletion_of_a_group_does_not_excuse_the_records_that_it_left_unread() {
 }
 
 #[test]
-fn a_consumer_can_close_before_its_transaction_reveals_its_group() {
-    // Why: its exit was forgotten when the markers were written, so the input that it had only fetched counted as processed.
-    for recording in [include_str!("runs/closed-before-markers.txt"), include_str!("runs/restart-before-markers.txt")] {
-        assert_verdict(recording, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-    }
-}
-
-#[test]
 fn a_member_that_closes_may_not_have_delivered_what_it_has_fetched() {
     // Why: the application got each record once, and the promise was broken.
     for recording in [include_str!("runs/closed-with-prefetch.txt"), include_str!("runs/handover-after-expiry.txt")] {
         assert_verdict(recording, "read-once", (NotTested, Some(Finding::FetchedAgain)));
     }
-}
-
-#[test]
-fn a_commit_does_not_cover_a_record_that_is_fetched_later() {
-    // Why: the record was dropped with the buffer and had no output, but it counted as read and committed.
-    for recording in [include_str!("runs/commit-beyond-read.txt"), include_str!("runs/commit-beyond-read-seek.txt")] {
-        assert_eq!(assert_verdict(recording, "effect-once", (Broken, Some(Finding::SkippedInput))), 1);
-    }
-}
-
-#[test]
-fn a_reset_does_not_undo_what_a_pipeline_has_committed() {
-    // Why: the input above the reset counted as dropped, and broke the promise. Only the second reset, which passes input, is a doubt.
-    assert_verdict(include_str!("runs/reset-and-corrected.txt"), "effect-once", (NotTested, Some(Finding::PlainCommit)));
 }
 
 #[test]
@@ -877,26 +684,9 @@ fn a_lost_record_that_has_an_equal_one_leaves_the_promises_about_reading_in_doub
 }
 
 #[test]
-fn a_group_that_passes_an_equal_record_gets_no_all_clear() {
-    // Why: it never fetched the second of two equal payments, but that one was taken for a duplicate of the first.
-    for recording in [include_str!("runs/equal-record-skipped.txt"), include_str!("runs/equal-record-skipped-by-share-group.txt")] {
-        assert_verdict(recording, "read-all", (NotTested, Some(Finding::PassedEqualRecord)));
-        assert_verdict(recording, "read-within 30s", (NotTested, Some(Finding::PassedEqualRecord)));
-    }
-    assert_verdict(include_str!("runs/equal-input-skipped.txt"), "effect-once", (NotTested, Some(Finding::PassedEqualRecord)));
-}
-
-#[test]
 fn a_report_says_when_it_has_taken_equal_records_for_duplicates() {
     // Why: an application wrote two equal payments on purpose, and read "1 duplicate stored" without a hint at the reason.
     assert_says(&run(include_str!("runs/equal-record-skipped.txt")), &["1 duplicate stored", "the same key and value were counted"]);
-}
-
-#[test]
-fn a_run_without_transactions_has_no_doubt_about_a_pipeline() {
-    // Why: a health check that peeked at a record made the report begin with a doubt about a pipeline that did not exist.
-    assert_verdict(include_str!("runs/peek-without-transactions.txt"), "effect-once", (NotTested, None));
-    assert_verdict(include_str!("runs/peek-without-transactions.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! All tests that need no browser, in one binary, because each additional test binary would link the library again.
 
 mod attribution;
+mod attribution_of_pipelines;
 mod captions;
 mod causes;
 mod grammar;

@@ -651,7 +651,8 @@ impl PartitionLedger {
     }
 }
 
-/// Whether a partition's leader has or has removed a record. Without a leader, any replica counts, because it may be elected.
+/// Whether a partition's leader holds a record, or has compacted or deleted it.
+/// Without a leader, any replica counts, because it may be elected.
 pub(super) fn has_reached_leader(cluster: &Cluster, partition: &TopicPartition, record: OffsetAndEpoch) -> bool {
     let has_had = |log| RecordSet::from_iter([OffsetRange::from(record)]).missing_in(log).is_empty();
     match leader_log(cluster, partition) {

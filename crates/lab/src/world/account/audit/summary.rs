@@ -206,7 +206,7 @@ fn commit_surviving_copies(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fat
     }
 }
 
-/// Makes the copies of one record count as one acknowledged or read record, which is lost only if all of them are.
+/// Makes the copies of one record count as one acknowledged or read record, which is lost only if none of them has survived.
 fn count_once(world: &World, copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
     let is_stored = copies.iter().any(|copy| fates.get(&copy.partition).is_some_and(|of| of.has_survived(world, copy.position)));
     let mut is_counted = [false, false, is_stored, is_stored];
@@ -439,8 +439,8 @@ impl<'a> Fates<'a> {
         }
     }
 
-    /// Whether a copy is stored, and can stand for a lost one. One that a former leader has removed does not count as lost, but the
-    /// present leader may never have had it.
+    /// Whether a copy of a record has survived. A copy that a former leader has compacted or deleted still counts as stored, so it must
+    /// also have reached the present leader.
     fn has_survived(&self, world: &World, position: OffsetAndEpoch) -> bool {
         let was_removed = || self.audit.compacted.has(position) || self.audit.removals.last().is_some_and(|(_, of)| of.has(position));
         self.stored.has(position) && (self.deleted_at.is_some() || !was_removed() || has_reached_leader(world, &self.partition, position))

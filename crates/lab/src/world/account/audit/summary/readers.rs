@@ -322,8 +322,8 @@ impl Fates<'_> {
         self.stored.without(&self.open).within(from..to.max(from))
     }
 
-    /// The committed records that no consumer with a known tie to the group has read, such as a lookup of its offsets. A presumed member
-    /// may then be a stranger that reads the same topic. If no consumer has such a tie, the presumed ones are trusted.
+    /// The committed records that were read neither by a known member nor by a consumer that has fetched the group's offsets. The presumed
+    /// member that read them may be a monitor of the topic. The result is empty if no such known consumer has read anything.
     fn read_only_by_presumed_members(&self, group: &str, progress: &GroupProgress, summary: &Summary) -> RecordSet {
         let Some(commit) = progress.transactional_commits.last().filter(|_| !progress.presumed_reads.is_empty()) else {
             return RecordSet::default();
