@@ -124,7 +124,17 @@ fn an_abort_without_stored_output_can_lose_input() {
 #[test]
 fn transactional_input_does_not_replace_aborted_output() {
     // Why: the input has the same keys and was committed too, so the aborted output seemed to have been sent again.
-    assert_verdict(include_str!("runs/transactional-input.txt"), "effect-once", (Broken, Some(Finding::NoEffect)));
+    let recording = include_str!("runs/transactional-input.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert!(!run(recording).review().has_passed());
+}
+
+#[test]
+fn an_application_may_process_aborted_input_in_a_way_that_the_cluster_cannot_see() {
+    // Why: both pipelines are correct and broke the promise. Their requests look like those of one that forgets to seek back.
+    for recording in [include_str!("runs/merged-after-abort.txt"), include_str!("runs/plain-dead-letter.txt")] {
+        assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    }
 }
 
 #[test]

@@ -433,7 +433,7 @@ def run_pipeline(name, after_abort):
     reader.close()
 
 
-@case("effect-once", "BROKEN")
+@case("effect-once", "NOT TESTED")
 def the_output_of_an_earlier_test_does_not_replace_an_aborted_one():
     run_pipeline("first", None)
     recreate("orders", "other")
@@ -447,7 +447,7 @@ def the_output_of_an_earlier_test_is_not_repeated():
     run_pipeline("second", lambda reader: reader.seek(TopicPartition("orders", 0, 0)))
 
 
-@case("effect-once", "BROKEN")
+@case("effect-once", "NOT TESTED")
 def the_output_of_a_later_test_does_not_replace_an_aborted_one():
     run_pipeline("first", lambda reader: None)
     recreate("orders", "other")

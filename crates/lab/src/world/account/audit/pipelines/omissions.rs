@@ -1,6 +1,6 @@
 //! Finds the input that a transactional pipeline has, or may have, passed without an effect.
 
-use super::{Input, Pipelines, digests, record_count};
+use super::{Input, Pipelines, digests};
 use crate::sim::SortedMap;
 use crate::world::account::audit::prefetch::Interruption;
 use crate::world::account::audit::transactions::{Decision, TransactionOutcome, TransactionalBatch};
@@ -101,22 +101,19 @@ impl<'a> Pipelines<'a> {
         digests(batch).any(|digest| input.has_committed_key(digest.key) && !self.by_key.replaces(digest.key, batch))
     }
 
-    /// Whether no later output can stand for an aborted batch. A filter or a summarizer that repeats its work from memory also has few
-    /// outputs, but it would use the same keys again.
+    /// Whether no later output can stand for an aborted batch. That is never certain for an application, which may merge the aborted input
+    /// into another output, or store it outside of a transaction.
     fn is_certainly_omitted(&self, input: &Input, producer: i64, batch: &'a TransactionalBatch) -> bool {
-        // The retry may be split into several transactions, and some of them may have no output.
         let later = self.batches(TransactionOutcome::Committed).filter(|later| later.appended.fact > batch.appended.fact);
-        let is_smaller = later.clone().map(record_count).sum::<u64>() < record_count(batch);
-        let is_summarized = || digests(batch).all(|aborted| later.clone().flat_map(digests).any(|digest| digest.key == aborted.key));
-        let has_lost_key = self.has_lost_key(input, batch);
+        let elsewhere = later.filter(|later| later.topic != batch.topic);
         // Another producer may have written the batch to a dead-letter topic.
-        if has_lost_key && is_summarized() && later.clone().any(|of| of.topic != batch.topic) {
+        let is_dead_letter = || digests(batch).all(|aborted| elsewhere.clone().flat_map(digests).any(|digest| digest.key == aborted.key));
+        if batch.is_external || (self.has_lost_key(input, batch) && is_dead_letter()) {
             return false;
         }
-        let is_unreplaced = !batch.is_external || has_lost_key || (is_smaller && !is_summarized());
         // The batch may also come from input that is still uncommitted, or from no input.
         let has_open_input = self.inputs.iter().any(|other| other.group == input.group && !other.uncommitted_reads().is_empty());
-        self.has_lost_committed_key(input, batch) || (is_unreplaced && !has_open_input && self.may_write_to(producer, batch))
+        self.has_lost_committed_key(input, batch) || (!has_open_input && self.may_write_to(producer, batch))
     }
 
     /// Finds aborted output that has not come again. Reading the input again does not help if the application then drops it, or had already
