@@ -1,6 +1,7 @@
 //! Tests that every kind of verdict sees a deleted key that comes back, because a follower has missed its tombstone.
 
-use crate::verdicts::assert_verdict;
+use crate::verdicts::{assert_verdict, run};
+use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::odds::{OddsPlan, OddsSampler};
 use kafka_playground::search::report::Shard;
@@ -80,9 +81,13 @@ fn a_record_is_lost_with_the_one_that_replaced_it() {
     for end in ["start 1 · wait 20s", "produce p t key=n value=1 count=3"] {
         assert_eq!(assert_verdict(&format!("{unreplicated} · {end}"), "nothing-lost", (Broken, Some(Finding::LostInCompaction))), 1);
     }
-    assert_verdict(&scenario("produce p t key=k value=A · stop 2"), "nothing-lost", (Kept, None));
     let expired = "produce p t key=k · wait 2s · produce p t key=n value=1 · wait 20s · produce p t key=o value=1 · wait 20s · stop 2";
-    assert_verdict(&scenario(expired), "nothing-lost", (Kept, None));
+    for harmless in ["produce p t key=k value=A · stop 2", expired].map(scenario) {
+        assert_verdict(&harmless, "nothing-lost", (Kept, None));
+        let lab = run(&harmless);
+        let log = lab.world().brokers[&1].log(&TopicPartition::new(&"t".into(), 0)).expect("broker 1 is a replica");
+        assert!(log.batches(1, 2).flat_map(|batch| batch.iter()).all(|(offset, _)| offset != 1), "compaction has removed the record");
+    }
 }
 
 #[test]
