@@ -237,6 +237,17 @@ fn a_long_linger_does_not_hide_the_cost_of_a_remedy() {
 }
 
 #[test]
+fn a_slow_first_write_does_not_hide_the_cost_of_a_remedy() {
+    // Why: that write also waits for its connection, so it had the longest wait both with the remedy and without it.
+    let scenario =
+        "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p enable.idempotence=false linger.ms=0\nslow p 1 latency=600ms\nwait 8s\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { promise: Promise::KeyOrder, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }));
+    let waits = &remedy(&all, "max.in.flight.requests.per.connection=1").waits;
+    assert!(waits.iter().any(|of| of.situation == Situation::NoFault && of.with > of.without + 500 * MILLISECOND), "{waits:?}");
+}
+
+#[test]
 fn the_cost_is_measured_first_for_the_topic_that_is_harmed() {
     // Why: six other pairs of a producer and a topic were measured, so `acks=all` seemed to cost nothing.
     let scenario = "cluster brokers=3 min.insync.replicas=2\ntopic a replication=3\ntopic b replication=3\ntopic orders replication=3\n\

@@ -497,8 +497,8 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
     let (en, ko) = match longer.len() {
         0 if tried.waits.is_empty() => ("Cost: not measured.", "대가: 측정하지 못했습니다."),
         0 => (
-            "Cost: writes waited no longer in the %1 situation|s measured.",
-            "대가: 측정한 %1가지 상황에서 쓰기 대기 시간이 늘지 않았습니다.",
+            "Cost: the longest wait of a write did not grow in the %1 situation|s measured.",
+            "대가: 측정한 %1가지 상황에서 가장 긴 쓰기 대기 시간이 늘지 않았습니다.",
         ),
         _ => ("Cost: a producer gets no ack for up to %0.", "대가: ack를 받지 못하는 최대 시간이 %0."),
     };

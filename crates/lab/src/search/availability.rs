@@ -5,6 +5,7 @@ use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::traffic::{self, after};
 use super::what_if::LARGE_CLUSTER_BROKERS;
+use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
@@ -104,7 +105,7 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
     let harmed_by =
         |send: &SendSpec| harmed.filter(|of| of.topic == send.topic && send.partition.is_none_or(|index| index == of.partition));
     let (first, others): (Vec<_>, _) = writers(traffic).into_iter().partition(|(_, send)| harmed_by(send).is_some());
-    let observe = |situation, injections, delay, producer: &Rc<str>, send: &SendSpec| {
+    let observe = |base: &SearchRun, situation, injections, delay, producer: &Rc<str>, send: &SendSpec| {
         let (meanwhile, delay) = (steady_writes(traffic, producer, send), found.delay + delay);
         let report = Schedule { meanwhile, injections, delay, ..found.clone() }.run(base)?.report();
         let own = || report.clients.iter().filter(|client| client.name == *producer).map(|client| &client.tally);
@@ -119,7 +120,7 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         Some(Observation { situation, longest_wait, is_ongoing, failed: own().map(|tally| tally.given_up).sum() })
     };
     // Followers differ, for example if one of them is also the active controller.
-    let wait = |situation, producer: &Rc<str>, send: &SendSpec| {
+    let wait = |base: &SearchRun, situation, producer: &Rc<str>, send: &SendSpec| {
         let runs = match situation {
             Situation::NoFault => vec![Vec::new()],
             Situation::FoundFaults => vec![found.injections.clone()],
@@ -129,7 +130,7 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         };
         let delays = if situation == Situation::NoFault || base.world.brokers.len() >= LARGE_CLUSTER_BROKERS { &[0][..] } else { &DELAYS };
         let runs = runs.iter().flat_map(|faults| delays.iter().map(move |delay| (faults.clone(), *delay)));
-        runs.filter_map(|(faults, delay)| observe(situation, faults, delay, producer, send)).reduce(Observation::worst)
+        runs.filter_map(|(faults, delay)| observe(base, situation, faults, delay, producer, send)).reduce(Observation::worst)
     };
     // Only a run shows which partition the partitioner chooses.
     let chosen_partition = |producer: &str, send: &SendSpec| {
@@ -140,7 +141,10 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
     let measure = |(producer, send): (&Rc<str>, &SendSpec)| {
         let harmed = harmed_by(send).map(|harmed| harmed.partition);
         let send = SendSpec { partition: harmed.or(send.partition).or_else(|| chosen_partition(producer, send)), ..send.clone() };
-        Situation::ALL.into_iter().filter_map(|situation| wait(situation, producer, &send)).collect()
+        let connected = after_first_write(base, traffic, producer, &send);
+        // The faults that were found may need the producer as it was.
+        let start = |situation| connected.as_ref().filter(|_| situation != Situation::FoundFaults).unwrap_or(base);
+        Situation::ALL.into_iter().filter_map(|situation| wait(start(situation), situation, producer, &send)).collect()
     };
     first.into_iter().chain(others).take(MAX_MEASURED_WRITERS).map(measure).collect()
 }
@@ -183,23 +187,43 @@ fn outages(base: &SearchRun, send: &SendSpec, is_leader: bool, at: Micros) -> Ve
     faults.map(|fault| vec![Injection::new(When { at, steps: None }, Rc::new(fault), FaultDuration::For(OUTAGE_DURATION))]).collect()
 }
 
+/// The run after the producer's first write to the partition of `send`. That write also waits for a connection and for metadata, so its wait
+/// could hide the cost of a remedy. Returns `None` if the producer has already written there, or if the write does not complete.
+fn after_first_write(base: &SearchRun, traffic: &[Command], producer: &Rc<str>, send: &SendSpec) -> Option<SearchRun> {
+    let (node, partition) = (base.world.client(producer)?, TopicPartition::new(&send.topic, send.partition?));
+    let has_written = |world: &World| {
+        let transactions = world.producer(node).and_then(|of| of.client.transaction_manager());
+        world.ledger.recent_sends(node).any(|sent| sent.partition == partition && sent.is_complete())
+            && transactions.is_none_or(|of| of.status != TransactionStatus::Committing)
+    };
+    let mut run = (!has_written(&base.world)).then(|| base.clone())?;
+    run.apply_traffic(&one_write(traffic, producer, send)).ok()?;
+    (0..OUTAGE_DURATION / WRITE_INTERVAL).find_map(|_| {
+        run.run_until(When { at: run.world.now + WRITE_INTERVAL, steps: None });
+        has_written(&run.world).then(|| run.with_new_account())
+    })
+}
+
+/// The commands that write one record, in a transaction of its own if the producer begins one in the traffic.
+fn one_write(traffic: &[Command], producer: &Rc<str>, send: &SendSpec) -> Vec<Command> {
+    let begin = Command::Begin { producer: producer.clone() };
+    let write = Command::Send { producer: producer.clone(), send: SendSpec { count: None, ..send.clone() } };
+    if traffic.contains(&begin) { vec![begin, write, Command::Commit { client: producer.clone() }] } else { vec![write] }
+}
+
 /// Returns the traffic, followed by commands that repeat one of its writes once per `WRITE_INTERVAL`.
 fn steady_writes(traffic: &[Command], producer: &Rc<str>, send: &SendSpec) -> Vec<Command> {
     let mut commands = traffic.to_vec();
-    let (producer, send) = (|| producer.clone(), || SendSpec { count: None, ..send.clone() });
-    if traffic.contains(&Command::Begin { producer: producer() }) {
-        // A stream cannot begin and commit transactions.
-        for delay in (1..OUTAGE_DURATION / WRITE_INTERVAL).map(|count| count * WRITE_INTERVAL) {
-            let write = Command::Send { producer: producer(), send: send() };
-            commands.extend(
-                [Command::Begin { producer: producer() }, write, Command::Commit { client: producer() }].map(|one| after(delay, one)),
-            );
+    match &one_write(traffic, producer, send)[..] {
+        [Command::Send { producer, send }] => {
+            let rate = Rate { count: 1, per: WRITE_INTERVAL };
+            commands.push(after(WRITE_INTERVAL, Command::Rate { producer: producer.clone(), rate, send: send.clone() }));
         }
-    } else {
-        commands.push(after(
-            WRITE_INTERVAL,
-            Command::Rate { producer: producer(), rate: Rate { count: 1, per: WRITE_INTERVAL }, send: send() },
-        ));
+        // A stream cannot begin and commit transactions.
+        transaction => {
+            let delays = (1..OUTAGE_DURATION / WRITE_INTERVAL).map(|count| count * WRITE_INTERVAL);
+            commands.extend(delays.flat_map(|delay| transaction.iter().map(move |command| after(delay, command.clone()))));
+        }
     }
     commands
 }
