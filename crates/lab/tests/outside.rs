@@ -295,6 +295,17 @@ fn client_names_are_sanitized_for_use_in_commands() {
     }
 }
 
+// Why: ids that differ only in punctuation were one client, so the reads of one hid the skips of the other.
+#[test]
+fn different_client_ids_are_different_clients() {
+    let mut server = TestServer::new();
+    for (connection, id) in (1..).zip(["my app", "my_app", "my/app", "my_app"]) {
+        server.connect(connection, id, 1);
+    }
+    let clients = Vec::from_iter(server.world.outside_clients().map(|(_, client)| (&*client.name, &*client.client_id)));
+    assert_eq!(clients, [("my_app", "my app"), ("my_app-2", "my_app"), ("my_app-3", "my/app")]);
+}
+
 // Why: headers, timestamps and compression are up to the producer. Consumers must get exactly the bytes that it sent.
 #[test]
 fn a_batch_comes_back_as_it_was_sent_but_for_offset_and_epoch() {

@@ -23,7 +23,6 @@ use kafka_playground::text::{Lang, help};
 use kafka_playground::world::apply::{CommandId, Refusal, Requirement};
 use kafka_playground::world::command::{Command, Library, Outside, When};
 use kafka_playground::world::error::LineError;
-use kafka_playground::world::grammar::client_name;
 use kafka_playground::world::store::pack;
 use kafka_playground::world::{OutsideReply, World};
 use kafka_wire::{ApiKey, Request, RequestHeader};
@@ -480,7 +479,7 @@ impl LiveCluster {
         }
         for entry in &world.facts[world.facts.len().saturating_sub(new as usize)..] {
             let Some((signal, client)) = Signal::of(&entry.fact).zip(world.outside_client(entry.node)) else { continue };
-            let own = self.connections.values().filter(|open| client_name(&open.opened.client) == *client.name);
+            let own = self.connections.values().filter(|open| *open.opened.client == *client.client_id);
             let sockets = Vec::from_iter(own.map(|open| open.opened.ports));
             match (signal, self.test.as_mut().is_some_and(|test| test.signal(&client.name, &sockets, signal))) {
                 (Signal::Kill, true) => killed.push(client.name.clone()),

@@ -26,7 +26,7 @@ use node::{is_client, node_id};
 pub use on::trigger_names;
 pub(super) use on::{ALWAYS_KEYWORD, CALL_PARTS, starts_action};
 pub(super) use outside::REQUEST_BASE64;
-pub use outside::client_name;
+pub(super) use outside::client_name;
 
 /// Every command with example arguments. `help` prints this list, and the parser rejects any command that is not in it.
 pub const COMMANDS: &[(&str, &[&str])] = &[

@@ -145,7 +145,7 @@ impl Cluster {
         let node = self.client_node(&name);
         if !self.is_up(node) {
             self.network.set_outside(node, true);
-            let outside = OutsideNode::new(name, self.now, self.outside_client(node));
+            let outside = OutsideNode::new(name, client.into(), self.now, self.outside_client(node));
             self.clients.insert(node, ClientNode::Outside(outside));
             self.start(node);
         }
@@ -187,10 +187,10 @@ impl Cluster {
     }
 
     /// Chooses the node name for an external client. The name is normally the client id. It is adjusted if the id is not valid in commands,
-    /// or if a running simulated client already uses it.
+    /// or if the name belongs to a running simulated client or to another client id.
     fn name_for(&self, client: &str) -> Rc<str> {
         let is_free = |name: &String| match self.client(name) {
-            Some(node) => !self.is_up(node) || matches!(self.clients.get(&node), Some(ClientNode::Outside(_))),
+            Some(node) => self.outside_client(node).map_or(!self.is_up(node), |other| *other.client_id == *client),
             None => true,
         };
         let name = client_name(client);

@@ -170,11 +170,11 @@ impl Cluster {
             return Err(self.requirement_refusal(client, Requirement::Consumer));
         }
         self.add_fact(client, Fact::SessionsExpired);
-        let name = self.name(client);
+        let own_id = self.outside_client(client).map_or_else(|| self.name(client), |outside| outside.client_id.clone());
         let coordinators: Vec<i32> = self.brokers.keys().copied().filter(|id| self.is_running(*id)).collect();
         for id in coordinators {
             self.act(NodeId(id), |cluster, now, out| {
-                let is_meant = |client_id: &str| client_name(client_id) == *name;
+                let is_meant = |client_id: &str| *client_id == *own_id || (client_id.is_empty() && client_name(client_id) == *own_id);
                 cluster.brokers.get_mut(&id).into_iter().for_each(|broker| broker.expire_group_sessions(now, &is_meant, out));
             });
         }

@@ -14,7 +14,7 @@ use std::rc::Rc;
 pub(in crate::world) const REQUEST_BASE64: GeneralPurpose = URL_SAFE_NO_PAD;
 
 /// Converts a client id into a name that is valid in commands.
-pub fn client_name(text: &str) -> String {
+pub(in crate::world) fn client_name(text: &str) -> String {
     let name: String = text.chars().map(|c| if c.is_alphanumeric() || "._-".contains(c) { c } else { '_' }).collect();
     match name.as_str() {
         "" => "client".into(),

@@ -32,7 +32,10 @@ const MAX_FETCH_INTERVAL: Micros = 5 * SECOND;
 /// An external client. It counts as running while it has open connections.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct OutsideNode {
+    /// The name by which commands refer to the client. It is the client id, unless that is not a valid name or the name is taken.
     pub name: Rc<str>,
+    /// The client id, or the name of the client's library if it has none.
+    pub client_id: Rc<str>,
     /// The client's Kafka library, or `None` if the client does not report it.
     pub library: Option<Library>,
     /// The time at which the client connected.
@@ -157,9 +160,10 @@ pub struct OutsideRead {
 impl OutsideNode {
     /// Creates the state of a newly connected client. `before` is the disconnected client that last had this name, and may be the same
     /// program. Its failed batches are carried over so that retries are recognized.
-    pub(super) fn new(name: Rc<str>, now: Micros, before: Option<&OutsideNode>) -> OutsideNode {
+    pub(super) fn new(name: Rc<str>, client_id: Rc<str>, now: Micros, before: Option<&OutsideNode>) -> OutsideNode {
         OutsideNode {
             name,
+            client_id,
             library: None,
             since: now,
             last_request_at: now,
