@@ -247,3 +247,37 @@ fn a_consumer_that_has_dropped_out_of_its_group_is_still_expected_to_read_a_new_
         assert_verdict(&scenario, "read-all", (Broken, Some(Finding::Skipped)));
     }
 }
+
+#[test]
+fn a_group_without_a_position_can_skip_the_records_of_an_added_partition() {
+    // Why: it was expected to read the partition only from its first position on, and that position was not checked for being late.
+    let add = "partitions t 2 · producer q · wait 5s · produce q t partition=1 value=a";
+    let end = "produce q t partition=1 value=b · wait 30s";
+    let by_duration = "consumer c topics=t group=g group.protocol=consumer auto.offset.reset=by_duration:PT15S";
+    let cut_off = "consumer c topics=t group=g · wait 1s · cut 1 c · wait 10s";
+    for running in [format!("{by_duration} · wait 10s · {add} · wait 47s"), format!("{cut_off} · {add} · wait 60s · heal · wait 400s")]
+    {
+        assert_verdict(
+            &format!("cluster brokers=3 · topic t replicas=1 · {running} · {end}"),
+            "read-all",
+            (Broken, Some(Finding::Skipped)),
+        );
+    }
+    let returned = format!(
+        "cluster brokers=3 · topic t replicas=1 · {cut_off} · close c · wait 60s · partitions t 2 · producer q · consumer d topics=t group=g \
+         · isolate d · wait 5s · produce q t partition=1 value=a · wait 60s · heal · wait 60s · {end}"
+    );
+    assert_verdict(&returned, "read-all", (NotTested, Some(Finding::LateStart)));
+}
+
+#[test]
+fn a_record_that_expires_before_a_late_first_position_is_not_read_in_time() {
+    // Why: its wait ended with its removal, within the limit, although the group never got it.
+    let scenario = "cluster brokers=3 seed=229 offsets.topic.num.partitions=1 share.coordinator.state.topic.num.partitions=1 \
+        log.retention.check.interval.ms=2000 · topic t replicas=1,2,3/2,3,1 retention.ms=20000 · config group=g share.auto.offset.reset=earliest \
+        · producer p · share c1 topics=t group=g · share c2 topics=t group=g · wait 1s · pause 2 · produce p t partition=1 value=a · wait 45s \
+        · produce p t partition=1 value=b · wait 10s";
+    for promise in ["read-all", "read-within 20s"] {
+        assert_verdict(scenario, promise, (NotTested, Some(Finding::RemovedUnread)));
+    }
+}

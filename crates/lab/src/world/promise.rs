@@ -258,6 +258,8 @@ impl Promise {
                     F::DelayedJoin,
                     F::Undelivered,
                     F::PendingReads,
+                    F::RemovedUnread,
+                    F::RemovedBeforeStart,
                     F::ReadOfFormerTopic,
                     F::RefetchDelay,
                     F::PossiblyDropped,

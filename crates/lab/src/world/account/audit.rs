@@ -139,7 +139,7 @@ impl Audit {
         self.all_partitions().filter_map(move |of| of.groups.get_mut(group))
     }
 
-    /// The readers that a new partition has inherited from a deleted topic, each with its consumer.
+    /// The readers that a new partition has inherited from a deleted topic or from the other partitions, each with its consumer.
     pub(super) fn inherited_readers(&self, partition: &TopicPartition) -> Vec<(ReportedClient, Option<NodeId>)> {
         let Some(of) = self.existing(partition) else { return Vec::new() };
         let groups = of.groups.iter().filter(|(_, progress)| progress.was_assigned);

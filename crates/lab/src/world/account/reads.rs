@@ -266,13 +266,15 @@ impl ClientAccounting {
         self.partitions.iter_mut().filter(|(partition, _)| partition.topic == *topic).for_each(|(_, of)| of.end_at_growth = of.end);
         let readers = self.partitions.get(&TopicPartition::new(topic, 0)).into_iter().flat_map(|of| &of.readers);
         let groups = readers.filter(|(client, _)| matches!(client, ReportedClient::Group(_)));
-        let new = |of: &ReaderProgress| ReaderProgress {
-            next: Some(0),
+        // A group that has left without ever having a position still has to find its first one.
+        let started = self.audit.inherited_readers(&TopicPartition::new(topic, indexes.start));
+        let new = |client, of: &ReaderProgress| ReaderProgress {
+            next: started.iter().any(|(other, _)| other == client).then_some(0),
             is_done: of.is_done,
             unsubscribed_at_offset: of.unsubscribed_at_offset.map(|_| 0),
             ..ReaderProgress::new(at)
         };
-        let readers: SortedMap<_, _> = groups.map(|(client, reader)| (client.clone(), new(reader))).collect();
+        let readers: SortedMap<_, _> = groups.map(|(client, reader)| (client.clone(), new(client, reader))).collect();
         for index in indexes {
             self.partitions.entry(TopicPartition::new(topic, index)).or_default().readers = readers.clone();
         }

@@ -246,7 +246,9 @@ impl Audit {
             // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).
             Fact::PartitionsAdded { topic, from, to } => {
                 let partitions = &mut self.topics.get_mut(topic)?.partitions;
-                let started = partitions.values().flat_map(|of| &of.groups).filter(|(_, of)| of.was_assigned && of.start.is_some());
+                let started = partitions.values().flat_map(|of| {
+                    of.groups.iter().filter(|(_, group)| group.was_assigned && (group.start.is_some() || group.is_running(&of.departed)))
+                });
                 let groups: SortedMap<_, _> = started.map(|(group, of)| (group.clone(), of.in_new_partition())).collect();
                 (*from..*to).for_each(|index| partitions.entry(index).or_default().groups = groups.clone());
             }
