@@ -248,6 +248,17 @@ fn a_slow_first_write_does_not_hide_the_cost_of_a_remedy() {
 }
 
 #[test]
+fn an_outage_of_the_scenario_does_not_hide_the_cost_of_a_remedy() {
+    // Why: it had the longest wait both with the remedy and without it. A waiting reassignment left no follower that could fail.
+    for (replicas, end) in [("1,2,3,4", "kill 1"), ("1,2,3", "isolate p\nafter 70s heal p"), ("1", "after 5s reassign t-0 1,2,3")] {
+        let scenario = format!("cluster brokers=4\ntopic t replicas={replicas}\nproducer p acks=1\nwait 8s\n{end}\n");
+        let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(&scenario, &[FaultKind::Stop], 1) }));
+        let waits = &remedy(&all, "acks=all").waits;
+        assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.with > of.without + 5 * SECOND), "{end}: {waits:?}");
+    }
+}
+
+#[test]
 fn the_cost_is_measured_first_for_the_topic_that_is_harmed() {
     // Why: six other pairs of a producer and a topic were measured, so `acks=all` seemed to cost nothing.
     let scenario = "cluster brokers=3 min.insync.replicas=2\ntopic a replication=3\ntopic b replication=3\ntopic orders replication=3\n\

@@ -5,7 +5,6 @@ use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::traffic::{self, after};
 use super::what_if::LARGE_CLUSTER_BROKERS;
-use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
@@ -141,10 +140,13 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
     let measure = |(producer, send): (&Rc<str>, &SendSpec)| {
         let harmed = harmed_by(send).map(|harmed| harmed.partition);
         let send = SendSpec { partition: harmed.or(send.partition).or_else(|| chosen_partition(producer, send)), ..send.clone() };
-        let connected = after_first_write(base, traffic, producer, &send);
-        // The faults that were found may need the producer as it was.
-        let start = |situation| connected.as_ref().filter(|_| situation != Situation::FoundFaults).unwrap_or(base);
-        Situation::ALL.into_iter().filter_map(|situation| wait(start(situation), situation, producer, &send)).collect()
+        let settled = settled(base, traffic, producer, &send);
+        let wait = |situation| {
+            // The faults that were found need the cluster as it was.
+            let mut starts = settled.iter().filter(|_| situation != Situation::FoundFaults).chain([base]);
+            starts.find_map(|start| wait(start, situation, producer, &send))
+        };
+        Situation::ALL.into_iter().filter_map(wait).collect()
     };
     first.into_iter().chain(others).take(MAX_MEASURED_WRITERS).map(measure).collect()
 }
@@ -187,21 +189,12 @@ fn outages(base: &SearchRun, send: &SendSpec, is_leader: bool, at: Micros) -> Ve
     faults.map(|fault| vec![Injection::new(When { at, steps: None }, Rc::new(fault), FaultDuration::For(OUTAGE_DURATION))]).collect()
 }
 
-/// The run after the producer's first write to the partition of `send`. That write also waits for a connection and for metadata, so its wait
-/// could hide the cost of a remedy. Returns `None` if the producer has already written there, or if the write does not complete.
-fn after_first_write(base: &SearchRun, traffic: &[Command], producer: &Rc<str>, send: &SendSpec) -> Option<SearchRun> {
-    let (node, partition) = (base.world.client(producer)?, TopicPartition::new(&send.topic, send.partition?));
-    let has_written = |world: &World| {
-        let transactions = world.producer(node).and_then(|of| of.client.transaction_manager());
-        world.ledger.recent_sends(node).any(|sent| sent.partition == partition && sent.is_complete())
-            && transactions.is_none_or(|of| of.status != TransactionStatus::Committing)
-    };
-    let mut run = (!has_written(&base.world)).then(|| base.clone())?;
-    run.apply_traffic(&one_write(traffic, producer, send)).ok()?;
-    (0..OUTAGE_DURATION / WRITE_INTERVAL).find_map(|_| {
-        run.run_until(When { at: run.world.now + WRITE_INTERVAL, steps: None });
-        has_written(&run.world).then(|| run.with_new_account())
-    })
+/// The run after one write, once the cluster has settled. A first write also waits for a connection, and the scenario may end in an
+/// outage. Either wait could hide the cost of a remedy. Returns `None` if the producer or the partition is gone by then.
+fn settled(base: &SearchRun, traffic: &[Command], producer: &Rc<str>, send: &SendSpec) -> Option<SearchRun> {
+    let run = Schedule { meanwhile: one_write(traffic, producer, send), ..Schedule::default() }.run(base)?;
+    run.world.metadata()?.partition(&TopicPartition::new(&send.topic, send.partition?))?;
+    run.world.is_up(run.world.client(producer)?).then(|| run.with_new_account())
 }
 
 /// The commands that write one record, in a transaction of its own if the producer begins one in the traffic.
