@@ -281,3 +281,15 @@ fn a_record_that_expires_before_a_late_first_position_is_not_read_in_time() {
         assert_verdict(scenario, promise, (NotTested, Some(Finding::RemovedUnread)));
     }
 }
+
+#[test]
+fn a_share_group_can_wait_long_for_its_first_position() {
+    // Why: only the age of the record that it passed was compared with the limit, and not the wait of the group.
+    let scenario = |wait: &str| {
+        format!(
+            "{CLUSTER} · share c topics=t group=g · {wait} · produce p t value=a · wait 1s · heal · wait 60s · produce p t value=b · wait 1s"
+        )
+    };
+    assert_verdict(&scenario("isolate c · wait 80s"), "read-all", (NotTested, Some(Finding::LateStart)));
+    assert_verdict(&scenario("wait 1ms"), "read-all", (Kept, None));
+}

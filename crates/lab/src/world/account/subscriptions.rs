@@ -98,6 +98,10 @@ impl ClientAccounting {
     }
 
     pub(super) fn on_subscribed(&mut self, at: Micros, node: NodeId, group: &Rc<str>, topics: &[Topic]) {
+        // The first subscription is the only fact about the start of a share consumer.
+        if !self.subscriptions.consumers.contains_key(&node) {
+            self.starting.entry(node).or_insert(at);
+        }
         for topic in topics {
             self.subscriptions.since.entry((group.clone(), topic.clone())).or_default().get_or_insert(at);
         }
