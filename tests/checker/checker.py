@@ -101,6 +101,7 @@ def check(history):
         "no-aborted-read": finding(uncommitted, read_committed & uncommitted),
     }
     add_harm_of_lost_copies(history, sends, copies, findings)
+    add_harm_before_deletion(history, sends, copies, stored, findings)
     findings["no-aborted-read"].exposed = {value for value in aborted & copies.keys() if marker[value] == "COMMIT"}
     if history.prefetches:
         findings["nothing-read-lost"].undecided |= dict.fromkeys(acked - stored - read, "a lost record may have been fetched")
@@ -127,6 +128,19 @@ def add_harm_of_lost_copies(history, sends, copies, findings):
         if (earlier.producer, earlier.partition, earlier.key) == (later.producer, later.partition, later.key):
             if any(value == later.value and offset <= min(offsets[earlier.value], default=-1) for value, offset in lost):
                 findings["key-order"].undecided[earlier.value] = "a lost record was read, and an earlier one had no lower offset"
+
+
+def add_harm_before_deletion(history, sends, copies, stored, findings):
+    """If the copy that was acknowledged or read is lost, and `delete-records` has removed the only other one, the record is lost unless
+    that deletion came last. The clients don't see when a copy was lost."""
+    deleted = stored - {value for log in history.logs.values() for value in log.values()}
+    seen = {
+        "nothing-lost": [(value, sends[value].offset) for value in deleted if sends[value].offset is not None],
+        "nothing-read-lost": [(read.value, read.offset) for read in history.reads if read.value in deleted],
+    }
+    for promise, positions in seen.items():
+        for value in {value for value, offset in positions if offset >= 0 and offset not in copies[value]}:
+            findings[promise].undecided[value] = "one copy was deleted on purpose, and another was lost"
 
 
 def key_order(history, first_copy, last_copy, acked, aborted):
