@@ -504,8 +504,8 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
     };
     let waits = say(lang, en, ko, &[Arg::Text(&longer.join("; ")), Arg::Text(&tried.waits.len())]);
     let (en, ko) = (
-        "At one record per second, a producer gives up on up to %0 more record|s.",
-        "1초에 레코드를 하나씩 보내면, 프로듀서가 포기하는 레코드가 최대 %0개 늘어납니다.",
+        "With the traffic of this search and one more record per second, a producer gives up on up to %0 more record|s.",
+        "이 탐색의 트래픽에 더해 1초에 레코드를 하나씩 보내면, 프로듀서가 포기하는 레코드가 최대 %0개 늘어납니다.",
     );
     let failed = tried.waits.iter().map(|waits| waits.more_failed).max().filter(|count| *count > 0);
     let failed = failed.map(|count| say(lang, en, ko, &[Arg::Text(&count)]));
