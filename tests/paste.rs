@@ -670,3 +670,39 @@ fn the_nodes_of_the_quorum_keep_their_state() {
     assert_eq!([1, 4, 5].map(|id| world.is_up(NodeId(id))), [true, true, false]);
     assert!(world.controllers[&3001].is_active);
 }
+
+#[test]
+fn an_observer_does_not_stand_for_the_dead_voter_with_its_id() {
+    // Why: a controller with a new disk is listed twice, and its row as an observer made the quorum look healthy.
+    for [leader, follower, replaced] in [[101, 102, 103], [1, 2, 3]] {
+        let paste = parse_tool_output(&format!(
+            "{ORDERS}NodeId\tDirectoryId\tLogEndOffset\tLag\tLastFetchTimestamp\tLastCaughtUpTimestamp\tStatus\n\
+             {leader}\ta\t5000\t0\t1760000000000\t1760000000000\tLeader\n{follower}\tb\t5000\t0\t1760000000000\t1760000000000\tFollower\n\
+             {replaced}\tc\t3000\t2000\t1759999000000\t1759999000000\tFollower\n{replaced}\td\t5000\t0\t1760000000000\t1760000000000\tObserver\n"
+        ));
+        assert!(paste.remarks.contains(&ImportNote::VoterBehind { id: replaced, is_assumed: false }), "{:?}", paste.remarks);
+        assert_eq!(paste.brokers.len(), 3);
+    }
+}
+
+#[test]
+fn a_guess_between_zookeeper_and_kraft_follows_the_version_and_is_reported() {
+    // Why: Kafka 2.6 was simulated with an early KRaft controller, which holds no unclean elections, so no loss was found.
+    let setting = |name: &str, value: &str| format!("  {name}={value} sensitive=false synonyms={{DEFAULT_CONFIG:{name}={value}}}\n");
+    for (version, is_zookeeper, profile) in [("2.6-IV0", true, "2.3-zk"), ("3.4-IV0", false, "3.4-kraft")] {
+        let text = format!("{ORDERS}{}", setting("inter.broker.protocol.version", version));
+        let (paste, guess) = (parse_tool_output(&text), ImportNote::AssumedMetadataStore { is_zookeeper });
+        assert!(paste.remarks.contains(&guess) && assert_builds(&paste).contains(profile), "{:?}", paste.remarks);
+        assert!(!parse_tool_output(&format!("{text}{}", setting("zookeeper.connect", "null"))).remarks.contains(&guess));
+    }
+}
+
+#[test]
+fn a_brokers_own_minimum_isr_shows_that_elr_is_off() {
+    // Why: with ELR, the cluster-wide value overrode it, and the search missed a loss.
+    let paste = parse_tool_output(&format!(
+        "{ORDERS}  min.insync.replicas=1 sensitive=false synonyms={{DYNAMIC_BROKER_CONFIG:min.insync.replicas=1, \
+         DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=2, DEFAULT_CONFIG:min.insync.replicas=1}}\n"
+    ));
+    assert!(assert_builds(&paste).contains("elr=off"));
+}

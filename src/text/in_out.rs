@@ -189,6 +189,18 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "%0: 토픽이 브로커 하나에서 물려받은 값일 수 있어 추정값을 적용. `kafka-configs.sh --describe --entity-type topics` 출력을 추가하세요",
             &[Arg::Code(name)],
         ),
+        ImportNote::AssumedMetadataStore { is_zookeeper: true } => say(
+            lang,
+            "ZooKeeper is assumed because of the version. If the cluster uses KRaft, add the output of `kafka-metadata-quorum.sh describe`",
+            "버전을 보고 ZooKeeper를 쓴다고 가정. KRaft를 쓴다면 `kafka-metadata-quorum.sh describe` 출력을 추가하세요",
+            &[],
+        ),
+        ImportNote::AssumedMetadataStore { is_zookeeper: false } => say(
+            lang,
+            "KRaft is assumed, but a cluster with ZooKeeper can lose more in unclean elections. If yours uses it, add its `zookeeper.connect` line",
+            "KRaft를 쓴다고 가정. ZooKeeper 클러스터는 unclean 선출로 유실이 더 많을 수 있음. ZooKeeper를 쓴다면 `zookeeper.connect` 줄을 추가하세요",
+            &[],
+        ),
         ImportNote::AssumedElr => say(
             lang,
             "ELR is assumed to be on, but an upgraded cluster may have it off and lose more. To be sure, add the output of `kafka-features.sh describe`",

@@ -156,6 +156,8 @@ pub enum ImportNote {
     MaybeInherited { name: String },
     /// The text does not show whether the cluster has eligible leader replicas (ELR). It is simulated with them.
     AssumedElr,
+    /// The text shows a version before 4.0, but not whether the cluster uses ZooKeeper or KRaft. They differ in unclean elections.
+    AssumedMetadataStore { is_zookeeper: bool },
     /// The text shows some configurations only for other brokers. These brokers get the same values.
     AssumedConfigs { brokers: Vec<i32> },
     /// The topic has no partitions, so it is left out.
@@ -225,7 +227,7 @@ pub struct PastedCluster {
     pub(crate) elr_feature: Option<bool>,
     /// Whether the pasted partitions have a list of ELR. Since Kafka 4.0, they have one even if the feature is disabled.
     pub(crate) has_elr_column: bool,
-    /// Whether the text shows that `min.insync.replicas` has no cluster-wide value. A cluster with ELR always has one.
+    /// Whether the text shows that `min.insync.replicas` has no value that applies to all brokers. A cluster with ELR always has one.
     pub(crate) lacks_cluster_wide_min_isr: bool,
     /// The brokers that are known to be running, even if no ISR contains them.
     pub(crate) running: Vec<i32>,
@@ -821,10 +823,18 @@ impl PastedCluster {
         // The page shows only the first remarks, and a stopped node or a guessed setting changes every result.
         self.remarks.sort_by_cached_key(|remark| {
             use ImportNote::{
-                AssumedElr, MaybeInherited, Profile, Stopped, UnknownControllerRacks, UnknownRacks, UnknownRoles, VoterBehind,
+                AssumedElr, AssumedMetadataStore, MaybeInherited, Profile, Stopped, UnknownControllerRacks, UnknownRacks, UnknownRoles,
+                VoterBehind,
             };
-            let is_guess =
-                matches!(remark, AssumedElr | MaybeInherited { .. } | UnknownRacks { .. } | UnknownControllerRacks | UnknownRoles { .. });
+            let is_guess = matches!(
+                remark,
+                AssumedElr
+                    | AssumedMetadataStore { .. }
+                    | MaybeInherited { .. }
+                    | UnknownRacks { .. }
+                    | UnknownControllerRacks
+                    | UnknownRoles { .. }
+            );
             !is_guess && !matches!(remark, Profile(_) | Stopped { .. } | VoterBehind { .. })
         });
     }

@@ -7,6 +7,8 @@ use crate::world::command::Profile;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+/// The first version in which KRaft is ready for production (KIP-833).
+const STABLE_KRAFT_VERSION: (u32, u32) = (3, 3);
 /// The first version in which the high watermark waits for `min.insync.replicas`. The profiles differ mainly in this.
 const GATING_VERSION: (u32, u32) = (3, 7);
 /// The first version whose KRaft controller obeys `unclean.leader.election.enable`.
@@ -51,10 +53,11 @@ impl PastedCluster {
             self.config_names.insert(name.into());
             self.note_format_version(name, value);
         }
-        // The synonyms of a broker or a topic end with Kafka's default. ELR keeps a cluster-wide minimum among them (KIP-966).
-        let are_all_synonyms = value_from("DEFAULT_CONFIG").is_some();
+        // The synonyms of a broker or a topic end with Kafka's default. ELR keeps a cluster-wide minimum among them, and allows no
+        // broker one of its own (KIP-966).
+        let lacks_cluster_wide_value = value_from("DEFAULT_CONFIG").is_some() && value_from("DYNAMIC_DEFAULT_BROKER_CONFIG").is_none();
         self.lacks_cluster_wide_min_isr |=
-            name == "min.insync.replicas" && are_all_synonyms && value_from("DYNAMIC_DEFAULT_BROKER_CONFIG").is_none();
+            name == "min.insync.replicas" && (lacks_cluster_wide_value || value_from("DYNAMIC_BROKER_CONFIG").is_some());
         match section {
             Section::Other => return Ok(LineStatus::LeftOut),
             Section::None | Section::Replication | Section::Nodes { .. } => return Err(piece.error(PasteExpected::Section, None)),
@@ -113,6 +116,17 @@ impl PastedCluster {
             Some(version) if version < (2, 0) => TruncationProtocol::Kip101,
             Some((2, 0)) => TruncationProtocol::Kip279,
             _ => TruncationProtocol::Kip320,
+        }
+    }
+
+    /// Chooses between ZooKeeper and KRaft by the version, unless the settings or the features show which one the cluster uses.
+    pub(super) fn guess_metadata_store(&mut self) {
+        if self.has_zookeeper || self.config_names.contains("zookeeper.connect") || self.elr_feature.is_some() {
+            return;
+        }
+        if let Some(version) = self.version.or(self.protocol_version) {
+            self.has_zookeeper = version < STABLE_KRAFT_VERSION;
+            self.remark(ImportNote::AssumedMetadataStore { is_zookeeper: self.has_zookeeper });
         }
     }
 

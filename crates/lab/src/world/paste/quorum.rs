@@ -99,7 +99,10 @@ impl PastedCluster {
                 return Err(status.error(PasteExpected::Status, nearest_word(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
             }
         };
-        self.progress.caught_up_at.insert(id.broker()?, last_caught_up_at(words));
+        // A voter that has lost its disk comes back as an observer with the same id, which has no vote (KIP-853).
+        if is_voter || !self.voters.contains(&id.broker()?) {
+            self.progress.caught_up_at.insert(id.broker()?, last_caught_up_at(words));
+        }
         if status.text == "Leader" {
             self.progress.leader = Some(id.broker()?);
         }
@@ -164,6 +167,7 @@ impl PastedCluster {
                 self.observers.retain(|observer| *observer != id);
             }
         }
+        self.observers.retain(|id| !self.voters.contains(id));
         // Voters may all have higher ids than brokers. In that case, treat an observer with an id in the voters' range as a controller.
         let first_voter = self.voters.first().copied().unwrap_or(i32::MAX);
         let are_above = self.brokers.iter().all(|broker| broker.id < first_voter)
@@ -176,6 +180,9 @@ impl PastedCluster {
         self.running = self.progress.running_nodes().filter(|id| self.brokers.iter().any(|broker| broker.id == *id)).collect();
         // After a migration, the files often still name ZooKeeper.
         self.has_zookeeper &= self.voters.is_empty() && !properties.iter().any(|node| node.has_role("broker"));
+        if self.voters.is_empty() && properties.iter().all(|node| node.roles.is_none()) {
+            self.guess_metadata_store();
+        }
         let rack_of = |id: i32| properties.iter().filter(|node| node.id == Some(id)).find_map(|node| node.rack.clone());
         for broker in &mut self.brokers {
             broker.rack = rack_of(broker.id);
