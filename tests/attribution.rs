@@ -708,3 +708,9 @@ fn a_refused_batch_that_may_have_expired_in_librdkafka_is_not_called_lost() {
         assert_verdict(include_str!("runs/retries-run-out.txt"), promise, (NotTested, Some(Finding::PossiblyAssumedStored)));
     }
 }
+
+#[test]
+fn a_removed_member_can_take_the_response_to_its_last_fetch() {
+    // Why: the application got 25 records just before it learned of its removal, and the report called them skipped.
+    assert_verdict(include_str!("runs/read-while-removed.txt"), "read-all", (NotTested, Some(Finding::PossiblyDropped)));
+}

@@ -155,6 +155,8 @@ pub struct OutsideRead {
     is_caught_up: bool,
     /// Whether the consumer has left its group since its latest fetch. It then ignores the response.
     has_left: bool,
+    /// Whether it has left because its coordinator has removed it. It learns that on another connection, so it may take the response first.
+    was_removed: bool,
 }
 
 impl OutsideNode {
@@ -182,7 +184,7 @@ impl OutsideNode {
 
     /// Whether the client still wants the records of a partition that it has fetched.
     pub(super) fn is_reading(&self, partition: &TopicPartition) -> bool {
-        self.reads.get(partition).map_or(self.reads.len() >= MAX_TRACKED_PARTITIONS, |read| !read.has_left)
+        self.reads.get(partition).map_or(self.reads.len() >= MAX_TRACKED_PARTITIONS, |read| !read.has_left || read.was_removed)
     }
 
     /// Whether the client read a partition to its end and has not fetched it since.
@@ -264,10 +266,10 @@ impl OutsideNode {
             Request::Group(GroupRequest::OffsetCommit { group, generation, offsets, .. }) => {
                 return self.on_commit(group, *generation, offsets);
             }
-            Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id),
-            Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id),
+            Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id, false),
+            Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id, false),
             Request::Group(GroupRequest::LeaveGroup { members, .. }) => {
-                members.iter().for_each(|member| self.remove_member(&member.member_id))
+                members.iter().for_each(|member| self.remove_member(&member.member_id, false))
             }
             _ => {}
         }
@@ -552,7 +554,7 @@ impl OutsideNode {
             // The group has removed this member. If the client rejoins, it gets a new member id.
             (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })
             | (GroupRequest::SyncGroup { member_id, .. }, GroupResponse::SyncGroup { error: ErrorCode::UnknownMemberId, .. }) => {
-                self.remove_member(member_id);
+                self.remove_member(member_id, true);
             }
             _ => {}
         }
@@ -572,10 +574,12 @@ impl OutsideNode {
         Fact::PartitionsAssigned { group: group.clone(), generation, partitions }
     }
 
-    fn remove_member(&mut self, member_id: &str) {
+    fn remove_member(&mut self, member_id: &str, by_coordinator: bool) {
         let Some(partitions) = self.members.remove(member_id) else { return };
         if self.members.is_empty() {
-            self.reads.iter_mut().for_each(|(partition, read)| read.has_left = partitions.contains(partition));
+            for (partition, read) in self.reads.iter_mut() {
+                (read.has_left, read.was_removed) = (partitions.contains(partition), by_coordinator);
+            }
         } else {
             self.drop_unassigned_reads();
         }
