@@ -5,6 +5,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Lang, in_out};
+use kafka_playground::world::command::Profile;
 use kafka_playground::world::paste::{ImportNote, LineStatus, PasteError, PasteExpected, PastedCluster, parse_tool_output};
 
 const ORDERS: &str = "\
@@ -705,4 +706,16 @@ fn a_brokers_own_minimum_isr_shows_that_elr_is_off() {
          DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=2, DEFAULT_CONFIG:min.insync.replicas=1}}\n"
     ));
     assert!(assert_builds(&paste).contains("elr=off"));
+}
+
+#[test]
+fn the_features_show_which_kafka_4_a_cluster_runs() {
+    // Why: all were simulated as 4.4, which keeps records that 4.1 loses when the last replica in the ISR comes back with an empty disk.
+    for (version, profile) in [("4.0-IV3", Profile::Kafka40), ("4.1-IV1", Profile::Kafka41), ("4.4-IV2", Profile::Kafka44)] {
+        let paste = parse_tool_output(&format!(
+            "{ORDERS}Feature: metadata.version SupportedMinVersion: 3.3-IV3 SupportedMaxVersion: {version} FinalizedVersionLevel: 4.0-IV3 Epoch: 5"
+        ));
+        assert!(paste.remarks.contains(&ImportNote::Profile(profile)), "{version}: {:?}", paste.remarks);
+        assert_builds(&paste);
+    }
 }

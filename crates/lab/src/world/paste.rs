@@ -215,7 +215,7 @@ pub struct PastedCluster {
     pub configs: Configs,
     /// The configurations in which each broker differs from those.
     pub(crate) own_configs: BTreeMap<i32, Configs>,
-    /// The major and minor version of the oldest broker, if it is older than 4.0 and the text shows it.
+    /// The major and minor version of the oldest broker, if the text shows it.
     pub(crate) version: Option<(u32, u32)>,
     /// The lowest configured `inter.broker.protocol.version`. It can be left over from an older version.
     pub(crate) protocol_version: Option<(u32, u32)>,
@@ -772,11 +772,11 @@ impl PastedCluster {
         let (name, level) = (name?.text, level?);
         match name {
             "eligible.leader.replicas.version" => self.elr_feature = Some(level.number()? > 0),
-            // ELR needs the metadata of Kafka 4.0, and older versions do not list the feature.
-            "metadata.version" if level.text.starts_with("3.") => {
-                self.elr_feature.get_or_insert(false);
+            "metadata.version" => {
+                // ELR needs the metadata of Kafka 4.0, and older versions do not list the feature.
+                self.elr_feature = self.elr_feature.or(level.text.starts_with("3.").then_some(false));
                 let supported = words.windows(2).find(|pair| pair[0].text == "SupportedMaxVersion:");
-                let version = supported.and_then(|pair| configs::parse_version(pair[1].text)).filter(|(major, _)| *major < 4);
+                let version = supported.and_then(|pair| configs::parse_version(pair[1].text));
                 self.version = self.version.into_iter().chain(version).min();
             }
             "transaction.version" if level.number()? < 2 => _ = self.unsimulated.insert(name.into()),

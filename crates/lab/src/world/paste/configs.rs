@@ -124,7 +124,7 @@ impl PastedCluster {
         if self.has_zookeeper || self.config_names.contains("zookeeper.connect") || self.elr_feature.is_some() {
             return;
         }
-        if let Some(version) = self.version.or(self.protocol_version) {
+        if let Some(version @ (..4, _)) = self.version.or(self.protocol_version) {
             self.has_zookeeper = version < STABLE_KRAFT_VERSION;
             self.remark(ImportNote::AssumedMetadataStore { is_zookeeper: self.has_zookeeper });
         }
@@ -137,9 +137,11 @@ impl PastedCluster {
             (true, _) => Profile::Kafka39Zk,
             (false, Some(version)) if version < GATING_VERSION => Profile::Kafka34Kraft,
             (false, Some(version)) if version < UNCLEAN_KRAFT_VERSION => Profile::Kafka38Kraft,
-            (false, Some(_)) => Profile::Kafka39Kraft,
+            (false, Some((..4, _))) => Profile::Kafka39Kraft,
+            (false, Some((4, 0))) if self.elr_feature != Some(true) => Profile::Kafka40,
+            (false, Some((4, 0 | 1))) => Profile::Kafka41,
             (false, None) if self.lacks_newest_configs() => Profile::Kafka41,
-            (false, None) => Profile::Kafka44,
+            (false, _) => Profile::Kafka44,
         }
     }
 
