@@ -719,3 +719,47 @@ fn the_features_show_which_kafka_4_a_cluster_runs() {
         assert_builds(&paste);
     }
 }
+
+#[test]
+fn a_long_session_timeout_does_not_lose_a_topic() {
+    // Why: a broker that was restarted with its own settings had not registered again when its topic was created.
+    let setting = |name: &str, value| format!("  {name}={value} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{name}={value}}}\n");
+    for timeout in [30_000, 120_000] {
+        let brokers = [101, 102, 103].map(|id| {
+            format!(
+                "All configs for broker {id} are:\n{}{}",
+                setting("broker.session.timeout.ms", timeout),
+                setting("log.retention.hours", id)
+            )
+        });
+        for quorum in ["", "LeaderId: 101\nCurrentVoters: [101,102,103]\n"] {
+            assert_builds(&parse_tool_output(&format!("{ORDERS}{}{quorum}", brokers.concat())));
+        }
+    }
+}
+
+/// A partition whose follower is out of sync, and has no other replica that could show whether it runs.
+const LAGGING: &str =
+    "Topic: t\tPartitionCount: 1\tReplicationFactor: 2\tConfigs:\n\tTopic: t\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1\n";
+
+#[test]
+fn a_voter_runs_if_the_status_of_the_quorum_shows_no_lag() {
+    // Why: it was stopped, so it could not win an unclean election, and the loss of another node seemed to end the quorum.
+    for (lag, is_stopped) in [(0, false), (100_000, true)] {
+        let status = format!("LeaderId: 1\nMaxFollowerLag: {lag}\nMaxFollowerLagTimeMs: {lag}\nCurrentVoters: [1,2,3]\n");
+        let paste = parse_tool_output(&format!("{LAGGING}{status}"));
+        assert_eq!(paste.remarks.contains(&ImportNote::Stopped { broker: 2 }), is_stopped);
+        assert_builds(&paste);
+    }
+}
+
+#[test]
+fn brokers_without_roles_use_zookeeper_although_they_name_voters() {
+    // Why: they were simulated with a KRaft controller that holds no unclean elections, so no loss was found.
+    let paste = parse_tool_output(&format!(
+        "{ORDERS}  process.roles= sensitive=false synonyms={{DEFAULT_CONFIG:process.roles=}}\n  \
+         zookeeper.connect=zk:2181 sensitive=false synonyms={{STATIC_BROKER_CONFIG:zookeeper.connect=zk:2181}}\n  \
+         controller.quorum.voters=9@c:9093 sensitive=false synonyms={{STATIC_BROKER_CONFIG:controller.quorum.voters=9@c:9093}}\n"
+    ));
+    assert!(assert_builds(&paste).contains("profile=3.9-zk"));
+}

@@ -4,7 +4,7 @@ use super::{ImportNote, PastedCluster, PastedPartition, PastedTopic};
 use crate::kafka::config::{Config, Scope};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC};
-use crate::sim::{Micros, SECOND};
+use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::FIRST_CONTROLLER;
 use crate::world::command::{Command, NewCluster, NodeName, PARTITION_LISTS, Placement};
 use crate::world::grammar::{MAX_BROKER_ID, MAX_CONTROLLERS};
@@ -149,8 +149,13 @@ impl PastedCluster {
         let mut commands = vec![Command::Cluster(cluster)];
         // Wait first, because a broker that has only just started would stop without a controlled shutdown.
         let wait = || Command::Wait { duration: SECOND };
+        // A broker can register again only after its old session has expired, and `start` does not wait much longer than the default one.
+        let session = |config: Config| config.long("broker.session.timeout.ms") * MILLISECOND;
+        let long_session = Some(session(self.defaults())).filter(|own| *own > session(Config::defaults(Scope::Broker)));
         for (broker, configs) in &self.own_configs {
-            commands.extend([wait(), stop(broker), Command::Start { node: NodeName::Node(*broker), configs: configs.clone() }]);
+            commands.extend([wait(), stop(broker)]);
+            commands.extend(long_session.map(|duration| Command::Wait { duration }));
+            commands.push(Command::Start { node: NodeName::Node(*broker), configs: configs.clone() });
         }
         if !down.is_empty() {
             commands.push(wait());

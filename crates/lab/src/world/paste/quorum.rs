@@ -34,7 +34,7 @@ pub(crate) struct QuorumProgress {
     /// `MaxFollowerLag`, in records.
     max_lag: i64,
     /// `MaxFollowerLagTimeMs`.
-    max_lag_ms: i64,
+    max_lag_ms: Option<i64>,
     /// For each node in `describe --replication`, the time in milliseconds at which it last caught up, or `i64::MIN` if it never did.
     caught_up_at: BTreeMap<i32, i64>,
 }
@@ -46,10 +46,17 @@ impl QuorumProgress {
         self.caught_up_at.get(&id).is_some_and(|at| *at == i64::MIN || now.saturating_sub(*at) > MAX_VOTER_LAG_MS)
     }
 
+    /// Whether `describe --status` shows that all voters have caught up lately, or `None` if the text lacks that line.
+    fn are_voters_caught_up(&self) -> Option<bool> {
+        self.max_lag_ms.map(|lag| (0..=MAX_VOTER_LAG_MS).contains(&lag))
+    }
+
     /// The leader, and the nodes that have caught up with it lately.
-    fn running_nodes(&self) -> impl Iterator<Item = i32> {
+    fn running_nodes<'a>(&'a self, voters: &'a [i32]) -> impl Iterator<Item = i32> {
         let has_times = self.caught_up_at.values().any(|at| ![0, i64::MIN].contains(at));
-        self.caught_up_at.keys().copied().filter(move |id| has_times && !self.is_behind(*id)).chain(self.leader)
+        let listed = self.caught_up_at.keys().filter(move |id| has_times && !self.is_behind(**id));
+        let voters = voters.iter().filter(|_| self.caught_up_at.is_empty() && self.are_voters_caught_up() == Some(true));
+        listed.chain(voters).copied().chain(self.leader)
     }
 }
 
@@ -64,7 +71,7 @@ impl PastedCluster {
             match (name, value.text.parse::<i64>()) {
                 ("LeaderId", Ok(id)) => self.progress.leader = id.try_into().ok(),
                 ("MaxFollowerLag", Ok(lag)) => self.progress.max_lag = lag,
-                ("MaxFollowerLagTimeMs", Ok(lag)) => self.progress.max_lag_ms = lag,
+                ("MaxFollowerLagTimeMs", Ok(lag)) => self.progress.max_lag_ms = Some(lag),
                 ("ClusterId", _) | (_, Ok(_)) => {}
                 _ => return Err(value.error(PasteExpected::Number, None)),
             }
@@ -154,6 +161,11 @@ impl PastedCluster {
     /// Decides which nodes are brokers, which are controllers and which are both, and gives them their racks.
     pub(super) fn place_controllers(&mut self) {
         let properties = std::mem::take(&mut self.properties);
+        // Before a migration, the files can already name voters. Only the output of the quorum shows that it has begun.
+        let lacks_roles = self.config_names.contains("process.roles") && properties.iter().all(|node| node.roles.is_none());
+        if self.has_zookeeper && lacks_roles && self.progress.leader.is_none() {
+            self.voters.clear();
+        }
         let are_voters_listed = !self.voters.is_empty();
         for (id, node) in properties.iter().filter_map(|node| Some((node.id?, node))) {
             if node.has_role("controller") && !are_voters_listed {
@@ -177,7 +189,7 @@ impl PastedCluster {
                 let _ = self.broker(id, Part { at: 0, text: "" });
             }
         }
-        self.running = self.progress.running_nodes().filter(|id| self.brokers.iter().any(|broker| broker.id == *id)).collect();
+        self.running = self.progress.running_nodes(&self.voters).filter(|id| self.brokers.iter().any(|broker| broker.id == *id)).collect();
         // After a migration, the files often still name ZooKeeper.
         self.has_zookeeper &= self.voters.is_empty() && !properties.iter().any(|node| node.has_role("broker"));
         if self.voters.is_empty() && properties.iter().all(|node| node.roles.is_none()) {
@@ -212,7 +224,7 @@ impl PastedCluster {
     /// Stops the voters that do not keep up with the leader. They don't count towards a majority, so the cluster survives fewer faults.
     pub(super) fn stop_lagging_voters(&mut self) {
         let progress = std::mem::take(&mut self.progress);
-        let QuorumProgress { leader, max_lag, max_lag_ms, .. } = progress;
+        let QuorumProgress { leader, max_lag, .. } = progress;
         let down = self.down_brokers();
         let in_order: Vec<i32> = self.combined.iter().copied().chain(self.dedicated_voters()).collect();
         let is_placed = !self.combined.is_empty() || self.controller_racks.iter().any(|rack| !rack.is_empty());
@@ -224,7 +236,7 @@ impl PastedCluster {
         let (stopped, mut running): (Vec<_>, Vec<_>) = followers.partition(|(id, _)| down.contains(id));
         let is_assumed = progress.caught_up_at.is_empty();
         // `describe --status` shows only the greatest lag. A combined node that is down accounts for it.
-        let lagging = if is_assumed && max_lag > 0 && !(0..=MAX_VOTER_LAG_MS).contains(&max_lag_ms) && stopped.is_empty() {
+        let lagging = if is_assumed && max_lag > 0 && progress.are_voters_caught_up() == Some(false) && stopped.is_empty() {
             Vec::from_iter(running.pop())
         } else {
             running.into_iter().filter(|(id, _)| progress.is_behind(*id)).collect()
