@@ -149,7 +149,7 @@ impl PastedCluster {
         let mut commands = vec![Command::Cluster(cluster)];
         // Wait first, because a broker that has only just started would stop without a controlled shutdown.
         let wait = || Command::Wait { duration: SECOND };
-        // A broker can register again only after its old session has expired, and `start` does not wait much longer than the default one.
+        // A broker can register again only after its old session has expired. `start` may return before a long session has.
         let session = |config: Config| config.long("broker.session.timeout.ms") * MILLISECOND;
         let long_session = Some(session(self.defaults())).filter(|own| *own > session(Config::defaults(Scope::Broker)));
         for (broker, configs) in &self.own_configs {

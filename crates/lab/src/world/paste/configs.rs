@@ -53,8 +53,8 @@ impl PastedCluster {
             self.config_names.insert(name.into());
             self.note_format_version(name, value);
         }
-        // The synonyms of a broker or a topic end with Kafka's default. ELR keeps a cluster-wide minimum among them, and allows no
-        // broker one of its own (KIP-966).
+        // The synonyms of a broker or a topic end with Kafka's default. With ELR, `min.insync.replicas` always has a cluster-wide
+        // value, and never a dynamic value for one broker (KIP-966).
         let lacks_cluster_wide_value = value_from("DEFAULT_CONFIG").is_some() && value_from("DYNAMIC_DEFAULT_BROKER_CONFIG").is_none();
         self.lacks_cluster_wide_min_isr |=
             name == "min.insync.replicas" && (lacks_cluster_wide_value || value_from("DYNAMIC_BROKER_CONFIG").is_some());

@@ -161,7 +161,7 @@ impl PastedCluster {
     /// Decides which nodes are brokers, which are controllers and which are both, and gives them their racks.
     pub(super) fn place_controllers(&mut self) {
         let properties = std::mem::take(&mut self.properties);
-        // Before a migration, the files can already name voters. Only the output of the quorum shows that it has begun.
+        // Brokers can name voters before their migration to KRaft begins. They count as migrated only if the text shows a quorum leader.
         let lacks_roles = self.config_names.contains("process.roles") && properties.iter().all(|node| node.roles.is_none());
         if self.has_zookeeper && lacks_roles && self.progress.leader.is_none() {
             self.voters.clear();

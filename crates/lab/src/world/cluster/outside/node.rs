@@ -155,7 +155,7 @@ pub struct OutsideRead {
     is_caught_up: bool,
     /// Whether the consumer has left its group since its latest fetch. It then ignores the response.
     has_left: bool,
-    /// Whether it has left because its coordinator has removed it. It learns that on another connection, so it may take the response first.
+    /// Whether the coordinator removed the consumer. That error arrives on another connection, so the fetch response may be processed first.
     was_removed: bool,
 }
 
