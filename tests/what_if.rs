@@ -649,3 +649,14 @@ fn records_that_a_consumer_without_a_group_skips_are_reported() {
     assert_eq!(tally_of(&review.report, "c").skipped, 3);
     assert_eq!(Vec::from_iter(review.other_harm.iter().map(|harm| harm.records)), [3]);
 }
+
+#[test]
+fn a_topic_that_kafka_refused_puts_every_row_in_doubt() {
+    // Why: the table showed no loss for a cluster that lacked the topic in question.
+    let doubt = |replicas| {
+        let lab = run_scenario(&format!("cluster brokers=3\ntopic t partitions=1 replication={replicas}\nwait 5s\n"));
+        describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[1])).map(|doubt| doubt.text()).unwrap_or_default()
+    };
+    assert!(doubt(4).starts_with("Not tested: Kafka refused “topic t "), "{}", doubt(4));
+    assert!(!doubt(3).contains("refused"), "{}", doubt(3));
+}

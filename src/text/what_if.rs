@@ -3,8 +3,10 @@
 use super::account::{PartitionImpact, partition_line, partition_suffix, significant_wait};
 use super::report::describe_note;
 use super::say::say;
+use super::search::describe_not_tested;
 use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
 use crate::kafka::record::{TopicPartition, is_internal};
+use crate::search::evidence::NotTestedReason;
 use crate::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
 use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
@@ -58,7 +60,10 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
     let is_unwritten = |tally: &ClientStats| tally.longest_ack_wait.is_none();
     let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr).chain(&outcome.long_offline);
     let coordinator_note = outcome.report.notes.iter().find(|note| note.is_about_coordinator());
-    if outcome.has_election_race {
+    if let Some(line) = &outcome.refused {
+        let reason = describe_not_tested(lang, &NotTestedReason::Refused(line.clone()));
+        Some(say(lang, "Not tested: %0.", "확인하지 못함: %0.", &[Arg::Text(&reason)]))
+    } else if outcome.has_election_race {
         Some(say(
             lang,
             "Most controllers would lose their disks. Chance then decides whether the metadata, and with it every record, is lost.",

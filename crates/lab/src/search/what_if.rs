@@ -2,7 +2,7 @@
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
 use super::durations;
-use super::evidence::risky_writes;
+use super::evidence::{RefusedLine, refused_line, risky_writes};
 use super::run::causes_election_race;
 use super::traffic::{after, has_stream, stream_commands, streaming_producers, user_topics};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
@@ -111,6 +111,8 @@ pub enum QuorumImpact {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FailureImpact {
     pub report: ClientImpactReport,
+    /// A line that Kafka has refused, so that the cluster is not the one that the user described.
+    pub refused: Option<RefusedLine>,
     /// Whether the cluster recovered. If not, `report` describes the state when the fork timed out.
     pub healed: bool,
     /// Whether the fork timed out although the failure had ended, or while a consumer was not in its group. More harm may then follow.
@@ -343,6 +345,7 @@ impl Fork {
                     return Some(FailureImpact {
                         long_offline: self.offline_longer_than((2 * report.findings.longest(Finding::WriteDelay)).max(SECOND)),
                         report,
+                        refused: refused_line(&self.world),
                         healed,
                         is_unfinished,
                         untested: self.untested.clone(),
