@@ -153,10 +153,17 @@ pub struct OutsideRead {
     listed: Vec<i64>,
     /// Whether the latest fetch succeeded and reached the end of the partition.
     is_caught_up: bool,
-    /// Whether the consumer has left its group since its latest fetch. It then ignores the response.
-    has_left: bool,
-    /// Whether the coordinator removed the consumer. That error arrives on another connection, so the fetch response may be processed first.
-    was_removed: bool,
+    /// How the consumer has lost its membership since its latest fetch, if it has.
+    departure: Option<Departure>,
+}
+
+/// How a consumer has lost its membership of a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+enum Departure {
+    /// It has left, and ignores the response to its pending fetch.
+    Left,
+    /// The coordinator has removed it. That error arrives on another connection, so the fetch response may be processed first.
+    Removed,
 }
 
 impl OutsideNode {
@@ -184,7 +191,7 @@ impl OutsideNode {
 
     /// Whether the client still wants the records of a partition that it has fetched.
     pub(super) fn is_reading(&self, partition: &TopicPartition) -> bool {
-        self.reads.get(partition).map_or(self.reads.len() >= MAX_TRACKED_PARTITIONS, |read| !read.has_left || read.was_removed)
+        self.reads.get(partition).map_or(self.reads.len() >= MAX_TRACKED_PARTITIONS, |read| read.departure != Some(Departure::Left))
     }
 
     /// Whether the client read a partition to its end and has not fetched it since.
@@ -266,10 +273,10 @@ impl OutsideNode {
             Request::Group(GroupRequest::OffsetCommit { group, generation, offsets, .. }) => {
                 return self.on_commit(group, *generation, offsets);
             }
-            Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id, false),
-            Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id, false),
+            Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id, Departure::Left),
+            Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id, Departure::Left),
             Request::Group(GroupRequest::LeaveGroup { members, .. }) => {
-                members.iter().for_each(|member| self.remove_member(&member.member_id, false))
+                members.iter().for_each(|member| self.remove_member(&member.member_id, Departure::Left))
             }
             _ => {}
         }
@@ -287,7 +294,7 @@ impl OutsideNode {
         if !self.reads.is_empty() {
             self.group = Some(group.clone());
             let is_manually_assigned =
-                |of: &TopicPartition| self.reads.get(of).is_some_and(|read| !read.has_left) && !self.has_member_for(of);
+                |of: &TopicPartition| self.reads.get(of).is_some_and(|read| read.departure.is_none()) && !self.has_member_for(of);
             let partitions: Vec<_> = offsets.iter().map(|(partition, _)| partition.clone()).filter(is_manually_assigned).collect();
             if generation < 0 && (self.members.is_empty() || !partitions.is_empty()) {
                 facts.push(Fact::ReadsForGroup { group: group.clone(), partitions });
@@ -425,8 +432,10 @@ impl OutsideNode {
     /// Handles a connection that the client has closed. Returns a fact for each partition that a consumer with `assign` has fetched on it.
     /// Such a consumer leaves no group. If another client has the same id, only its closed connection shows its end.
     pub(super) fn on_closed(&mut self, connection: u64) -> Vec<Fact> {
-        let fetched =
-            self.reads.iter().filter(|(of, read)| read.connection == Some(connection) && !read.has_left && !self.has_member_for(of));
+        let fetched = self
+            .reads
+            .iter()
+            .filter(|(of, read)| read.connection == Some(connection) && read.departure.is_none() && !self.has_member_for(of));
         let partitions = Vec::from_iter(fetched.map(|(partition, _)| partition.clone()));
         // Without a group, a new position would end the wait of unread records. A running consumer can close an idle connection.
         for partition in partitions.iter().filter(|_| self.group.is_some()) {
@@ -554,7 +563,7 @@ impl OutsideNode {
             // The group has removed this member. If the client rejoins, it gets a new member id.
             (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })
             | (GroupRequest::SyncGroup { member_id, .. }, GroupResponse::SyncGroup { error: ErrorCode::UnknownMemberId, .. }) => {
-                self.remove_member(member_id, true);
+                self.remove_member(member_id, Departure::Removed);
             }
             _ => {}
         }
@@ -566,7 +575,7 @@ impl OutsideNode {
         partitions.sort();
         // The new member may belong to another group than the one that has left, whose last fetch can have arrived after its leave.
         let is_first = self.members.is_empty();
-        self.reads.retain(|partition, read| !(read.has_left || (is_first && partitions.contains(partition))));
+        self.reads.retain(|partition, read| !(read.departure.is_some() || (is_first && partitions.contains(partition))));
         self.members.insert(member_id.clone(), partitions.clone());
         self.drop_unassigned_reads();
         // Also in a partition that the member keeps, the next fetch shows where it resumes.
@@ -574,11 +583,11 @@ impl OutsideNode {
         Fact::PartitionsAssigned { group: group.clone(), generation, partitions }
     }
 
-    fn remove_member(&mut self, member_id: &str, by_coordinator: bool) {
+    fn remove_member(&mut self, member_id: &str, departure: Departure) {
         let Some(partitions) = self.members.remove(member_id) else { return };
         if self.members.is_empty() {
             for (partition, read) in self.reads.iter_mut() {
-                (read.has_left, read.was_removed) = (partitions.contains(partition), by_coordinator);
+                read.departure = partitions.contains(partition).then_some(departure);
             }
         } else {
             self.drop_unassigned_reads();
