@@ -49,6 +49,8 @@ pub(super) enum PlanResult {
     NotTested(Doubt),
     NotStruck(String),
     LeftOut(String),
+    /// The time limit was reached before the plan had a result.
+    OutOfTime,
 }
 
 pub(super) struct Driver<'a> {
@@ -113,7 +115,7 @@ impl<'a> Driver<'a> {
             Verdict::Unclear { reason, output } => PlanResult::Unclear { reason: reason.to_owned(), output },
             Verdict::NotTested(doubt) => PlanResult::NotTested(doubt),
             Verdict::Cancelled if is_interrupted() => PlanResult::LeftOut("the exploration was stopped".to_owned()),
-            Verdict::Cancelled => PlanResult::LeftOut("the time limit was reached".to_owned()),
+            Verdict::Cancelled => PlanResult::OutOfTime,
             Verdict::NoProcess(reason) => {
                 lock(&self.unreachable).extend(signalled.into_iter().map(|client| (client, reason)));
                 no_process(reason)

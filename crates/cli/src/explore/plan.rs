@@ -39,6 +39,10 @@ impl Plan {
         Plan { name: name.to_owned(), ..Plan::default() }
     }
 
+    pub(super) fn is_pair(&self) -> bool {
+        self.name.contains('+')
+    }
+
     /// Reads the `faults.txt` of an earlier finding.
     pub(super) fn of_finding(text: &str) -> Option<Plan> {
         let (name, text) = text.split_once(FAULT_MARKER)?.1.split_once('\n')?;

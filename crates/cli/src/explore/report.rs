@@ -100,11 +100,16 @@ impl Report<'_> {
         self.results.iter().filter(|(_, result)| label(result).0 == kind).count()
     }
 
+    /// Whether the time limit has left out a single fault. Pairs only fill the time that remains.
+    fn lacks_single_faults(&self) -> bool {
+        self.results.iter().any(|(plan, result)| matches!(result, PlanResult::OutOfTime) && !plan.is_pair())
+    }
+
     pub(super) fn exit_code(&self) -> u8 {
         match (self.findings.len(), self.count("passed")) {
             (1.., _) => EXIT_CHECK_FAILED,
             (0, 0) => EXIT_ERROR,
-            (0, _) if is_interrupted() || self.count("not tested") > 0 => EXIT_ERROR,
+            (0, _) if is_interrupted() || self.lacks_single_faults() || self.count("not tested") > 0 => EXIT_ERROR,
             (0, _) => EXIT_SUCCESS,
         }
     }
@@ -114,6 +119,7 @@ impl Report<'_> {
         let headline = match (self.findings.len(), count("passed")) {
             (0, 0) => "Nothing was tested".to_owned(),
             (0, _) if is_interrupted() => "Interrupted before a finding".to_owned(),
+            (0, _) if self.lacks_single_faults() => "No finding, but the time limit left out some single faults".to_owned(),
             (0, _) if count("not tested") > 0 => "No finding, but some runs left a promise in doubt".to_owned(),
             (0, _) if count("unclear") > 0 => "No finding, but some failures are unclear".to_owned(),
             (0, _) => "No finding".to_owned(),
@@ -135,7 +141,7 @@ impl Report<'_> {
             // The reason why a fault never struck names its line, so these are listed together.
             let mut groups: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
             for (plan, (_, reason)) in self.results.iter().map(|(plan, result)| (plan, label(result))).filter(|(_, of)| of.0 == status) {
-                let name = if plan.name.contains('+') { "pairs of faults" } else { &plan.name };
+                let name = if plan.is_pair() { "pairs of faults" } else { &plan.name };
                 *groups.entry(if status == "not struck" { "" } else { reason }).or_default().entry(name).or_default() += 1;
             }
             for (reason, names) in groups {
@@ -176,6 +182,7 @@ impl Report<'_> {
                 PlanResult::Passed => TestCaseStatus::success(),
                 PlanResult::Found(_) | PlanResult::SameCause(_) => TestCaseStatus::non_success(NonSuccessKind::Failure),
                 PlanResult::NotTested(_) => TestCaseStatus::non_success(NonSuccessKind::Error),
+                PlanResult::OutOfTime if !plan.is_pair() => TestCaseStatus::non_success(NonSuccessKind::Error),
                 _ => TestCaseStatus::skipped(),
             };
             status.set_type(kind).set_message(reason).set_description(self.findings.get(reason).map_or(reason, |(text, _)| text));
@@ -204,6 +211,7 @@ fn label(result: &PlanResult) -> (&'static str, &str) {
         PlanResult::NotTested(Doubt { promise, .. }) => ("not tested", promise),
         PlanResult::NotStruck(reason) => ("not struck", reason),
         PlanResult::LeftOut(reason) => ("left out", reason),
+        PlanResult::OutOfTime => ("left out", "the time limit was reached"),
     }
 }
 
