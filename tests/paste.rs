@@ -4,6 +4,7 @@ use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
 use kafka_playground::sim::NodeId;
+use kafka_playground::sim::rng::Rng;
 use kafka_playground::text::{Lang, in_out};
 use kafka_playground::world::command::Profile;
 use kafka_playground::world::paste::{ImportNote, LineStatus, PasteError, PasteExpected, PastedCluster, parse_tool_output};
@@ -34,6 +35,7 @@ fn assert_builds(paste: &PastedCluster) -> String {
     let text = paste.scenario().unwrap_or_else(|| panic!("{:?}", paste.lines));
     let outcome = runner::run(&text);
     assert!(outcome.stopped.is_none(), "{text}\n{:?}", outcome.stopped);
+    assert_eq!(outcome.world.unapplied_commands().count(), 0, "{text}");
     let image = outcome.world.metadata().expect("metadata");
     let broker_ids: Vec<i32> = paste.brokers.iter().map(|b| b.id).collect();
     // With ZooKeeper, a stopped broker is not registered.
@@ -49,7 +51,7 @@ fn assert_builds(paste: &PastedCluster) -> String {
     };
     for topic in &paste.topics {
         let answers = runner::run(&format!("{text}describe topic {}\n", topic.name)).answers.pop().expect("an answer");
-        assert_eq!(answers.len(), topic.partition_count());
+        assert_eq!(answers.len(), topic.partition_count(), "{text}");
         for (line, p) in topic.partitions.iter().filter_map(|p| Some((&answers[p.number as usize], p.state.as_ref()?))) {
             let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
             let leader = if p.leader < 0 { "none".to_owned() } else { p.leader.to_string() };
@@ -336,7 +338,7 @@ fn controllers_are_where_the_pasted_text_puts_them() {
 fn remarks_agree_with_the_pasted_lines() {
     // Why: the remark "is in no ISR" beside a line that says `Isr: 0` would make users doubt the whole import.
     let stopped = read_without_errors("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
-    let profile = "Simulated with the profile 4.4. Settings that the text does not show have their defaults";
+    let profile = "The profile 4.4 is assumed, but nodes with an older version can lose more. Settings that the text does not show have their defaults";
     assert_eq!(remarks(&stopped), [profile, "No leader has broker-0 in its ISR, so it is simulated as stopped"]);
 }
 
@@ -711,11 +713,17 @@ fn a_brokers_own_minimum_isr_shows_that_elr_is_off() {
 #[test]
 fn the_features_show_which_kafka_4_a_cluster_runs() {
     // Why: all were simulated as 4.4, which keeps records that 4.1 loses when the last replica in the ISR comes back with an empty disk.
-    for (version, profile) in [("4.0-IV3", Profile::Kafka40), ("4.1-IV1", Profile::Kafka41), ("4.4-IV2", Profile::Kafka44)] {
+    for (version, finalized, note) in [
+        ("4.0-IV3", "4.0-IV3", ImportNote::Profile(Profile::Kafka40)),
+        ("4.1-IV1", "4.1-IV1", ImportNote::Profile(Profile::Kafka41)),
+        ("4.2-IV1", "4.1-IV1", ImportNote::Profile(Profile::Kafka41)),
+        ("4.4-IV2", "4.3-IV0", ImportNote::Profile(Profile::Kafka44)),
+        ("4.4-IV2", "4.1-IV1", ImportNote::AssumedProfile(Profile::Kafka44)),
+    ] {
         let paste = parse_tool_output(&format!(
-            "{ORDERS}Feature: metadata.version SupportedMinVersion: 3.3-IV3 SupportedMaxVersion: {version} FinalizedVersionLevel: 4.0-IV3 Epoch: 5"
+            "{ORDERS}Feature: metadata.version SupportedMinVersion: 3.3-IV3 SupportedMaxVersion: {version} FinalizedVersionLevel: {finalized} Epoch: 5"
         ));
-        assert!(paste.remarks.contains(&ImportNote::Profile(profile)), "{version}: {:?}", paste.remarks);
+        assert!(paste.remarks.contains(&note), "{version}: {:?}", paste.remarks);
         assert_builds(&paste);
     }
 }
@@ -762,4 +770,58 @@ fn brokers_without_roles_use_zookeeper_although_they_name_voters() {
          controller.quorum.voters=9@c:9093 sensitive=false synonyms={{STATIC_BROKER_CONFIG:controller.quorum.voters=9@c:9093}}\n"
     ));
     assert!(assert_builds(&paste).contains("profile=3.9-zk"));
+}
+
+fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+    choices[rng.below(choices.len() as u64) as usize]
+}
+
+/// The tools' output for a random cluster, and the brokers that run in it. A majority of its voters runs.
+fn random_cluster(rng: &mut Rng) -> (String, Vec<i32>) {
+    let list = |ids: &[i32]| Vec::from_iter(ids.iter().map(i32::to_string)).join(",");
+    let brokers = Vec::from_iter(1..=pick(rng, &[3, 4, 6]));
+    let version = pick(rng, &["2.8-IV1", "3.4-IV0", "3.8-IV0", "3.9-IV0", "4.1-IV1", "4.4-IV2"]);
+    let has_zookeeper = version < "3" || (version < "4" && rng.ratio(1, 2));
+    let voters = if has_zookeeper { &[][..] } else { pick(rng, &[&[1][..], &[1, 2, 3], &[3, 2, 9], &[9], &[7, 8, 9]]) };
+    let can_stop = |id: i32| id != 1 && (id == 2 || !voters.contains(&id));
+    let running = Vec::from_iter(brokers.iter().copied().filter(|id| !can_stop(*id) || rng.ratio(3, 4)));
+    let mut text = String::new();
+    for number in 0..brokers.len() {
+        let replicas = Vec::from_iter(brokers.iter().cycle().skip(number).take(pick(rng, &[1, 2, 3])).copied());
+        let is_in_sync = |id: &i32| running.contains(id) && (*id == replicas[0] || rng.ratio(3, 4));
+        let isr = Vec::from_iter(replicas.iter().copied().filter(is_in_sync));
+        let (leader, isr) = if isr.is_empty() { (-1, vec![replicas[0]]) } else { (pick(rng, &isr), isr) };
+        text += &format!("Topic: t Partition: {number} Leader: {leader} Replicas: {} Isr: {}\n", list(&replicas), list(&isr));
+    }
+    let store = if has_zookeeper { "STATIC_BROKER zookeeper.connect=zk:2181" } else { "DEFAULT zookeeper.connect=null" };
+    let timeout = if has_zookeeper { "zookeeper.session.timeout.ms" } else { "broker.session.timeout.ms" };
+    let mut settings = vec![(timeout, ["6000", "60000"]), ("min.insync.replicas", ["1", "2"]), ("log.retention.hours", ["1", "24"])];
+    settings.extend([("controlled.shutdown.enable", ["false", "true"]), ("replica.lag.time.max.ms", ["1000", "90000"])]);
+    settings.extend([("broker.heartbeat.interval.ms", ["500", "5000"]), ("controller.quorum.fetch.timeout.ms", ["1000", "20000"])]);
+    settings.retain(|_| rng.ratio(1, 3));
+    let common = pick(rng, &[0, 1]);
+    for id in &running {
+        let entry = |(name, values): &(&str, [&str; 2])| format!("STATIC_BROKER {name}={}", values[common ^ usize::from(rng.ratio(1, 6))]);
+        let entries = Vec::from_iter(settings.iter().map(entry).chain([store.to_owned()]));
+        text += &section(&format!("broker {id}"), &Vec::from_iter(entries.iter().map(String::as_str)));
+    }
+    if has_zookeeper {
+        text += &section("broker 1", &[&format!("DEFAULT inter.broker.protocol.version={version}")]);
+    } else {
+        text += &format!("LeaderId: {}\nCurrentVoters: [{}]\n", voters[0], list(voters));
+        text += &format!("Feature: metadata.version SupportedMaxVersion: {version} FinalizedVersionLevel: {version} Epoch: 5\n");
+    }
+    (text, running)
+}
+
+#[test]
+fn random_clusters_are_rebuilt_as_they_were_pasted() {
+    // Why: the import starts and stops brokers, which takes time. With some settings, it went on too early and lost a topic.
+    for seed in 0..300 {
+        let (text, running) = random_cluster(&mut Rng::stream(seed, "paste"));
+        println!("{text}");
+        let scenario = assert_builds(&read_without_errors(&text));
+        let world = runner::run(&scenario).world;
+        assert_eq!(Vec::from_iter(world.brokers.keys().copied().filter(|id| world.is_up(NodeId(*id)))), running, "{scenario}");
+    }
 }

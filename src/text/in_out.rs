@@ -177,6 +177,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "%0 프로필로 재현. 붙여 넣은 내용에 없는 설정은 기본값",
             &[Arg::Code(profile)],
         ),
+        ImportNote::AssumedProfile(profile) => say(
+            lang,
+            "The profile %0 is assumed, but nodes with an older version can lose more. Settings that the text does not show have their defaults",
+            "%0 프로필로 가정. 더 오래된 버전의 노드가 있으면 유실이 더 많을 수 있음. 붙여 넣은 내용에 없는 설정은 기본값",
+            &[Arg::Code(profile)],
+        ),
         ImportNote::Differs { name } => say(
             lang,
             "%0 differs between nodes: each broker gets its own value, and controllers that of the `cluster` line",

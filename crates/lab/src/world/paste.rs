@@ -149,6 +149,8 @@ pub enum ImportNote {
     OutOfRange { name: String, value: String, taken: Cow<'static, str> },
     /// The cluster is simulated with this profile. Configurations that the text does not show have their defaults.
     Profile(Profile),
+    /// Like `Profile`, but the text shows no version, or an upgrade that is not finalized. Some nodes may be older.
+    AssumedProfile(Profile),
     /// The nodes have different values for this configuration. Brokers are restarted with their own value if the cluster gets another.
     Differs { name: String },
     /// The text does not say whether the topics that show this configuration have set it, or inherit it from one of the brokers, which
@@ -217,6 +219,8 @@ pub struct PastedCluster {
     pub(crate) own_configs: BTreeMap<i32, Configs>,
     /// The major and minor version of the oldest broker, if the text shows it.
     pub(crate) version: Option<(u32, u32)>,
+    /// The finalized `metadata.version`. No node is older than this.
+    pub(crate) finalized_version: Option<(u32, u32)>,
     /// The lowest configured `inter.broker.protocol.version`. It can be left over from an older version.
     pub(crate) protocol_version: Option<(u32, u32)>,
     /// The lowest `message.format.version` of a topic or a broker.
@@ -775,6 +779,7 @@ impl PastedCluster {
             "metadata.version" => {
                 // ELR needs the metadata of Kafka 4.0, and older versions do not list the feature.
                 self.elr_feature = self.elr_feature.or(level.text.starts_with("3.").then_some(false));
+                self.finalized_version = configs::parse_version(level.text);
                 let supported = words.windows(2).find(|pair| pair[0].text == "SupportedMaxVersion:");
                 let version = supported.and_then(|pair| configs::parse_version(pair[1].text));
                 self.version = self.version.into_iter().chain(version).min();
@@ -823,13 +828,14 @@ impl PastedCluster {
         // The page shows only the first remarks, and a stopped node or a guessed setting changes every result.
         self.remarks.sort_by_cached_key(|remark| {
             use ImportNote::{
-                AssumedElr, AssumedMetadataStore, MaybeInherited, Profile, Stopped, UnknownControllerRacks, UnknownRacks, UnknownRoles,
-                VoterBehind,
+                AssumedElr, AssumedMetadataStore, AssumedProfile, MaybeInherited, Profile, Stopped, UnknownControllerRacks, UnknownRacks,
+                UnknownRoles, VoterBehind,
             };
             let is_guess = matches!(
                 remark,
                 AssumedElr
                     | AssumedMetadataStore { .. }
+                    | AssumedProfile(_)
                     | MaybeInherited { .. }
                     | UnknownRacks { .. }
                     | UnknownControllerRacks

@@ -7,8 +7,6 @@ use crate::world::command::Profile;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The first version in which KRaft is ready for production (KIP-833).
-const STABLE_KRAFT_VERSION: (u32, u32) = (3, 3);
 /// The first version in which the high watermark waits for `min.insync.replicas`. The profiles differ mainly in this.
 const GATING_VERSION: (u32, u32) = (3, 7);
 /// The first version whose KRaft controller obeys `unclean.leader.election.enable`.
@@ -119,27 +117,27 @@ impl PastedCluster {
         }
     }
 
-    /// Chooses between ZooKeeper and KRaft by the version, unless the settings or the features show which one the cluster uses.
-    pub(super) fn guess_metadata_store(&mut self) {
-        if self.has_zookeeper || self.config_names.contains("zookeeper.connect") || self.elr_feature.is_some() {
-            return;
-        }
-        if let Some(version @ (..4, _)) = self.version.or(self.protocol_version) {
-            self.has_zookeeper = version < STABLE_KRAFT_VERSION;
-            self.remark(ImportNote::AssumedMetadataStore { is_zookeeper: self.has_zookeeper });
-        }
-    }
-
     /// The profile that is closest to the cluster's version. A text that doesn't reveal the version gets the newest one.
     pub(super) fn profile(&self) -> Profile {
-        match (self.has_zookeeper, self.version.or(self.protocol_version)) {
+        self.profile_of(self.version.or(self.protocol_version))
+    }
+
+    /// Whether the text shows that no node needs an older profile. Until an upgrade is finalized, some nodes may run the old version.
+    fn is_profile_certain(&self) -> bool {
+        let version = self.version.or(self.protocol_version);
+        version.is_some() && self.profile_of(self.finalized_version.into_iter().chain(version).min()) == self.profile()
+    }
+
+    fn profile_of(&self, version: Option<(u32, u32)>) -> Profile {
+        match (self.has_zookeeper, version) {
             (true, Some(version)) if version < GATING_VERSION => Profile::Kafka23Zk,
             (true, _) => Profile::Kafka39Zk,
             (false, Some(version)) if version < GATING_VERSION => Profile::Kafka34Kraft,
             (false, Some(version)) if version < UNCLEAN_KRAFT_VERSION => Profile::Kafka38Kraft,
             (false, Some((..4, _))) => Profile::Kafka39Kraft,
             (false, Some((4, 0))) if self.elr_feature != Some(true) => Profile::Kafka40,
-            (false, Some((4, 0 | 1))) => Profile::Kafka41,
+            // Until 4.3, a broker that returns with a new disk clears the ELR of its partitions.
+            (false, Some((4, ..=2))) => Profile::Kafka41,
             (false, None) if self.lacks_newest_configs() => Profile::Kafka41,
             (false, _) => Profile::Kafka44,
         }
@@ -154,7 +152,7 @@ impl PastedCluster {
     /// Gives the cluster the most common value of each configuration, and keeps the other values for their brokers.
     pub(super) fn place_configs(&mut self) {
         let (shown, profile) = (std::mem::take(&mut self.shown_configs), self.profile());
-        self.remark(ImportNote::Profile(profile));
+        self.remark(if self.is_profile_certain() { ImportNote::Profile(profile) } else { ImportNote::AssumedProfile(profile) });
         // The oldest profile has the shorter timeouts of Kafka 2.3, but only 2.5 and later print their version.
         let changed: BTreeSet<&str> = profile.default_overrides().iter().map(|(name, _)| *name).collect();
         let mut by_name = BTreeMap::<&str, Vec<&ShownConfig>>::new();

@@ -22,6 +22,8 @@ impl NodeProperties {
     }
 }
 
+/// The first version in which KRaft is ready for production (KIP-833).
+const STABLE_KRAFT_VERSION: (u32, u32) = (3, 3);
 /// A voter that has not caught up with the leader for this long counts as down. A running one does so at least twice a second.
 const MAX_VOTER_LAG_MS: i64 = 5_000;
 /// What the tool prints for an offset or a time that the leader does not know.
@@ -138,7 +140,7 @@ impl PastedCluster {
                 return Ok(true);
             }
             "node.id" => new.id = Some(Part { text, ..value }.broker()?),
-            "process.roles" => new.roles = Some(text.into()),
+            "process.roles" => new.roles = Some(text.into()).filter(|_| !text.is_empty()),
             // A scenario separates racks with commas.
             "broker.rack" => new.rack = Some(text.replace(',', ";").into()).filter(|_| !text.is_empty()),
             _ => return Ok(false),
@@ -158,14 +160,27 @@ impl PastedCluster {
         Ok(true)
     }
 
+    /// Decides between ZooKeeper and KRaft: by the nodes' roles and the quorum, else by `zookeeper.connect`, else by the version.
+    fn choose_metadata_store(&mut self, properties: &[NodeProperties]) {
+        let has_roles = properties.iter().any(|node| node.roles.is_some());
+        // Brokers can name voters before their migration to KRaft begins. They count as migrated only if the text shows a quorum leader.
+        if self.has_zookeeper && !has_roles && self.config_names.contains("process.roles") && self.progress.leader.is_none() {
+            self.voters.clear();
+        }
+        let is_shown = self.has_zookeeper || self.config_names.contains("zookeeper.connect") || self.elr_feature.is_some();
+        if has_roles || !self.voters.is_empty() {
+            // After a migration, the files often still name ZooKeeper.
+            self.has_zookeeper = false;
+        } else if !is_shown && let Some(version @ (..4, _)) = self.version.or(self.protocol_version) {
+            self.has_zookeeper = version < STABLE_KRAFT_VERSION;
+            self.remark(ImportNote::AssumedMetadataStore { is_zookeeper: self.has_zookeeper });
+        }
+    }
+
     /// Decides which nodes are brokers, which are controllers and which are both, and gives them their racks.
     pub(super) fn place_controllers(&mut self) {
         let properties = std::mem::take(&mut self.properties);
-        // Brokers can name voters before their migration to KRaft begins. They count as migrated only if the text shows a quorum leader.
-        let lacks_roles = self.config_names.contains("process.roles") && properties.iter().all(|node| node.roles.is_none());
-        if self.has_zookeeper && lacks_roles && self.progress.leader.is_none() {
-            self.voters.clear();
-        }
+        self.choose_metadata_store(&properties);
         let are_voters_listed = !self.voters.is_empty();
         for (id, node) in properties.iter().filter_map(|node| Some((node.id?, node))) {
             if node.has_role("controller") && !are_voters_listed {
@@ -190,11 +205,6 @@ impl PastedCluster {
             }
         }
         self.running = self.progress.running_nodes(&self.voters).filter(|id| self.brokers.iter().any(|broker| broker.id == *id)).collect();
-        // After a migration, the files often still name ZooKeeper.
-        self.has_zookeeper &= self.voters.is_empty() && !properties.iter().any(|node| node.has_role("broker"));
-        if self.voters.is_empty() && properties.iter().all(|node| node.roles.is_none()) {
-            self.guess_metadata_store();
-        }
         let rack_of = |id: i32| properties.iter().filter(|node| node.id == Some(id)).find_map(|node| node.rack.clone());
         for broker in &mut self.brokers {
             broker.rack = rack_of(broker.id);
