@@ -17,8 +17,8 @@ CLUSTER = "cluster brokers=3\ntopic orders replicas=1,2,3\ntopic other replicas=
 CASES = {}
 
 
-def case(promise, outcome):
-    return lambda function: CASES.setdefault(function.__name__, (function, promise, outcome))[0]
+def case(promise, outcome, reason=""):
+    return lambda function: CASES.setdefault(function.__name__, (function, promise, outcome, reason))[0]
 
 
 def command(line):
@@ -433,7 +433,7 @@ def run_pipeline(name, after_abort):
     reader.close()
 
 
-@case("effect-once", "NOT TESTED")
+@case("effect-once", "NOT TESTED", "group second committed past orders-0@0")
 def the_output_of_an_earlier_test_does_not_replace_an_aborted_one():
     run_pipeline("first", None)
     recreate("orders", "other")
@@ -447,7 +447,7 @@ def the_output_of_an_earlier_test_is_not_repeated():
     run_pipeline("second", lambda reader: reader.seek(TopicPartition("orders", 0, 0)))
 
 
-@case("effect-once", "NOT TESTED")
+@case("effect-once", "NOT TESTED", "group first committed past orders-0@0")
 def the_output_of_a_later_test_does_not_replace_an_aborted_one():
     run_pipeline("first", lambda reader: None)
     recreate("orders", "other")
@@ -705,14 +705,14 @@ def a_replay_can_leave_a_key_deleted():
 
 
 def check(name):
-    _, promise, outcome = CASES[name]
+    _, promise, outcome, reason = CASES[name]
     with tempfile.TemporaryDirectory() as folder:
         scenario = Path(folder, "scenario.txt")
         scenario.write_text(f"{CLUSTER}promise {promise}\n")
         words = [sys.argv[1], "serve", scenario, "--page", "0", "--", sys.executable, __file__, "--case", name]
         report = subprocess.run(words, capture_output=True, text=True, env={**os.environ, "TMPDIR": folder})
-    is_right = f"\n  {outcome} " in report.stdout and "The command" not in report.stdout
-    print(f"ok     {name}" if is_right else f"WRONG  {name}: expected {outcome}\n{report.stdout}{report.stderr}", flush=True)
+    is_right = f"\n  {outcome} " in report.stdout and reason in report.stdout and "The command" not in report.stdout
+    print(f"ok     {name}" if is_right else f"WRONG  {name}: expected {outcome} {reason}\n{report.stdout}{report.stderr}", flush=True)
     return is_right
 
 
