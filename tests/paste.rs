@@ -339,7 +339,7 @@ fn remarks_agree_with_the_pasted_lines() {
     // Why: the remark "is in no ISR" beside a line that says `Isr: 0` would make users doubt the whole import.
     let stopped = read_without_errors("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
     let profile = "The profile 4.4 is assumed, but nodes with an older version can lose more. Settings that the text does not show have their defaults";
-    assert_eq!(remarks(&stopped), [profile, "No leader has broker-0 in its ISR, so it is simulated as stopped"]);
+    assert_eq!(remarks(&stopped)[1..], [profile, "No leader has broker-0 in its ISR, so it is simulated as stopped"]);
 }
 
 #[test]
@@ -823,5 +823,13 @@ fn random_clusters_are_rebuilt_as_they_were_pasted() {
         let scenario = assert_builds(&read_without_errors(&text));
         let world = runner::run(&scenario).world;
         assert_eq!(Vec::from_iter(world.brokers.keys().copied().filter(|id| world.is_up(NodeId(*id)))), running, "{scenario}");
+    }
+}
+
+#[test]
+fn a_quorum_that_the_text_does_not_show_is_called_an_assumption() {
+    // Why: in a small cluster, the brokers are usually the voters too. "What if" then showed a short outage where two nodes end the quorum.
+    for (more, is_assumed) in [("", true), ("CurrentVoters: [1,2,3]\n", false), ("zookeeper.connect=zk:2181\n", false)] {
+        assert_eq!(read_without_errors(&format!("{LAGGING}{more}")).remarks.contains(&ImportNote::AssumedQuorum), is_assumed, "{more}");
     }
 }

@@ -207,6 +207,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "KRaft를 쓴다고 가정. ZooKeeper 클러스터는 unclean 선출로 유실이 더 많을 수 있음. ZooKeeper를 쓴다면 `zookeeper.connect` 줄을 추가하세요",
             &[],
         ),
+        ImportNote::AssumedQuorum => say(
+            lang,
+            "One controller is assumed, which never fails with a broker or a rack. Add the output of `kafka-metadata-quorum.sh describe --replication`",
+            "브로커나 랙과 함께 중단되지 않는 컨트롤러 하나를 가정. `kafka-metadata-quorum.sh describe --replication` 출력을 추가하세요",
+            &[],
+        ),
         ImportNote::AssumedElr => say(
             lang,
             "ELR is assumed to be on, but an upgraded cluster may have it off and lose more. To be sure, add the output of `kafka-features.sh describe`",

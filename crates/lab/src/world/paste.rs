@@ -160,6 +160,8 @@ pub enum ImportNote {
     AssumedElr,
     /// The text shows a version before 4.0, but not whether the cluster uses ZooKeeper or KRaft. They differ in unclean elections.
     AssumedMetadataStore { is_zookeeper: bool },
+    /// The text names no voter of a KRaft cluster. It is simulated with one dedicated controller, which fails with no broker or rack.
+    AssumedQuorum,
     /// The text shows some configurations only for other brokers. These brokers get the same values.
     AssumedConfigs { brokers: Vec<i32> },
     /// The topic has no partitions, so it is left out.
@@ -183,6 +185,19 @@ pub enum ImportNote {
     NotInProfile { name: String },
     /// These brokers are also controllers.
     Combined { brokers: Vec<i32> },
+}
+
+impl ImportNote {
+    /// Orders the notes: first the guesses and the stopped nodes, which change every result, and last those about one topic or partition.
+    fn rank(&self) -> u8 {
+        use ImportNote::*;
+        match self {
+            Profile(_) | AssumedProfile(_) | AssumedElr | AssumedMetadataStore { .. } | AssumedQuorum | MaybeInherited { .. } => 0,
+            UnknownRacks { .. } | UnknownControllerRacks | UnknownRoles { .. } | Stopped { .. } | VoterBehind { .. } => 0,
+            NotPreferred { .. } | OutOfIsr { .. } | Reassigning { .. } | Observers { .. } | Undescribed { .. } | NoPartitions { .. } => 2,
+            _ => 1,
+        }
+    }
 }
 
 /// The cluster description parsed from pasted tool output.
@@ -825,23 +840,7 @@ impl PastedCluster {
         if !self.unsimulated.is_empty() {
             self.remark(ImportNote::NotSimulated { names: self.unsimulated.iter().cloned().collect() });
         }
-        // The page shows only the first remarks, and a stopped node or a guessed setting changes every result.
-        self.remarks.sort_by_cached_key(|remark| {
-            use ImportNote::{
-                AssumedElr, AssumedMetadataStore, AssumedProfile, MaybeInherited, Profile, Stopped, UnknownControllerRacks, UnknownRacks,
-                UnknownRoles, VoterBehind,
-            };
-            let is_guess = matches!(
-                remark,
-                AssumedElr
-                    | AssumedMetadataStore { .. }
-                    | AssumedProfile(_)
-                    | MaybeInherited { .. }
-                    | UnknownRacks { .. }
-                    | UnknownControllerRacks
-                    | UnknownRoles { .. }
-            );
-            !is_guess && !matches!(remark, Profile(_) | Stopped { .. } | VoterBehind { .. })
-        });
+        // The page shows only the first remarks.
+        self.remarks.sort_by_cached_key(ImportNote::rank);
     }
 }

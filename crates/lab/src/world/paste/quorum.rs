@@ -216,8 +216,10 @@ impl PastedCluster {
         let ids = || self.brokers.iter().map(|broker| broker.id);
         let without_rack = Vec::from_iter(ids().filter(|id| rack_of(*id).is_none()));
         let without_roles = Vec::from_iter(ids().filter(|id| !properties.iter().any(|node| node.id == Some(*id) && node.roles.is_some())));
-        if without_rack.len() < self.brokers.len() && (self.voters.is_empty() || self.controller_racks.iter().any(|rack| rack.is_empty())) {
-            self.remarks.extend((!self.has_zookeeper).then_some(ImportNote::UnknownControllerRacks));
+        if self.describes_cluster() && self.voters.is_empty() && !self.has_zookeeper {
+            self.remark(ImportNote::AssumedQuorum);
+        } else if without_rack.len() < self.brokers.len() && self.controller_racks.iter().any(|rack| rack.is_empty()) {
+            self.remark(ImportNote::UnknownControllerRacks);
         }
         if (1..self.brokers.len()).contains(&without_rack.len()) {
             self.remark(ImportNote::UnknownRacks { brokers: without_rack });
