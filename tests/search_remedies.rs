@@ -381,6 +381,8 @@ fn a_backoff_that_comes_by_chance_is_not_the_cost_of_a_remedy() {
     let follower_down = waits.iter().find(|of| of.situation == Situation::FollowerDown).expect("a measurement");
     assert!(!follower_down.is_longer(), "{waits:?}");
     assert!(!AckWaits { without: 18 * MILLISECOND, with: 124 * MILLISECOND, ..*follower_down }.is_longer());
+    // A long `linger.ms` is part of both waits, and must not hide a cost.
+    assert!(AckWaits { without: 85 * SECOND, with: 93 * SECOND, ..*follower_down }.is_longer());
 }
 
 #[test]

@@ -58,7 +58,7 @@ impl AckWaits {
     /// Whether the remedy makes the wait longer by more than jitter would.
     pub fn is_longer(&self) -> bool {
         let is_outage = matches!(self.situation, Situation::FollowerDown | Situation::LeaderDown);
-        self.with - self.without >= (self.without / 10).max(if is_outage { OUTAGE_JITTER } else { MILLISECOND })
+        self.with - self.without >= if is_outage { OUTAGE_JITTER } else { (self.without / 10).clamp(MILLISECOND, OUTAGE_JITTER) }
     }
 }
 
