@@ -714,3 +714,9 @@ fn a_removed_member_can_take_the_response_to_its_last_fetch() {
     // Why: the application got 25 records just before it learned of its removal, and the report called them skipped.
     assert_verdict(include_str!("runs/read-while-removed.txt"), "read-all", (NotTested, Some(Finding::PossiblyDropped)));
 }
+
+#[test]
+fn a_static_member_that_closes_has_not_crashed() {
+    // Why: it never leaves its group, so the records that it had only fetched ahead were reported as read twice.
+    assert_verdict(include_str!("runs/static-member-closes.txt"), "read-once", (NotTested, Some(Finding::FetchedAgain)));
+}

@@ -210,12 +210,12 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::MemberJoined { group, member } => {
             consumer("adds %1 to group %0", "%1|을 그룹 %0에 추가", &[Code(group), Name(&client_id_of(member))])
         }
-        Fact::MemberLeft { group, member, expired: false } => consumer(
+        Fact::MemberLeft { group, member, expired: false, .. } => consumer(
             "removes %1 from group %0: it has left",
             "%1|을 그룹 %0에서 제외: 스스로 나감",
             &[Code(group), Name(&client_id_of(member))],
         ),
-        Fact::MemberLeft { group, member, expired: true } => consumer(
+        Fact::MemberLeft { group, member, expired: true, .. } => consumer(
             "removes %1 from group %0: its session timed out",
             "%1|을 그룹 %0에서 제외: 세션 만료",
             &[Code(group), Name(&client_id_of(member))],

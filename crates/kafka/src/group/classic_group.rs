@@ -264,7 +264,7 @@ impl ClassicGroup {
         if self.is_leader(id) {
             self.leader = self.ids_in_hash_order().into_iter().next();
         }
-        cx.emit_fact(Fact::MemberLeft { group: self.id.clone(), member: id.into(), expired });
+        cx.emit_fact(Fact::MemberLeft { group: self.id.clone(), member: id.into(), expired, is_static: member.instance_id.is_some() });
         Some(member)
     }
 

@@ -136,7 +136,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::PollOverdue { group } => write!(f, "PollOverdue group={group}"),
         Fact::ConsumerFailed { error } => write!(f, "ConsumerFailed error={error}"),
         Fact::MemberJoined { group, member } => write!(f, "MemberJoined group={group} member={member}"),
-        Fact::MemberLeft { group, member, expired } => write!(f, "MemberLeft group={group} member={member} expired={expired}"),
+        Fact::MemberLeft { group, member, expired, .. } => write!(f, "MemberLeft group={group} member={member} expired={expired}"),
         Fact::MemberAway { group, member } => write!(f, "MemberAway group={group} member={member}"),
         Fact::RebalanceOverdue { group, member } => write!(f, "RebalanceOverdue group={group} member={member}"),
         Fact::TargetAssigned { group, epoch, assignor } => write!(f, "TargetAssigned group={group} epoch={epoch} assignor={assignor}"),

@@ -2,6 +2,7 @@
 //!
 //! Clients fetch ahead, and drop their buffer at a rebalance, a pause or a close, so a fetch does not show that the application got a record.
 //! A commit does, and after a crash it is presumed. A crash shows as a disconnect without a leave, followed by the expiry of a session.
+//! A static member does the same when it closes, so its crash can't be seen.
 
 use super::ReaderProgress;
 use crate::sim::NodeId;
@@ -49,10 +50,10 @@ impl ClientAccounting {
         }
     }
 
-    pub(in crate::world::account) fn on_member_left(&mut self, group: &Rc<str>, has_expired: bool) {
+    pub(in crate::world::account) fn on_member_left(&mut self, group: &Rc<str>, may_have_crashed: bool) {
         let client = ReportedClient::Group(group.clone());
         for ReaderProgress { crashes, .. } in self.partitions.iter_mut().filter_map(|(_, of)| of.readers.get_mut(&client)) {
-            if has_expired {
+            if may_have_crashed {
                 crashes.read_to_at_crash = crashes.read_to_at_crash.max(crashes.read_to_at_disconnect);
             } else {
                 // A leave can arrive after the disconnect.
