@@ -462,3 +462,14 @@ fn a_topic_that_a_producer_creates_again_needs_more_default_replicas() {
     let all = remedies_for(scenario, Promise::NothingLost, FaultKind::LoseDisk, 15);
     assert_ne!(remedy(&all, "default.replication.factor=3").replay, SearchOutcome::Broken);
 }
+
+#[test]
+fn idempotence_needs_a_message_format_with_producer_ids() {
+    // Why: it was offered at no cost for a pasted cluster with format 0.10.2. Kafka 3.9.1 answers UNSUPPORTED_FOR_MESSAGE_FORMAT.
+    for (option, is_old) in [("truncate=hw", true), ("", false)] {
+        let scenario = format!("cluster brokers=3 {option}\ntopic t replicas=1,2,3\nproducer p enable.idempotence=false\nwait 8s\n");
+        let all = remedies_for(&scenario, Promise::StoredOnce, FaultKind::Kill, 1);
+        let rollout = describe_remedy_rollout(Lang::En, remedy(&all, "enable.idempotence=true")).unwrap_or_default();
+        assert_eq!(rollout.contains("upgrade any message format"), is_old, "{rollout}");
+    }
+}

@@ -213,6 +213,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "브로커나 랙과 함께 중단되지 않는 컨트롤러 하나를 가정. `kafka-metadata-quorum.sh describe --replication` 출력을 추가하세요",
             &[],
         ),
+        ImportNote::OldMessageFormat => say(
+            lang,
+            "Kafka refuses idempotent writes to a message format before 0.11, but the simulation does not. Give producers `enable.idempotence=false`",
+            "Kafka는 0.11 이전 메시지 형식에 멱등 쓰기를 거부하지만 여기서는 허용. 프로듀서에 `enable.idempotence=false`를 설정하세요",
+            &[],
+        ),
         ImportNote::AssumedElr => say(
             lang,
             "ELR is assumed to be on, but an upgraded cluster may have it off and lose more. To be sure, add the output of `kafka-features.sh describe`",

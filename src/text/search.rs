@@ -515,7 +515,7 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
 
 /// For a remedy that helps or may still turn out to, names the clients and topics that also have to change. Returns `None` if there are none.
 pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<String> {
-    let Rollout { changes_all_clients, configured_topics, reassigned_topics, starts_brokers_earlier, has_racks, spared_topics } =
+    let Rollout { changes_all_clients, configured_topics, reassigned_topics, starts_brokers_earlier, has_racks, spared_topics, .. } =
         &tried.rollout;
     let list = |topics: &[String]| match topics.len() {
         ..=MAX_LISTED_TOPICS => format_list(topics),
@@ -523,6 +523,13 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
     };
     let of_topics = |topics: &[String], en, ko| (!topics.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&list(topics))]));
     let steps = [
+        tried.rollout.needs_newer_format.then(|| {
+            let (en, ko) = (
+                "First upgrade any message format before 0.11, because Kafka refuses idempotent writes to it.",
+                "0.11 이전 메시지 형식에는 멱등 쓰기가 거부되므로 먼저 형식을 업그레이드하세요.",
+            );
+            say(lang, en, ko, &[])
+        }),
         changes_all_clients.then(|| say(lang, "Change both producers and consumers.", "프로듀서와 컨슈머를 모두 바꾸세요.", &[])),
         of_topics(configured_topics, "Change the configuration of %0 too.", "%0의 설정도 바꾸세요."),
         of_topics(

@@ -2,6 +2,7 @@
 
 use super::remedy::Remedy;
 use super::scope::Scope;
+use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::record::is_internal;
 use crate::world::World;
 use crate::world::command::Command;
@@ -24,6 +25,8 @@ pub struct Rollout {
     pub has_racks: bool,
     /// The topics that keep their minimum ISR, because they have fewer replicas than the remedy asks for.
     pub spared_topics: Vec<String>,
+    /// Whether it turns on idempotence while followers truncate as with a message format before 0.11, which has no producer ids (KIP-98).
+    pub needs_newer_format: bool,
 }
 
 impl Rollout {
@@ -50,7 +53,10 @@ impl Rollout {
         };
         let (internal, others): (Vec<_>, _) =
             topics.filter(|topic| is_moved(topic)).map(ToString::to_string).partition(|topic| is_internal(topic));
+        let idempotent_producers = |world: &World| world.producers().filter(|(_, of)| of.client.config().idempotence).count();
+        let has_old_format = before.brokers.values().any(|broker| broker.settings.truncation == TruncationProtocol::HighWatermark);
         Rollout {
+            needs_newer_format: has_old_format && idempotent_producers(&scope.trial.world) > idempotent_producers(before),
             changes_all_clients: scope.promise.needs_readers()
                 && changed.iter().any(|command| matches!(command, Command::Producer { .. }))
                 && changed.iter().any(|command| matches!(command, Command::Consumer { .. } | Command::Share { .. })),

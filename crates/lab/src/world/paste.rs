@@ -10,6 +10,7 @@ mod quorum;
 
 use super::command::{Configs, Profile};
 use super::grammar::{MAX_BROKER_ID, MAX_BROKERS};
+use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::config::nearest::{edit_distance, nearest_word};
 use crate::kafka::config::{self, ConfigError, ConfigRequirement, Scope, ValidValues};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
@@ -162,6 +163,8 @@ pub enum ImportNote {
     AssumedMetadataStore { is_zookeeper: bool },
     /// The text names no voter of a KRaft cluster. It is simulated with one dedicated controller, which fails with no broker or rack.
     AssumedQuorum,
+    /// A topic has a message format before 0.11, to which Kafka refuses idempotent writes. The simulation accepts them.
+    OldMessageFormat,
     /// The text shows some configurations only for other brokers. These brokers get the same values.
     AssumedConfigs { brokers: Vec<i32> },
     /// The topic has no partitions, so it is left out.
@@ -818,6 +821,9 @@ impl PastedCluster {
         self.place_controllers();
         if self.describes_cluster() {
             self.place_configs();
+            if self.truncation() == TruncationProtocol::HighWatermark {
+                self.remark(ImportNote::OldMessageFormat);
+            }
             if self.profile().has_elr() && self.shown_elr().is_none() {
                 self.remark(ImportNote::AssumedElr);
             }
