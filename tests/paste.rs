@@ -833,3 +833,17 @@ fn a_quorum_that_the_text_does_not_show_is_called_an_assumption() {
         assert_eq!(read_without_errors(&format!("{LAGGING}{more}")).remarks.contains(&ImportNote::AssumedQuorum), is_assumed, "{more}");
     }
 }
+
+#[test]
+fn the_import_says_which_unsafe_setting_its_profile_does_not_simulate() {
+    // Why: the search then finds no harm, although a cluster in the middle of an upgrade, or with an idempotent producer, would suffer it.
+    let notes = |entries: &[&str]| read_without_errors(&format!("{LAGGING}{}", section("broker 1", entries))).remarks;
+    for (version, is_ignored) in [("3.8-IV0", true), ("3.9-IV0", false)] {
+        let version = format!("DEFAULT inter.broker.protocol.version={version}");
+        assert!(!notes(&[&version]).contains(&ImportNote::NoUncleanElections));
+        let unclean = notes(&[&version, "STATIC_BROKER unclean.leader.election.enable=true"]);
+        assert_eq!(unclean.contains(&ImportNote::NoUncleanElections), is_ignored);
+    }
+    let old = notes(&["STATIC_BROKER zookeeper.connect=zk:2181", "STATIC_BROKER log.message.format.version=0.10.2"]);
+    assert!(old.contains(&ImportNote::OldMessageFormat), "{old:?}");
+}

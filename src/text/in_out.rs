@@ -219,6 +219,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "Kafka는 0.11 이전 메시지 형식에 멱등 쓰기를 거부하지만 여기서는 허용. 프로듀서에 `enable.idempotence=false`를 설정하세요",
             &[],
         ),
+        ImportNote::NoUncleanElections => say(
+            lang,
+            "This profile ignores `unclean.leader.election.enable`, as KRaft did before 3.9. A controller with 3.9 or later obeys it, and can lose records",
+            "이 프로필은 3.9 이전의 KRaft처럼 `unclean.leader.election.enable`을 무시. 3.9 이상의 컨트롤러는 이 설정을 따르므로 레코드가 유실될 수 있음",
+            &[],
+        ),
         ImportNote::AssumedElr => say(
             lang,
             "ELR is assumed to be on, but an upgraded cluster may have it off and lose more. To be sure, add the output of `kafka-features.sh describe`",

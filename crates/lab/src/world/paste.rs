@@ -165,6 +165,8 @@ pub enum ImportNote {
     AssumedQuorum,
     /// A topic has a message format before 0.11, to which Kafka refuses idempotent writes. The simulation accepts them.
     OldMessageFormat,
+    /// Unclean elections are enabled, but the profile's controller holds none. One that has been upgraded to 3.9 does.
+    NoUncleanElections,
     /// The text shows some configurations only for other brokers. These brokers get the same values.
     AssumedConfigs { brokers: Vec<i32> },
     /// The topic has no partitions, so it is left out.
@@ -821,6 +823,9 @@ impl PastedCluster {
         self.place_controllers();
         if self.describes_cluster() {
             self.place_configs();
+            if self.enables_unclean_elections() && !self.profile().has_automatic_unclean_elections() {
+                self.remark(ImportNote::NoUncleanElections);
+            }
             if self.truncation() == TruncationProtocol::HighWatermark {
                 self.remark(ImportNote::OldMessageFormat);
             }

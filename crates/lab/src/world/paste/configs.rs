@@ -229,6 +229,12 @@ impl PastedCluster {
         }
     }
 
+    /// Whether the cluster, a broker or a topic has `unclean.leader.election.enable=true`.
+    pub(super) fn enables_unclean_elections(&self) -> bool {
+        let all = self.topics.iter().map(|topic| &topic.configs).chain(self.own_configs.values()).chain([&self.configs]);
+        all.flatten().any(|(name, value)| &**name == "unclean.leader.election.enable" && value.eq_ignore_ascii_case("true"))
+    }
+
     pub(super) fn is_supported_topic_config(&self, name: &str) -> bool {
         config::lookup(Scope::Topic, name).is_none_or(|key| self.profile().supports_config(key))
     }
