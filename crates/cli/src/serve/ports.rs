@@ -12,7 +12,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::str::FromStr;
 use std::sync::mpsc::Sender;
 use std::time::Duration;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 use tokio::time::sleep;
@@ -82,6 +82,8 @@ struct Port {
     advertised: u16,
     /// The task that accepts connections. `None` while the broker refuses connections.
     listener: Option<AbortHandle>,
+    /// Keeps the OS from giving the port to another program meanwhile, such as the cluster of a parallel test.
+    _reservation: Option<TcpSocket>,
 }
 
 impl BrokerPorts {
@@ -133,11 +135,11 @@ impl BrokerPorts {
                 }
                 Some(port) => port.listener.take().iter().for_each(AbortHandle::abort),
                 None => {
-                    let listener = self.bind()?;
+                    let (listener, _reservation) = self.bind()?;
                     let number = listener.local_addr()?.port();
                     let listener = Some(self.runtime.spawn(acceptor().accept(listener)).abort_handle());
                     let advertised = self.options.advertised.as_ref().and_then(|of| of.port(self.ports.len())).unwrap_or(number);
-                    self.ports.insert(*id, Port { number, advertised, listener });
+                    self.ports.insert(*id, Port { number, advertised, listener, _reservation });
                 }
             }
         }
@@ -145,14 +147,28 @@ impl BrokerPorts {
     }
 
     /// Binds a port for a new broker.
-    fn bind(&self) -> io::Result<TcpListener> {
+    fn bind(&self) -> io::Result<(TcpListener, Option<TcpSocket>)> {
         let ListenerOptions { host, first_port, .. } = self.options;
-        let bind = |number| self.runtime.block_on(TcpListener::bind((host, number)));
+        let bind = |number| -> io::Result<_> {
+            let address = SocketAddr::new(host, number);
+            // Other systems don't let a listener share the port with such a socket.
+            let reservation = cfg!(target_os = "linux").then(|| reserve(address)).transpose()?;
+            let address = reservation.as_ref().map_or(Ok(address), TcpSocket::local_addr)?;
+            Ok((self.runtime.block_on(TcpListener::bind(address))?, reservation))
+        };
         match self.ports.values().map(|port| port.number).max() {
             Some(last) if first_port != 0 => (last..u16::MAX).map(|last| bind(last + 1)).find(Result::is_ok).unwrap_or_else(|| bind(0)),
             _ => bind(first_port).map_err(|error| io::Error::new(error.kind(), format!("port {first_port}: {error}"))),
         }
     }
+}
+
+/// Binds a socket that never listens, so connections to its port are refused unless a listener shares it.
+fn reserve(address: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    Ok(socket)
 }
 
 /// Returns the address that local programs can connect to: a wildcard IP address is replaced with localhost.

@@ -104,6 +104,19 @@ fn a_client_writes_and_reads_while_a_broker_dies() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_dead_broker_keeps_its_port() {
+    // Why: the OS gave it to the cluster of a parallel test. The clients then wrote to that one, and both reports were wrong.
+    let mut cluster = ServerProcess::start("keeps-port", "cluster brokers=2\n");
+    let second = address(&metadata(&cluster.bootstrap).expect("metadata"), 2);
+    cluster.command("kill 2");
+    sleep(Duration::from_secs(1));
+    // Without SO_REUSEADDR, this succeeds for the same ports that the OS may hand out.
+    let bound = tokio::net::TcpSocket::new_v4().expect("a socket").bind(second.parse().expect("an address"));
+    assert!(bound.is_err() && TcpStream::connect(&second).is_err());
+}
+
+#[test]
 fn a_broker_that_is_still_starting_refuses_connections() {
     // Why: it answered that there are no brokers, and librdkafka never connected again. On Kafka 3.9.1, the port is closed meanwhile.
     let mut cluster = ServerProcess::start("starting", "cluster brokers=3 profile=3.9-zk\ntopic orders replicas=1,2,3\n");
