@@ -720,3 +720,15 @@ fn a_static_member_that_closes_has_not_crashed() {
     // Why: it never leaves its group, so the records that it had only fetched ahead were reported as read twice.
     assert_verdict(include_str!("runs/static-member-closes.txt"), "read-once", (NotTested, Some(Finding::FetchedAgain)));
 }
+
+#[test]
+fn records_can_expire_while_their_producer_backs_off() {
+    // Why: 60 records expired unsent after 12 s. The outage was shorter than 11 s, and so was the wait of every later record.
+    let recording = include_str!("runs/expired-during-backoff.txt");
+    assert_verdict(recording, "write-within 11s", (NotTested, Some(Finding::HeldBack)));
+    assert_verdict(recording, "write-within 15s", (Kept, None));
+    // The same holds if the producer never writes again.
+    let is_later_write = |line: &&str| line.contains(" Produce ") && line.find('.') > Some("@9".len());
+    let silent = Vec::from_iter(recording.lines().filter(|line| !is_later_write(line))).join("\n");
+    assert_verdict(&silent, "write-within 11s", (NotTested, Some(Finding::HeldBack)));
+}

@@ -15,6 +15,7 @@ mod lane;
 mod leaders;
 mod reads;
 mod report;
+mod silences;
 mod starts;
 mod subscriptions;
 mod summary;
@@ -146,6 +147,8 @@ pub struct ClientAccounting {
     starting: SortedMap<NodeId, Micros>,
     /// The time at which each external client connected. Its first write removes the entry, and so does its disconnect as a consumer.
     connected_at: SortedMap<NodeId, Micros>,
+    /// The time at which each external client sent its latest batch for a partition.
+    last_batches: SortedMap<(NodeId, TopicPartition), Micros>,
     /// The groups without members. Only the offsets of such a group can be reset.
     empty_groups: BTreeSet<Rc<str>>,
     /// The partitions that each external client was reading when it disconnected, while its group was unknown.
@@ -394,6 +397,7 @@ impl ClientAccounting {
         self.dead_letters.on_fact(&entry.fact);
         let first_sent = self.audit.on_fact(when, entry);
         self.on_write_fact(when, entry, first_sent);
+        self.follow_silences(when, entry);
         self.count_fault(when, entry);
         match &entry.fact {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.

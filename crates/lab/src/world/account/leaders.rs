@@ -10,6 +10,7 @@ use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::command::{NodeName, Role};
 use crate::world::trace::TraceEntry;
 use crate::world::{FIRST_CLIENT, FIRST_CONTROLLER, World};
+use std::cmp::max_by_key;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -30,9 +31,11 @@ struct PartitionLeader {
     /// Since when only a deposed leader serves clients: it has acknowledged a record during an outage, and `offline_since` then counts from
     /// that ack, or its successor has not taken office.
     partly_offline_since: Option<FactAt>,
-    /// The duration of the longest outage that has ended.
-    longest_outage: Micros,
-    /// When the latest outage ended.
+    /// The longest outage that has ended.
+    longest_outage: Range<Micros>,
+    /// The latest outage that has ended.
+    latest_outage: Range<Micros>,
+    /// When the partition last got a leader, including its first.
     recovered_at: Option<Micros>,
 }
 
@@ -122,7 +125,10 @@ impl PartitionLeader {
         self.broker.take_if(|_| self.is_revoked && reachability.is_controller_reachable());
         if self.broker.is_some_and(|broker| reachability.is_reachable(broker)) {
             self.add_outage(partition, now.at, longest);
-            self.longest_outage = self.outage(partition, now.at).map_or(0, |outage| outage.duration()).max(self.longest_outage);
+            if let Some(WorstCase { from, to, .. }) = self.outage(partition, now.at) {
+                self.latest_outage = from..to;
+                self.longest_outage = max_by_key(self.longest_outage.clone(), from..to, |outage| outage.end - outage.start);
+            }
             self.recovered_at = self.offline_since.map(|_| now.at).or(self.recovered_at);
             self.offline_since = None;
             let deposed_since = || self.partly_offline_since.or_else(|| reachability.is_controller_reachable().then_some(now));
@@ -287,8 +293,15 @@ impl Leaders {
 
     /// The duration of a partition's longest outage until `now`.
     pub(super) fn longest_outage(&self, partition: &TopicPartition, now: Micros) -> Micros {
-        let Some(leader) = self.partitions.get(partition) else { return 0 };
-        leader.outage(partition, now).map_or(0, |outage| outage.duration()).max(leader.longest_outage)
+        self.notable_outages(partition, now).map(|outage| outage.end - outage.start).max().unwrap_or(0)
+    }
+
+    /// Of a partition's outages, the longest and the latest that have ended, and the ongoing one until `now`.
+    pub(super) fn notable_outages(&self, partition: &TopicPartition, now: Micros) -> impl Iterator<Item = Range<Micros>> {
+        self.partitions.get(partition).into_iter().flat_map(move |leader| {
+            let ongoing = leader.outage(partition, now).map(|outage| outage.from..outage.to);
+            [leader.longest_outage.clone(), leader.latest_outage.clone()].into_iter().chain(ongoing)
+        })
     }
 
     /// The ongoing outages, measured until `now`.

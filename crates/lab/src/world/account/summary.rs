@@ -46,6 +46,7 @@ impl ClientAccounting {
     pub(crate) fn report_until(&self, world: &World, now: Micros) -> ClientImpactReport {
         let mut tallies = self.tallies.clone();
         self.add_ongoing_ack_waits(world, now, &mut tallies);
+        self.add_ongoing_silences(world, now, &mut tallies);
         self.add_ongoing_read_waits(world, now, &mut tallies);
         for (client, partition) in self.unstarted_consumers(world) {
             tallies.clients.entry(client.clone()).or_default().unstarted += 1;

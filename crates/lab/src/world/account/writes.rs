@@ -18,7 +18,7 @@ use std::rc::Rc;
 
 /// With exponential backoff and jitter, a write can take this many times as long as the outage that delays it. In KafkaJS each `send()`
 /// has its own backoff, so an old one can still wait while newer ones are acknowledged.
-const MAX_BACKOFF_FACTOR: Micros = 3;
+pub(super) const MAX_BACKOFF_FACTOR: Micros = 3;
 
 /// A sent record that has been neither acknowledged nor failed.
 #[derive(Clone, Debug)]
@@ -389,7 +389,7 @@ impl Tallies {
         self.findings.add(Finding::PendingWrites, u64::from(is_delayed), Some(case));
     }
 
-    fn add_producer_wait(&mut self, finding: Finding, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {
+    pub(super) fn add_producer_wait(&mut self, finding: Finding, node: NodeId, wait: Range<Micros>, fact: Option<u64>) {
         let (partition, client) = (no_partition(), Some(ReportedClient::Producer(node)));
         self.findings.add_wait(finding, WorstCase { partition, offset: -1, client, from: wait.start, to: wait.end, fact });
     }
