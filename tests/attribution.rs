@@ -732,3 +732,9 @@ fn records_can_expire_while_their_producer_backs_off() {
     let silent = Vec::from_iter(recording.lines().filter(|line| !is_later_write(line))).join("\n");
     assert_verdict(&silent, "write-within 11s", (NotTested, Some(Finding::HeldBack)));
 }
+
+#[test]
+fn an_abort_ends_the_wait_of_its_records() {
+    // Why: the record was withdrawn after 50 ms, but was said to have waited for the rest of the run.
+    assert_verdict(include_str!("runs/abort-before-retry.txt"), "write-within 5s", (NotTested, Some(Finding::AbortedWhileWaiting)));
+}

@@ -261,13 +261,16 @@ impl ClientAccounting {
     /// Handles the abort of an external client's transaction. A client that has seen a write fail sends no commit, so only that write
     /// shows that the transaction has failed.
     fn abort_external_writes(&mut self, id: &Rc<str>, when: FactAt) {
-        for ((_, partition), writes) in &mut self.writes {
+        for ((node, partition), writes) in &mut self.writes {
             if writes.transaction.take_if(|of| of == id).is_none() {
                 continue;
             }
             if writes.is_refused {
                 self.tallies.add_failed_transaction(when);
-            } else if writes.waits_since.is_some() {
+            } else if let Some(since) = writes.waits_since {
+                self.tallies.add_ack_wait(*node, ClientWait::new(Some(partition), since.max(self.since), when.at), Some(when.fact));
+                // No retry follows, so a pause before the next transaction is no wait.
+                writes.waits_since.take_if(|_| writes.open == 0);
                 self.tallies.findings.add(Finding::AbortedWhileWaiting, 1, Some(WorstCase::of_record(partition, -1, Some(when), when.at)));
             }
         }

@@ -120,6 +120,16 @@ pub(super) struct Records {
     pub(super) may_have_unseen_retries: bool,
 }
 
+/// A record without an acknowledgement.
+pub(super) struct Unacknowledged {
+    /// Its first attempt.
+    pub(super) attempt: Attempt,
+    /// Whether consumers can read a copy of it.
+    pub(super) is_stored: bool,
+    /// Whether it was sent in a transaction, and its producer has not asked for a commit of it.
+    pub(super) is_unrequested: bool,
+}
+
 /// A copy that follows a later record with the same key.
 pub(super) struct Reordering {
     pub(super) copy: StoredCopy,
@@ -475,19 +485,19 @@ impl Records {
         (first, first.into_iter().chain(moved).count() as u64)
     }
 
-    /// The first attempt of each record that has no acknowledgement, and whether consumers can read a copy of it. Records of simulated
-    /// producers are included only if they were sent with acks=0.
+    /// The records that have no acknowledgement. Those of simulated producers are included only if they were sent with acks=0.
     pub(super) fn unacknowledged<'a>(
         &'a self,
         counts: &'a impl Fn(&StoredCopy) -> bool,
         is_acknowledged: &'a impl Fn(&StoredCopy) -> bool,
-    ) -> impl Iterator<Item = (Attempt, bool)> {
+    ) -> impl Iterator<Item = Unacknowledged> {
         self.unacknowledged.union(&self.weakly_retried).filter_map(move |identity| {
             let record = &self.records[identity];
             let is_stored = record.copies.iter().any(counts);
             let has_failed = !is_stored && self.weakly_retried.contains(identity) && !record.copies.iter().any(is_acknowledged);
             let attempt = Attempt { wants_ack: record.latest.wants_ack || has_failed, ..record.first };
-            (has_failed || self.unacknowledged.contains(identity)).then_some((attempt, is_stored))
+            let is_unrequested = record.first.is_transactional && self.unrequested.contains_key(identity);
+            (has_failed || self.unacknowledged.contains(identity)).then_some(Unacknowledged { attempt, is_stored, is_unrequested })
         })
     }
 }

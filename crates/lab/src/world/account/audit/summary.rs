@@ -4,7 +4,7 @@ mod readers;
 
 use super::compaction::Compaction;
 use super::pipelines::{Input, InputRecords, Pipelines, record_count};
-use super::records::{OrderEvidence, Records, Reordering, StoredCopy};
+use super::records::{OrderEvidence, Records, Reordering, StoredCopy, Unacknowledged};
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
 use crate::kafka::log::Log;
@@ -148,7 +148,7 @@ impl Audit {
 
     /// Whether an external client has sent a record that is not acknowledged.
     pub(in crate::world::account) fn has_unacknowledged(&self) -> bool {
-        self.topics.values().any(|topic| topic.records.unacknowledged(&|_| true, &|_| true).any(|(attempt, _)| attempt.wants_ack))
+        self.topics.values().any(|topic| topic.records.unacknowledged(&|_| true, &|_| true).any(|of| of.attempt.wants_ack))
     }
 }
 
@@ -364,10 +364,14 @@ impl TopicAudit {
         if self.records.last_failed_write.is_some() {
             summary.tallies.findings.add(Finding::UncertainOrder, unidentified + u64::from(self.records.has_equal_records), None);
         }
-        for (attempt, is_stored) in self.records.unacknowledged(&counts, &is_acknowledged) {
+        for Unacknowledged { attempt, is_stored, is_unrequested } in self.records.unacknowledged(&counts, &is_acknowledged) {
             let case = WorstCase::of_record(&TopicPartition::new(topic, attempt.partition), -1, Some(attempt.when), now);
             if attempt.wants_ack {
                 summary.tallies.findings.add(Finding::NeverStored, u64::from(!is_stored), Some(case.clone()));
+                // An abort may have withdrawn the record, which has then not waited until the end.
+                if is_unrequested && summary.tallies.findings.count(Finding::AbortedWhileWaiting) > 0 {
+                    continue;
+                }
                 let (case, ended_at) =
                     (WorstCase { client: Some(ReportedClient::Producer(attempt.sender)), ..case }, summary.application_end());
                 summary.tallies.findings.add(Finding::WriteFailed, u64::from(ended_at.is_some()), Some(case.clone()));
