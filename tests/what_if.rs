@@ -657,6 +657,6 @@ fn a_topic_that_kafka_refused_puts_every_row_in_doubt() {
         let lab = run_scenario(&format!("cluster brokers=3\ntopic t partitions=1 replication={replicas}\nwait 5s\n"));
         describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[1])).map(|doubt| doubt.text()).unwrap_or_default()
     };
-    assert!(doubt(4).starts_with("Not tested: Kafka refused “topic t "), "{}", doubt(4));
+    assert_eq!(doubt(4), "Not tested: Kafka refused the line topic t with INVALID_REPLICATION_FACTOR.");
     assert!(!doubt(3).contains("refused"), "{}", doubt(3));
 }

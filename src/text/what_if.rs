@@ -3,10 +3,8 @@
 use super::account::{PartitionImpact, partition_line, partition_suffix, significant_wait};
 use super::report::describe_note;
 use super::say::say;
-use super::search::describe_not_tested;
 use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::search::evidence::NotTestedReason;
 use crate::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
 use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
@@ -61,8 +59,10 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
     let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr).chain(&outcome.long_offline);
     let coordinator_note = outcome.report.notes.iter().find(|note| note.is_about_coordinator());
     if let Some(line) = &outcome.refused {
-        let reason = describe_not_tested(lang, &NotTestedReason::Refused(line.clone()));
-        Some(say(lang, "Not tested: %0.", "확인하지 못함: %0.", &[Arg::Text(&reason)]))
+        // The line of an imported topic lists all its partitions.
+        let beginning = Vec::from_iter(line.command.split(' ').take(2)).join(" ");
+        let (en, ko) = ("Not tested: Kafka refused the line %0 with %1.", "확인하지 못함: Kafka가 %0 줄을 거부했습니다(%1).");
+        Some(say(lang, en, ko, &[Arg::Code(&beginning), Arg::Code(&line.error)]))
     } else if outcome.has_election_race {
         Some(say(
             lang,
