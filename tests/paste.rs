@@ -847,3 +847,12 @@ fn the_import_says_which_unsafe_setting_its_profile_does_not_simulate() {
     let old = notes(&["STATIC_BROKER zookeeper.connect=zk:2181", "STATIC_BROKER log.message.format.version=0.10.2"]);
     assert!(old.contains(&ImportNote::OldMessageFormat), "{old:?}");
 }
+
+#[test]
+fn a_topic_keeps_a_value_without_synonyms() {
+    // Why: a retention of one hour was dropped, although its line counted as understood.
+    for (value, is_kept) in [(3_600_000, true), (604_800_000, false)] {
+        let text = format!("{LAGGING}All configs for topic t are:\n  retention.ms={value} sensitive=false synonyms={{}}\n");
+        assert_eq!(assert_builds(&read_without_errors(&text)).contains(&format!("retention.ms={value}")), is_kept);
+    }
+}

@@ -59,7 +59,8 @@ impl PastedCluster {
         match section {
             Section::Other => return Ok(LineStatus::LeftOut),
             Section::None | Section::Replication | Section::Nodes { .. } => return Err(piece.error(PasteExpected::Section, None)),
-            Section::Topic(topic) if is_set => {
+            // `retention.ms` has no synonyms if it is inherited from `log.retention.hours`.
+            Section::Topic(topic) if is_set || (source.is_empty() && differs_from_topic_default(name, value)) => {
                 self.topic_overrides.entry(topic.clone()).or_default().extend((source == "DYNAMIC_TOPIC_CONFIG").then(|| name.into()));
                 let topic = self.topic(topic);
                 self.topic_config(topic, piece, name, value)?;
@@ -238,6 +239,10 @@ impl PastedCluster {
     pub(super) fn is_supported_topic_config(&self, name: &str) -> bool {
         config::lookup(Scope::Topic, name).is_none_or(|key| self.profile().supports_config(key))
     }
+}
+
+fn differs_from_topic_default(name: &str, value: &str) -> bool {
+    value != UNSET && config::lookup(Scope::Topic, name).and_then(|key| key.default).is_some_and(|default| default != value)
 }
 
 /// Whether the value that counts for a configuration is that of the KRaft controllers, and not that of the brokers.
