@@ -727,8 +727,8 @@ fn records_can_expire_while_their_producer_backs_off() {
     let recording = include_str!("runs/expired-during-backoff.txt");
     assert_verdict(recording, "write-within 11s", (NotTested, Some(Finding::HeldBack)));
     assert_verdict(recording, "write-within 15s", (Kept, None));
-    // The same holds if the producer never writes again.
-    let is_later_write = |line: &&str| line.contains(" Produce ") && line.find('.') > Some("@9".len());
+    // The same holds if the producer never writes after the crash at 2.4 s.
+    let is_later_write = |line: &&str| line.contains(" Produce ") && line[1..].split('.').next().and_then(|s| s.parse().ok()) > Some(2);
     let silent = Vec::from_iter(recording.lines().filter(|line| !is_later_write(line))).join("\n");
     assert_verdict(&silent, "write-within 11s", (NotTested, Some(Finding::HeldBack)));
 }

@@ -1,11 +1,12 @@
 //! Tests importing pasted output of Kafka's tools: every line is parsed or reported, and the simulated cluster matches the pasted one.
 
+use crate::search_coverage::pick;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
 use kafka_playground::sim::NodeId;
 use kafka_playground::sim::rng::Rng;
-use kafka_playground::text::{Lang, in_out};
+use kafka_playground::text::{Lang, format_ids, in_out};
 use kafka_playground::world::command::Profile;
 use kafka_playground::world::paste::{ImportNote, LineStatus, PasteError, PasteExpected, PastedCluster, parse_tool_output};
 
@@ -339,7 +340,8 @@ fn remarks_agree_with_the_pasted_lines() {
     // Why: the remark "is in no ISR" beside a line that says `Isr: 0` would make users doubt the whole import.
     let stopped = read_without_errors("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
     let profile = "The profile 4.4 is assumed, but nodes with an older version can lose more. Settings that the text does not show have their defaults";
-    assert_eq!(remarks(&stopped)[1..], [profile, "No leader has broker-0 in its ISR, so it is simulated as stopped"]);
+    let quorum = in_out::describe_import_note(Lang::En, &ImportNote::AssumedQuorum).text();
+    assert_eq!(remarks(&stopped), [&quorum, profile, "No leader has broker-0 in its ISR, so it is simulated as stopped"]);
 }
 
 #[test]
@@ -731,14 +733,10 @@ fn the_features_show_which_kafka_4_a_cluster_runs() {
 #[test]
 fn a_long_session_timeout_does_not_lose_a_topic() {
     // Why: a broker that was restarted with its own settings had not registered again when its topic was created.
-    let setting = |name: &str, value| format!("  {name}={value} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{name}={value}}}\n");
     for timeout in [30_000, 120_000] {
         let brokers = [101, 102, 103].map(|id| {
-            format!(
-                "All configs for broker {id} are:\n{}{}",
-                setting("broker.session.timeout.ms", timeout),
-                setting("log.retention.hours", id)
-            )
+            let session = format!("STATIC_BROKER broker.session.timeout.ms={timeout}");
+            section(&format!("broker {id}"), &[&session, &format!("STATIC_BROKER log.retention.hours={id}")])
         });
         for quorum in ["", "LeaderId: 101\nCurrentVoters: [101,102,103]\n"] {
             assert_builds(&parse_tool_output(&format!("{ORDERS}{}{quorum}", brokers.concat())));
@@ -772,13 +770,8 @@ fn brokers_without_roles_use_zookeeper_although_they_name_voters() {
     assert!(assert_builds(&paste).contains("profile=3.9-zk"));
 }
 
-fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
-    choices[rng.below(choices.len() as u64) as usize]
-}
-
 /// The tools' output for a random cluster, and the brokers that run in it. A majority of its voters runs.
 fn random_cluster(rng: &mut Rng) -> (String, Vec<i32>) {
-    let list = |ids: &[i32]| Vec::from_iter(ids.iter().map(i32::to_string)).join(",");
     let brokers = Vec::from_iter(1..=pick(rng, &[3, 4, 6]));
     let version = pick(rng, &["2.8-IV1", "3.4-IV0", "3.8-IV0", "3.9-IV0", "4.1-IV1", "4.4-IV2"]);
     let has_zookeeper = version < "3" || (version < "4" && rng.ratio(1, 2));
@@ -791,7 +784,7 @@ fn random_cluster(rng: &mut Rng) -> (String, Vec<i32>) {
         let is_in_sync = |id: &i32| running.contains(id) && (*id == replicas[0] || rng.ratio(3, 4));
         let isr = Vec::from_iter(replicas.iter().copied().filter(is_in_sync));
         let (leader, isr) = if isr.is_empty() { (-1, vec![replicas[0]]) } else { (pick(rng, &isr), isr) };
-        text += &format!("Topic: t Partition: {number} Leader: {leader} Replicas: {} Isr: {}\n", list(&replicas), list(&isr));
+        text += &format!("Topic: t Partition: {number} Leader: {leader} Replicas: {} Isr: {}\n", format_ids(&replicas), format_ids(&isr));
     }
     let store = if has_zookeeper { "STATIC_BROKER zookeeper.connect=zk:2181" } else { "DEFAULT zookeeper.connect=null" };
     let timeout = if has_zookeeper { "zookeeper.session.timeout.ms" } else { "broker.session.timeout.ms" };
@@ -808,7 +801,7 @@ fn random_cluster(rng: &mut Rng) -> (String, Vec<i32>) {
     if has_zookeeper {
         text += &section("broker 1", &[&format!("DEFAULT inter.broker.protocol.version={version}")]);
     } else {
-        text += &format!("LeaderId: {}\nCurrentVoters: [{}]\n", voters[0], list(voters));
+        text += &format!("LeaderId: {}\nCurrentVoters: [{}]\n", voters[0], format_ids(voters));
         text += &format!("Feature: metadata.version SupportedMaxVersion: {version} FinalizedVersionLevel: {version} Epoch: 5\n");
     }
     (text, running)
@@ -828,7 +821,7 @@ fn random_clusters_are_rebuilt_as_they_were_pasted() {
 
 #[test]
 fn a_quorum_that_the_text_does_not_show_is_called_an_assumption() {
-    // Why: in a small cluster, the brokers are usually the voters too. "What if" then showed a short outage where two nodes end the quorum.
+    // Why: in a small cluster, the brokers are usually the voters too. Two failed brokers then end the quorum, unlike in the simulation.
     for (more, is_assumed) in [("", true), ("CurrentVoters: [1,2,3]\n", false), ("zookeeper.connect=zk:2181\n", false)] {
         assert_eq!(read_without_errors(&format!("{LAGGING}{more}")).remarks.contains(&ImportNote::AssumedQuorum), is_assumed, "{more}");
     }

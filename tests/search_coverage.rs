@@ -33,7 +33,7 @@ const LATE_WRITE_DELAY: Micros = 4 * SECOND;
 /// How long a run continues after its last command.
 const SETTLE_DURATION: Micros = 30 * SECOND;
 
-fn pick<T: Clone>(rng: &mut Rng, choices: &[T]) -> T {
+pub(crate) fn pick<T: Clone>(rng: &mut Rng, choices: &[T]) -> T {
     choices[rng.below(choices.len() as u64) as usize].clone()
 }
 

@@ -515,15 +515,22 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
 
 /// For a remedy that helps or may still turn out to, names the clients and topics that also have to change. Returns `None` if there are none.
 pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<String> {
-    let Rollout { changes_all_clients, configured_topics, reassigned_topics, starts_brokers_earlier, has_racks, spared_topics, .. } =
-        &tried.rollout;
+    let Rollout {
+        changes_all_clients,
+        configured_topics,
+        reassigned_topics,
+        starts_brokers_earlier,
+        has_racks,
+        spared_topics,
+        needs_newer_format,
+    } = &tried.rollout;
     let list = |topics: &[String]| match topics.len() {
         ..=MAX_LISTED_TOPICS => format_list(topics),
         count => say(lang, "%0 topics (%1)", "토픽 %0개(%1)", &[Arg::Text(&count), Arg::Text(&first_few(topics))]).text(),
     };
     let of_topics = |topics: &[String], en, ko| (!topics.is_empty()).then(|| say(lang, en, ko, &[Arg::Text(&list(topics))]));
     let steps = [
-        tried.rollout.needs_newer_format.then(|| {
+        needs_newer_format.then(|| {
             let (en, ko) = (
                 "First upgrade any message format before 0.11, because Kafka refuses idempotent writes to it.",
                 "0.11 이전 메시지 형식에는 멱등 쓰기가 거부되므로 먼저 형식을 업그레이드하세요.",

@@ -206,7 +206,7 @@ fn an_interrupted_exploration_is_no_all_clear() {
 
 #[test]
 fn a_time_limit_that_leaves_out_a_single_fault_is_no_all_clear() {
-    // Why: on a slow CI machine, the fault that exposes a bug was left out, and the job passed. Here, the third run outlasts the limit.
+    // Why: a slow CI job must not pass without the fault that would expose its bug. Here, the third run outlasts the limit.
     let folder = folder("out-of-time");
     let script = "sh write app; echo >> runs; [ $(wc -l < runs) -lt 3 ] || sleep 60";
     let (code, said) = run(&folder, "explore,cluster.txt,--jobs,1,--time-limit,10s,--run-limit,100s", script);

@@ -397,7 +397,7 @@ impl ClientAccounting {
         self.dead_letters.on_fact(&entry.fact);
         let first_sent = self.audit.on_fact(when, entry);
         self.on_write_fact(when, entry, first_sent);
-        self.follow_silences(when, entry);
+        self.measure_silences(when, entry);
         self.count_fault(when, entry);
         match &entry.fact {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.

@@ -293,11 +293,11 @@ impl Leaders {
 
     /// The duration of a partition's longest outage until `now`.
     pub(super) fn longest_outage(&self, partition: &TopicPartition, now: Micros) -> Micros {
-        self.notable_outages(partition, now).map(|outage| outage.end - outage.start).max().unwrap_or(0)
+        self.longest_and_latest_outages(partition, now).map(|outage| outage.end - outage.start).max().unwrap_or(0)
     }
 
-    /// Of a partition's outages, the longest and the latest that have ended, and the ongoing one until `now`.
-    pub(super) fn notable_outages(&self, partition: &TopicPartition, now: Micros) -> impl Iterator<Item = Range<Micros>> {
+    /// A partition's longest and latest finished outages, and its ongoing one until `now`. Others are not kept.
+    pub(super) fn longest_and_latest_outages(&self, partition: &TopicPartition, now: Micros) -> impl Iterator<Item = Range<Micros>> {
         self.partitions.get(partition).into_iter().flat_map(move |leader| {
             let ongoing = leader.outage(partition, now).map(|outage| outage.from..outage.to);
             [leader.longest_outage.clone(), leader.latest_outage.clone()].into_iter().chain(ongoing)

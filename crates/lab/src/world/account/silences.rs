@@ -15,7 +15,8 @@ use crate::world::trace::TraceEntry;
 use std::ops::Range;
 
 impl ClientAccounting {
-    pub(super) fn follow_silences(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) {
+    /// Adds the possible waits that end with a batch or a disconnect.
+    pub(super) fn measure_silences(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) {
         let waits = match fact {
             Fact::BatchSent { partition, .. } => {
                 // Before its first batch for a partition, a producer may have waited since it stopped writing to another one.
@@ -49,7 +50,7 @@ impl ClientAccounting {
 
     /// The longest part of a silence that an outage of the partition and the client's backoff can explain.
     fn possible_wait(&self, partition: &TopicPartition, silence: Range<Micros>) -> Option<Range<Micros>> {
-        let outages = self.leaders.notable_outages(partition, silence.end).filter(|outage| outage.end > silence.start);
+        let outages = self.leaders.longest_and_latest_outages(partition, silence.end).filter(|outage| outage.end > silence.start);
         let waits = outages.map(|outage| {
             let from = outage.start.max(silence.start);
             from..silence.end.min(from + MAX_BACKOFF_FACTOR * (outage.end - outage.start))
