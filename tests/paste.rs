@@ -839,6 +839,7 @@ fn the_import_says_which_unsafe_setting_its_profile_does_not_simulate() {
     }
     let old = notes(&["STATIC_BROKER zookeeper.connect=zk:2181", "STATIC_BROKER log.message.format.version=0.10.2"]);
     assert!(old.contains(&ImportNote::OldMessageFormat), "{old:?}");
+    assert!(!format!("{old:?}").contains("log.message.format.version"), "it selects the truncation, so it is not left out: {old:?}");
 }
 
 #[test]

@@ -193,12 +193,13 @@ pub enum ImportNote {
 }
 
 impl ImportNote {
-    /// Orders the notes: first the guesses and the stopped nodes, which change every result, and last those about one topic or partition.
+    /// Orders the notes: first those that can change every result, such as guesses, and last those about one topic or partition.
     fn rank(&self) -> u8 {
         use ImportNote::*;
         match self {
             Profile(_) | AssumedProfile(_) | AssumedElr | AssumedMetadataStore { .. } | AssumedQuorum | MaybeInherited { .. } => 0,
             UnknownRacks { .. } | UnknownControllerRacks | UnknownRoles { .. } | Stopped { .. } | VoterBehind { .. } => 0,
+            NoUncleanElections | OldMessageFormat => 0,
             NotPreferred { .. } | OutOfIsr { .. } | Reassigning { .. } | Observers { .. } | Undescribed { .. } | NoPartitions { .. } => 2,
             _ => 1,
         }
@@ -827,6 +828,7 @@ impl PastedCluster {
                 self.remark(ImportNote::NoUncleanElections);
             }
             if self.truncation() == TruncationProtocol::HighWatermark {
+                self.unsimulated.remove("log.message.format.version");
                 self.remark(ImportNote::OldMessageFormat);
             }
             if self.profile().has_elr() && self.shown_elr().is_none() {
