@@ -209,8 +209,10 @@ fn a_time_limit_that_leaves_out_a_single_fault_is_no_all_clear() {
     // Why: a slow CI job must not pass without the fault that would expose its bug. Here, the third run outlasts the limit.
     let folder = folder("out-of-time");
     let script = "sh write app; echo >> runs; [ $(wc -l < runs) -lt 3 ] || sleep 60";
-    let (code, said) = run(&folder, "explore,cluster.txt,--jobs,1,--time-limit,10s,--run-limit,100s", script);
+    let (code, said) = run(&folder, "explore,cluster.txt,--jobs,1,--time-limit,10s,--run-limit,100s,--junit,results.xml", script);
     assert!(code == Some(2) && said.contains("the time limit left out some single faults"), "{said}");
+    let junit = fs::read_to_string(folder.join("results.xml")).unwrap();
+    assert!(junit.contains(r#"<error message="the time limit was reached""#), "{junit}");
 }
 
 #[test]

@@ -168,8 +168,8 @@ pub(super) const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "repeated-work",
         title: "work is repeated when records are delivered again",
-        fix: "Make the work idempotent: store the record's id or offset together with its effect, and skip what is known. For output to Kafka, \
-              use a transaction, and when it aborts, also undo the changes to state in memory or in a database.",
+        fix: "Make the work idempotent: store the record's id or offset together with its effect, and skip what is known. A transaction \
+              covers only output to Kafka: when it aborts, also undo the changes to state in memory or in a database.",
         fit: |signs| fit(false, signs.reread || signs.stored_twice),
     },
     Mistake {
