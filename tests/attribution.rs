@@ -716,8 +716,9 @@ fn a_removed_member_can_take_the_response_to_its_last_fetch() {
 }
 
 #[test]
-fn a_static_member_that_closes_has_not_crashed() {
-    // Why: it never leaves its group, so the records that it had only fetched ahead were reported as read twice.
+fn a_member_that_closes_without_leaving_has_not_crashed() {
+    // Why: static members and Kafka Streams never leave, so the records that they had only fetched ahead were reported as read twice.
+    assert_verdict(include_str!("runs/streams-closes.txt"), "read-once", (NotTested, Some(Finding::FetchedAgain)));
     assert_verdict(include_str!("runs/static-member-closes.txt"), "read-once", (NotTested, Some(Finding::FetchedAgain)));
 }
 
@@ -736,5 +737,8 @@ fn records_can_expire_while_their_producer_backs_off() {
 #[test]
 fn an_abort_ends_the_wait_of_its_records() {
     // Why: the record was withdrawn after 50 ms, but was said to have waited for the rest of the run.
-    assert_verdict(include_str!("runs/abort-before-retry.txt"), "write-within 5s", (NotTested, Some(Finding::AbortedWhileWaiting)));
+    // Nor does it wait during the pause before the next transaction.
+    for recording in [include_str!("runs/abort-before-retry.txt"), include_str!("runs/pause-after-abort.txt")] {
+        assert_verdict(recording, "write-within 5s", (NotTested, Some(Finding::AbortedWhileWaiting)));
+    }
 }

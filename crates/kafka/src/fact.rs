@@ -186,8 +186,9 @@ pub enum Fact {
     // ---- group coordinators
     /// A member joined.
     MemberJoined { group: Rc<str>, member: Rc<str> },
-    /// A member left, or its session expired. The session of a static member also expires after a clean shutdown (KIP-345).
-    MemberLeft { group: Rc<str>, member: Rc<str>, expired: bool, is_static: bool },
+    /// A member left, or its session expired. `stays_at_close` is set if it also expires after a clean shutdown: for a static
+    /// member (KIP-345), and for Kafka Streams (`internal.leave.group.on.close`).
+    MemberLeft { group: Rc<str>, member: Rc<str>, expired: bool, stays_at_close: bool },
     /// A static member left temporarily.
     MemberAway { group: Rc<str>, member: Rc<str> },
     /// A member did not finish its part of a rebalance in time.

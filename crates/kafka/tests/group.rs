@@ -380,7 +380,7 @@ fn a_silent_member_expires_and_a_leaving_member_is_removed_immediately() {
     assert_eq!(bench.state(), GroupState::Stable, "the second member's session started at its SyncGroup");
     bench.heartbeat_for(&[&first], 1, 6 * SECOND);
     assert_eq!(bench.state(), GroupState::PreparingRebalance);
-    assert!(bench.facts.contains(&Fact::MemberLeft { group: GROUP.into(), member: second, expired: true, is_static: false }));
+    assert!(bench.facts.contains(&Fact::MemberLeft { group: GROUP.into(), member: second, expired: true, stays_at_close: false }));
     let ticket = bench.send(&join(&first, None, "c1", &["range"]));
     assert_eq!(bench.take_join_response(ticket), (ErrorCode::None, 2, first.clone(), 1));
     let ticket = bench.sync(&first, 2, &[(&first, 0)]);

@@ -130,7 +130,7 @@ impl Fact {
             | Fact::PollOverdue { group: _ }
             | Fact::ConsumerFailed { error: _ }
             | Fact::MemberJoined { group: _, member: _ }
-            | Fact::MemberLeft { group: _, member: _, expired: _, is_static: _ }
+            | Fact::MemberLeft { group: _, member: _, expired: _, stays_at_close: _ }
             | Fact::MemberAway { group: _, member: _ }
             | Fact::RebalanceOverdue { group: _, member: _ }
             | Fact::ProtocolChanged { group: _, protocol: _ }

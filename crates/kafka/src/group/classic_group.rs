@@ -264,7 +264,9 @@ impl ClassicGroup {
         if self.is_leader(id) {
             self.leader = self.ids_in_hash_order().into_iter().next();
         }
-        cx.emit_fact(Fact::MemberLeft { group: self.id.clone(), member: id.into(), expired, is_static: member.instance_id.is_some() });
+        // "stream" is the name of `StreamsPartitionAssignor`.
+        let stays_at_close = member.instance_id.is_some() || member.protocols.iter().any(|(name, _)| &**name == "stream");
+        cx.emit_fact(Fact::MemberLeft { group: self.id.clone(), member: id.into(), expired, stays_at_close });
         Some(member)
     }
 

@@ -395,8 +395,8 @@ impl ConsumerGroup {
     ) -> Option<ClassicGroup> {
         let mut change = self.begin_change();
         for member in ids.iter().filter_map(|id| self.members.get(id)) {
-            let is_static = member.metadata.instance_id.is_some();
-            cx.emit_fact(Fact::MemberLeft { group: self.id.clone(), member: member.metadata.client_id.clone(), expired, is_static });
+            let stays_at_close = member.metadata.instance_id.is_some();
+            cx.emit_fact(Fact::MemberLeft { group: self.id.clone(), member: member.metadata.client_id.clone(), expired, stays_at_close });
         }
         if self.should_downgrade(ids, cx) {
             let group = self.downgrade(ids, &mut change, cx);

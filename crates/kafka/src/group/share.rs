@@ -127,7 +127,7 @@ impl ShareGroup {
             return false;
         }
         self.metadata.epoch += 1;
-        facts.push(Fact::MemberLeft { group: name.clone(), member: member.clone(), expired, is_static: false });
+        facts.push(Fact::MemberLeft { group: name.clone(), member: member.clone(), expired, stays_at_close: false });
         if self.metadata.members.is_empty() {
             (self.metadata.assignment_epoch, self.assigned_at) = (self.metadata.epoch, None);
             facts.push(Fact::GroupEmpty { group: name.clone() });

@@ -467,10 +467,10 @@ impl ClientAccounting {
             }
             Fact::OffsetsSkipped { partition, from, to, .. } => self.move_position(at, node, partition, (*from, *to), false),
             Fact::PositionReset { partition, offset } => self.move_position(at, node, partition, (*offset, *offset), true),
-            Fact::MemberLeft { group, expired, is_static, .. } => {
+            Fact::MemberLeft { group, expired, stays_at_close, .. } => {
                 self.left = Some(group.clone()).filter(|_| !expired);
                 self.groups_with_expiry.extend(expired.then(|| group.clone()));
-                self.on_member_left(group, *expired && !is_static);
+                self.on_member_left(group, *expired && !stays_at_close);
             }
             Fact::GroupEmpty { group } => {
                 self.empty_groups.insert(group.clone());

@@ -2,7 +2,7 @@
 //!
 //! Clients fetch ahead, and drop their buffer at a rebalance, a pause or a close, so a fetch does not show that the application got a record.
 //! A commit does, and after a crash it is presumed. A crash shows as a disconnect without a leave, followed by the expiry of a session.
-//! A static member does the same when it closes, so its crash can't be seen.
+//! Static members and Kafka Streams do the same when they close, so their crashes can't be seen.
 
 use super::ReaderProgress;
 use crate::sim::NodeId;
