@@ -60,6 +60,14 @@ fn the_cost_for_a_transactional_producer_includes_its_commits() {
 }
 
 #[test]
+fn the_cost_of_acks_all_leaves_out_the_wait_for_a_leader_that_acks_0_has_too() {
+    // Why: `write-within` counted that wait, but the cost said "10.1 s instead of 0 µs".
+    let report = search(spec(&SAFE.replace("producer p1", "producer p1 acks=0\nproducer p2 acks=1"), &[FaultKind::Stop], 1));
+    let waits = remedy(&remedies(&report), "acks=all").waits.clone();
+    assert!(waits.iter().any(|of| of.situation == Situation::LeaderDown && of.without > 5 * SECOND), "{waits:?}");
+}
+
+#[test]
 fn idempotence_and_more_replicas_are_among_the_remedies() {
     // Why: these are the first things that an operator would try, and they were never offered.
     let retries = SAFE.replace("producer p1", "producer p1 enable.idempotence=false");

@@ -107,6 +107,7 @@ fn recount(lab: &Lab, began: usize, report: &ClientImpactReport, seed: u64) {
                     .map(|(since, _)| since)
                     .fold(*sent_at, Micros::min)
             }
+            Fact::RecordAcknowledged { offset: None, sent_at, .. } => *sent_at,
             Fact::RecordFailed { sent_at, partition, error, .. } if *error != Exception::TransactionAborted => {
                 let series = failing.entry((entry.node, partition.clone())).or_insert((*sent_at, entry.at));
                 *series = (series.0.min(*sent_at), entry.at);

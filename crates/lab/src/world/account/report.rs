@@ -81,6 +81,7 @@ pub struct ClientErrorCount {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientStats {
     /// The longest time without an ack. It goes on when the producer gives a record up, until a later record is acknowledged.
+    /// With acks=0, a record waits only until it is sent.
     pub longest_ack_wait: Option<ClientWait>,
     /// For a producer that has written, the longest wait for the commit of a transaction or of its offsets.
     pub longest_commit_wait: Option<ClientWait>,

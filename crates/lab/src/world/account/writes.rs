@@ -84,10 +84,7 @@ impl ClientAccounting {
                     // With acks=0 the producer waits for no ack, but a record can wait for a leader.
                     None => {
                         self.tallies.count(partition, producer(), |tally| tally.sent_without_ack += 1);
-                        let (client, wait) = (ReportedClient::Producer(node), self.since.max(*sent_at)..at);
-                        self.tallies
-                            .findings
-                            .add_wait(Finding::WriteDelay, WorstCase::of_wait(partition, -1, &client, wait, Some(when.fact)));
+                        self.tallies.add_ack_wait(node, ClientWait::new(Some(partition), self.since.max(*sent_at), at), Some(when.fact));
                     }
                 }
             }
