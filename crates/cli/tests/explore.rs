@@ -68,8 +68,12 @@ fn a_run_that_fails_without_faults_tests_nothing() {
         ("", "sh write app; echo broken; exit 3", "even without a fault. Its output ends with:\nbroken"),
         (",--client,ap", "sh write app", "No client called ap read or wrote records. These clients connected: app."),
     ] {
-        let (code, said) = run(&folder, &format!("explore,cluster.txt{options}"), script);
+        let (code, said) = run(&folder, &format!("explore,cluster.txt,--junit,results.xml,--json,results.json{options}"), script);
         assert!(code == Some(2) && said.starts_with("Nothing was tested.") && said.contains(reason), "{said}");
+        // A CI job that reads only these files once saw no failure and no finding.
+        let [junit, json] = ["results.xml", "results.json"].map(|file| fs::read_to_string(folder.join(file)).unwrap());
+        assert!(junit.contains(r#"<error message="Nothing was tested""#), "{junit}");
+        assert!(json.contains(r#""exit_code": 2"#), "{json}");
     }
 }
 

@@ -8,12 +8,12 @@ mod plan;
 mod report;
 mod runner;
 
+use crate::EXIT_SUCCESS;
 use crate::search::parse_shard;
 use crate::serve::ports::ListenerOptions;
 use crate::serve::security::SecurityArgs;
 use crate::serve::test::FinishedTest;
 use crate::serve::{ProcessOptions, ScenarioArgs, parse_app, span};
-use crate::{EXIT_ERROR, EXIT_SUCCESS};
 use catalogue::Recipe;
 use driver::{Driver, PlanResult};
 use kafka_playground::sim::Micros;
@@ -117,21 +117,18 @@ impl ExploreArgs {
             runner.run_limit = 3 * began.elapsed() + RUN_LIMIT_MARGIN;
         }
         let profile = Profile { activity: &test.activity, world: &test.world, clients: &self.client };
-        let mut report = Report { runner: &runner, folder: &self.out, results: Vec::new(), findings: Default::default() };
-        let code = match self.obstacle(&test, &profile, &output) {
-            Some(obstacle) => writeln!(out, "Nothing was tested. {obstacle}").map(|()| EXIT_ERROR)?,
-            None => {
-                writeln!(out, "Without faults, the command passes in {:.1} s.", began.elapsed().as_secs_f32())?;
-                profile.describe().iter().try_for_each(|line| writeln!(out, "  {line}")).and_then(|()| out.flush())?;
-                let plans = self.plans(&recipes, &profile, &mut report).map_err(io::Error::other)?;
-                self.explore(plans, began, &mut report, out)?;
-                report.print_summary(began.elapsed(), out)?;
-                report.exit_code()
-            }
-        };
+        let obstacle = self.obstacle(&test, &profile, &output);
+        let mut report = Report { runner: &runner, folder: &self.out, results: Vec::new(), findings: Default::default(), obstacle };
+        if report.obstacle.is_none() {
+            writeln!(out, "Without faults, the command passes in {:.1} s.", began.elapsed().as_secs_f32())?;
+            profile.describe().iter().try_for_each(|line| writeln!(out, "  {line}")).and_then(|()| out.flush())?;
+            let plans = self.plans(&recipes, &profile, &mut report).map_err(io::Error::other)?;
+            self.explore(plans, began, &mut report, out)?;
+        }
+        report.print_summary(began.elapsed(), out)?;
         self.json.iter().try_for_each(|file| report.write_json(file))?;
         self.junit.iter().try_for_each(|file| report.write_junit(file))?;
-        Ok(code)
+        Ok(report.conclusion().0)
     }
 
     fn runner(&self) -> io::Result<Runner> {

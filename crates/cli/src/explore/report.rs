@@ -27,6 +27,8 @@ pub(super) struct Report<'a> {
     pub(super) results: Vec<(Plan, PlanResult)>,
     /// The text of each finding, by its cause, and the time until it was confirmed.
     pub(super) findings: BTreeMap<String, (String, Duration)>,
+    /// Why no fault was tried, if the run without faults is no basis for an exploration.
+    pub(super) obstacle: Option<String>,
 }
 
 impl Report<'_> {
@@ -75,7 +77,10 @@ impl Report<'_> {
         let (processes, file) = (&self.runner.processes, folder.join("faults.txt").display().to_string());
         let app = processes.app.iter().flat_map(|app| ["--app".to_owned(), join(app)]);
         let words = ["kafka-playground", "serve", &file].map(String::from).into_iter().chain(app).chain(["--".to_owned()]);
-        section("Reproduce", vec![join(&Vec::from_iter(words.chain(processes.test.iter().cloned())))]);
+        let command = join(&Vec::from_iter(words.chain(processes.test.iter().cloned())));
+        // These options are not printed, because they can contain passwords.
+        let security = self.runner.listener.security.is_enabled().then(|| "Add your options for TLS and SASL before the `--`.".to_owned());
+        section("Reproduce", iter::once(command).chain(security).collect());
         section("Files", vec![format!("{}: output.txt; run.txt, and link.txt to append to the page's URL", folder.display())]);
         text.trim_end().to_owned()
     }
@@ -105,27 +110,26 @@ impl Report<'_> {
         self.results.iter().any(|(plan, result)| matches!(result, PlanResult::OutOfTime) && !plan.is_pair())
     }
 
-    pub(super) fn exit_code(&self) -> u8 {
-        match (self.findings.len(), self.count("passed")) {
-            (1.., _) => EXIT_CHECK_FAILED,
-            (0, 0) => EXIT_ERROR,
-            (0, _) if is_interrupted() || self.lacks_single_faults() || self.count("not tested") > 0 => EXIT_ERROR,
-            (0, _) => EXIT_SUCCESS,
-        }
+    /// The exit code of the exploration, and the headline that explains it.
+    pub(super) fn conclusion(&self) -> (u8, String) {
+        let (code, headline) = match (self.findings.len(), self.count("passed")) {
+            (0, 0) => (EXIT_ERROR, "Nothing was tested"),
+            (0, _) if is_interrupted() => (EXIT_ERROR, "Interrupted before a finding"),
+            (0, _) if self.lacks_single_faults() => (EXIT_ERROR, "No finding, but the time limit left out some single faults"),
+            (0, _) if self.count("not tested") > 0 => (EXIT_ERROR, "No finding, but some runs left a promise in doubt"),
+            (0, _) if self.count("unclear") > 0 => (EXIT_SUCCESS, "No finding, but some failures are unclear"),
+            (0, _) => (EXIT_SUCCESS, "No finding"),
+            (1, _) => (EXIT_CHECK_FAILED, "1 finding"),
+            (findings, _) => return (EXIT_CHECK_FAILED, format!("{findings} findings")),
+        };
+        (code, headline.to_owned())
     }
 
     pub(super) fn print_summary(&self, elapsed: Duration, out: &mut impl Write) -> io::Result<()> {
-        let count = |kind| self.count(kind);
-        let headline = match (self.findings.len(), count("passed")) {
-            (0, 0) => "Nothing was tested".to_owned(),
-            (0, _) if is_interrupted() => "Interrupted before a finding".to_owned(),
-            (0, _) if self.lacks_single_faults() => "No finding, but the time limit left out some single faults".to_owned(),
-            (0, _) if count("not tested") > 0 => "No finding, but some runs left a promise in doubt".to_owned(),
-            (0, _) if count("unclear") > 0 => "No finding, but some failures are unclear".to_owned(),
-            (0, _) => "No finding".to_owned(),
-            (1, _) => "1 finding".to_owned(),
-            (findings, _) => format!("{findings} findings"),
-        };
+        let (count, (_, headline)) = (|kind| self.count(kind), self.conclusion());
+        if let Some(obstacle) = &self.obstacle {
+            return writeln!(out, "{headline}. {obstacle}");
+        }
         let struck = count("passed") + count("finding") + count("unclear") + count("not tested");
         let runs = if struck == 1 { "run" } else { "runs" };
         writeln!(out, "\n{headline}. Faults struck in {struck} {runs}, which took {} s.", elapsed.as_secs())?;
@@ -171,7 +175,9 @@ impl Report<'_> {
         };
         let run = |(plan, result): &(Plan, PlanResult)| json!({ "fault": plan.name, "lines": plan.lines, "result": label(result).0, "reason": label(result).1 });
         let (findings, runs) = (Vec::from_iter(self.results.iter().filter_map(finding)), Vec::from_iter(self.results.iter().map(run)));
-        report::write_file(file, &serde_json::to_string_pretty(&json!({ "findings": findings, "runs": runs }))?)
+        let (exit_code, summary) = self.conclusion();
+        let results = json!({ "exit_code": exit_code, "summary": summary, "findings": findings, "runs": runs });
+        report::write_file(file, &serde_json::to_string_pretty(&results)?)
     }
 
     pub(super) fn write_junit(&self, file: &Path) -> io::Result<()> {
@@ -188,6 +194,14 @@ impl Report<'_> {
             status.set_type(kind).set_message(reason).set_description(self.findings.get(reason).map_or(reason, |(text, _)| text));
             let mut case = TestCase::new(if plan.lines.is_empty() { plan.name.clone() } else { plan.lines.join(" · ") }, status);
             case.set_classname(plan.name.as_str());
+            suite.add_test_case(case);
+        }
+        // A suite that is empty, or has only skipped cases, would pass in CI.
+        if let (EXIT_ERROR, headline) = self.conclusion() {
+            let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
+            status.set_type("not tested").set_description(self.obstacle.as_ref().unwrap_or(&headline)).set_message(headline);
+            let mut case = TestCase::new("the exploration is complete", status);
+            case.set_classname("explore");
             suite.add_test_case(case);
         }
         report::write_suite(file, suite)

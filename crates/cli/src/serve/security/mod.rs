@@ -70,6 +70,11 @@ impl SecurityArgs {
 }
 
 impl Security {
+    /// Whether clients need TLS or SASL.
+    pub(crate) fn is_enabled(&self) -> bool {
+        self.tls.is_some() || self.users.is_some()
+    }
+
     /// The value of a client's `security.protocol`.
     pub(super) fn protocol(&self) -> &'static str {
         match (&self.users, &self.tls) {
