@@ -575,6 +575,29 @@ fn the_import_says_if_another_controller_leads_the_quorum() {
 }
 
 #[test]
+fn contradictory_values_are_reported_and_a_topic_gets_the_less_safe_one() {
+    // Why: the outputs can be from before and after a change. The first value once won silently, so the search tested a safer topic.
+    let topic = |value| {
+        format!(
+            "Topic: t\tPartitionCount: 1\tReplicationFactor: 2\tConfigs: min.insync.replicas={value}\n\
+             \tTopic: t\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2\n"
+        )
+    };
+    let configs = |of, source, value| {
+        format!(
+            "Dynamic configs for {of} are:\n  min.insync.replicas={value} sensitive=false synonyms={{{source}:min.insync.replicas={value}}}\n"
+        )
+    };
+    let note = ImportNote::Contradictory { name: "min.insync.replicas".into() };
+    for (first, second) in [(2, 1), (1, 2), (1, 1)] {
+        let paste = read_without_errors(&(topic(first) + &configs("topic t", "DYNAMIC_TOPIC_CONFIG", second)));
+        assert_eq!((&*paste.topics[0].configs[0].1, paste.remarks.contains(&note)), ("1", first != second));
+        let of_broker = [first, second].map(|value| configs("broker 1", "DYNAMIC_BROKER_CONFIG", value)).concat();
+        assert_eq!(read_without_errors(&(topic(1) + &of_broker)).remarks.contains(&note), first != second);
+    }
+}
+
+#[test]
 fn a_topic_does_not_get_the_setting_of_the_one_broker_that_described_it() {
     // Why: a real cluster listed broker 1's minimum ISR for a topic on other brokers, and the search then found no loss.
     let broker = |id, value| {

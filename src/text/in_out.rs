@@ -189,6 +189,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "%0: 노드마다 값이 달라 브로커에는 각자의 값을 적용. 컨트롤러에는 `cluster` 행의 값을 적용",
             &[Arg::Code(name)],
         ),
+        ImportNote::Contradictory { name } => say(
+            lang,
+            "%0 has different values for the same topic or broker, and only one is used. Remove the outdated one from the text",
+            "%0: 같은 토픽이나 브로커에 서로 다른 값이 있어 하나만 적용. 텍스트에서 오래된 값을 지우세요",
+            &[Arg::Code(name)],
+        ),
         ImportNote::MaybeInherited { name } => say(
             lang,
             "%0 of a topic is a guess, because it may be inherited from one of the brokers. To be sure, add the output of `kafka-configs.sh --describe --entity-type topics`",

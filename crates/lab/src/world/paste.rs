@@ -157,6 +157,8 @@ pub enum ImportNote {
     /// The text does not say whether the topics that show this configuration have set it, or inherit it from one of the brokers, which
     /// differ. If the setting protects records, the less safe case is assumed.
     MaybeInherited { name: String },
+    /// The text shows different values of this configuration for one topic or broker. Only one of them is used.
+    Contradictory { name: String },
     /// The text does not show whether the cluster has eligible leader replicas (ELR). It is simulated with them.
     AssumedElr,
     /// The text shows a version before 4.0, but not whether the cluster uses ZooKeeper or KRaft. They differ in unclean elections.
@@ -199,7 +201,7 @@ impl ImportNote {
         match self {
             Profile(_) | AssumedProfile(_) | AssumedElr | AssumedMetadataStore { .. } | AssumedQuorum | MaybeInherited { .. } => 0,
             UnknownRacks { .. } | UnknownControllerRacks | UnknownRoles { .. } | Stopped { .. } | VoterBehind { .. } => 0,
-            NoUncleanElections | OldMessageFormat => 0,
+            NoUncleanElections | OldMessageFormat | Contradictory { .. } => 0,
             NotPreferred { .. } | OutOfIsr { .. } | Reassigning { .. } | Observers { .. } | Undescribed { .. } | NoPartitions { .. } => 2,
             _ => 1,
         }
@@ -666,8 +668,15 @@ impl PastedCluster {
         self.note_format_version(name, value);
         let Some(value) = self.value(Scope::Topic, piece, name, value)? else { return Ok(()) };
         let configs = &mut self.topics[topic].configs;
-        if !configs.iter().any(|(other, _)| **other == *name) {
-            configs.push((name.into(), value));
+        match configs.iter_mut().find(|(other, _)| **other == *name) {
+            None => configs.push((name.into(), value)),
+            Some((_, known)) if *known == value => {}
+            Some((_, known)) => {
+                if configs::safety(name, &value) < configs::safety(name, known) {
+                    *known = value;
+                }
+                self.remark(ImportNote::Contradictory { name: name.to_owned() });
+            }
         }
         Ok(())
     }

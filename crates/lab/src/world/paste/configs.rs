@@ -96,7 +96,12 @@ impl PastedCluster {
             return Ok(());
         }
         let value = if value == UNSET { Some(value.into()) } else { self.value(Scope::Broker, piece, name, value)? };
-        self.shown_configs.extend(value.map(|value| ShownConfig { broker, name: name.into(), value, is_override }));
+        let Some(value) = value else { return Ok(()) };
+        let mut earlier = self.shown_configs.iter().filter(|of| (of.broker, &*of.name, of.is_override) == (broker, name, is_override));
+        if earlier.any(|of| of.value != value) {
+            self.remark(ImportNote::Contradictory { name: name.to_owned() });
+        }
+        self.shown_configs.push(ShownConfig { broker, name: name.into(), value, is_override });
         Ok(())
     }
 
@@ -253,7 +258,7 @@ fn is_read_by_controller(name: &str) -> bool {
 }
 
 /// Ranks the values of a topic configuration by how well they protect records. All values of other configurations rank equally.
-fn safety(name: &str, value: &str) -> i64 {
+pub(super) fn safety(name: &str, value: &str) -> i64 {
     let number = value.parse::<i64>().ok().filter(|number| *number >= 0).unwrap_or(i64::MAX);
     match name {
         "min.insync.replicas" | "retention.ms" | "retention.bytes" | "delete.retention.ms" => number,
