@@ -33,6 +33,17 @@ fn a_role_names_the_node_that_has_it_when_the_fault_strikes() {
 }
 
 #[test]
+fn a_command_acts_on_the_topic_group_or_transactional_id_that_its_pattern_matches() {
+    // Why: `explore` writes patterns for random names. Its rival took `t*` literally and fenced no producer, and the run passed.
+    let world = run("consumer c2 topics=orders group=bill* · producer rival transactional.id=t* · partitions ord* 2 · wait 8s");
+    let group = world.coordinator("billing").and_then(|id| world.brokers.get(&id)?.groups.describe("billing")).expect("the group");
+    assert_eq!(group.members.len(), 2);
+    assert_eq!(world.brokers.values().flat_map(|broker| broker.transactions.transactions()).count(), 1);
+    assert_eq!(world.partitions(&"orders".into()).len(), 2);
+    assert_eq!(down("on RecordsRead orders kill 1 · producer p · send p * value=a · wait 2s"), [1]);
+}
+
+#[test]
 fn a_repair_names_the_node_that_the_fault_struck() {
     // Why: by then another broker has the role.
     assert_eq!(down("kill leader:orders-0 · wait 20s · start leader:orders-0"), [0; 0]);

@@ -1,4 +1,4 @@
-//! Replaces the roles and patterns in a command with the nodes that they stand for.
+//! Replaces the roles and patterns in a command with the nodes and names that they stand for.
 
 use super::cluster::Cluster;
 use super::cluster::apply::Refusal;
@@ -17,6 +17,7 @@ impl StruckRoles {
         let is_repair =
             matches!(command, Command::Start { .. } | Command::Resume { .. } | Command::Heal { .. } | Command::HealNodes { .. });
         let mut commands = vec![command.clone()];
+        cluster.resolve_pattern(&mut commands[0]);
         for (at, name) in command.nodes().into_iter().enumerate().filter(|(_, name)| name.is_indirect()) {
             let struck = self.0.get(&name).filter(|_| is_repair);
             let nodes: Vec<NodeId> = struck.map_or_else(|| cluster.nodes(&name), |struck| struck.iter().copied().collect());
