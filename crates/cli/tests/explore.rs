@@ -54,6 +54,13 @@ fn serve(folder: &Path, fault: &str, options: &str, script: &str) -> String {
     run(folder, &format!("serve,faults.txt,--page,0{options}"), script).1
 }
 
+/// The options that leave out all built-in faults but one.
+fn without_all_but(fault: &str) -> String {
+    let list = String::from_utf8(Command::new(PROGRAM).args(["explore", "--list"]).output().unwrap().stdout).unwrap();
+    let others = list.lines().filter_map(|line| line.strip_suffix(".txt")).filter(|name| *name != fault);
+    others.map(|name| format!(",--without,{name}")).collect()
+}
+
 fn is_running(folder: &Path, pid_file: &str) -> bool {
     let pid = fs::read_to_string(folder.join(pid_file)).unwrap();
     fs::read_to_string(format!("/proc/{}/stat", pid.trim())).is_ok_and(|stat| !stat.contains(") Z "))
@@ -66,6 +73,7 @@ fn a_run_that_fails_without_faults_tests_nothing() {
     for (options, script, reason) in [
         ("", "true", "It never connected"),
         ("", "sh write app; echo broken; exit 3", "even without a fault. Its output ends with:\nbroken"),
+        ("", "sh write app && mkdir state", "The first run passed, but the second did not."),
         (",--client,ap", "sh write app", "No client called ap read or wrote records. These clients connected: app."),
     ] {
         let (code, said) = run(&folder, &format!("explore,cluster.txt,--junit,results.xml,--json,results.json{options}"), script);
@@ -166,9 +174,7 @@ fn an_application_that_never_gets_going_fails_the_run() {
 fn an_application_that_does_not_come_back_after_its_restart_is_a_finding() {
     // Why: this one stumbles over its own lock. That was excused as if nothing had restarted it.
     let folder = folder("stale-lock");
-    let list = String::from_utf8(Command::new(PROGRAM).args(["explore", "--list"]).output().unwrap().stdout).unwrap();
-    let others = list.lines().filter_map(|line| line.strip_suffix(".txt")).filter(|name| *name != "crash-before-write");
-    let without = String::from_iter(others.map(|name| format!(",--without,{name}")));
+    let without = without_all_but("crash-before-write");
     let app = "sh -c 'mkdir $TMPDIR/lock && sh write app && touch $TMPDIR/done; sleep 60'";
     let test = "for i in $(seq 60); do [ -e $TMPDIR/done ] && exit 0; sleep 0.1; done; exit 1";
     let (code, said) = run(&folder, &format!("explore,cluster.txt,--jobs,4,--faults,1,--app,{app}{without}"), test);
@@ -199,7 +205,7 @@ fn an_interrupted_exploration_is_no_all_clear() {
     // Why: a CI job that is cancelled must not pass. This test ignores the responses, so every run passes.
     let folder = folder("interrupted");
     let explore = start(&folder, "explore,cluster.txt", "sh write app; echo >> runs");
-    while fs::read(folder.join("runs")).map_or(0, |runs| runs.len()) < 4 {
+    while fs::read(folder.join("runs")).map_or(0, |runs| runs.len()) < 5 {
         sleep(Duration::from_millis(20));
     }
     Command::new("sh").args(["-c", &format!("kill -INT {}", explore.id())]).status().unwrap();
@@ -210,9 +216,9 @@ fn an_interrupted_exploration_is_no_all_clear() {
 
 #[test]
 fn a_time_limit_that_leaves_out_a_single_fault_is_no_all_clear() {
-    // Why: a slow CI job must not pass without the fault that would expose its bug. Here, the third run outlasts the limit.
+    // Why: a slow CI job must not pass without the fault that would expose its bug. Here, the second run with a fault outlasts the limit.
     let folder = folder("out-of-time");
-    let script = "sh write app; echo >> runs; [ $(wc -l < runs) -lt 3 ] || sleep 60";
+    let script = "sh write app; echo >> runs; [ $(wc -l < runs) -lt 4 ] || sleep 60";
     let (code, said) = run(&folder, "explore,cluster.txt,--jobs,1,--time-limit,10s,--run-limit,100s,--junit,results.xml", script);
     assert!(code == Some(2) && said.contains("the time limit left out some single faults"), "{said}");
     let junit = fs::read_to_string(folder.join("results.xml")).unwrap();
@@ -275,4 +281,22 @@ fn a_run_that_loses_a_record_without_an_ack_has_not_passed() {
     let script = r#"bash -c 'exec 3<>/dev/tcp/${BOOTSTRAP_SERVERS/:/\/}; printf "$(<careless.request)" >&3; sleep 1'"#;
     let (code, said) = run(&folder("acks-0"), "explore,cluster.txt,--jobs,4,--faults,1", script);
     assert!(code == Some(2) && said.lines().any(|line| line.contains("Not tested") && line.contains("lost-write")), "{said}");
+}
+
+#[test]
+fn a_test_that_also_fails_without_a_fault_is_no_finding() {
+    // Why: this one fails from its third run on, whatever happens. That was blamed on the fault, with "5 of 5 runs" and a fix.
+    let options = format!("explore,cluster.txt{}", without_all_but("lost-ack"));
+    let (code, said) = run(&folder("control"), &options, "sh write app; echo >> runs; [ $(wc -l < runs) -lt 3 ]");
+    assert!(code == Some(2) && said.contains("Not tested (the test also fails without a fault): lost-ack"), "{said}");
+}
+
+#[test]
+fn a_fault_with_a_refused_step_has_not_passed() {
+    // Why: `serve` fails such a run, but it counted as passed here. There is no broker 7.
+    let folder = folder("refused-step");
+    fs::create_dir(folder.join("own")).unwrap();
+    fs::write(folder.join("own/mine.txt"), "on Produce $topic delay response 10ms\non Produce $topic kill 7\n").unwrap();
+    let (code, said) = run(&folder, &format!("explore,cluster.txt,--catalogue,own{}", without_all_but("")), "sh write app");
+    assert!(code == Some(2) && said.contains("Never struck: mine"), "{said}");
 }

@@ -14,6 +14,8 @@ use std::time::Instant;
 pub(super) const RUNS_PER_FINDING: usize = 5;
 /// A failed test counts as a finding if it fails this often. A broken promise always does, because the cluster saw the harm itself.
 const MIN_HARMFUL_RUNS: usize = 3;
+/// How often a failed test is also run without a fault. With `--jobs`, two runs at once show whether they share a port or a file.
+const CONTROL_RUNS: usize = 2;
 
 /// A confirmed harm, with the smallest plan that does it.
 #[derive(Clone)]
@@ -47,6 +49,8 @@ pub(super) enum PlanResult {
         output: String,
     },
     NotTested(Doubt),
+    /// Stands for the faults of a client, topic, group or transactional id that they may have missed.
+    UnreliableName,
     NotStruck(String),
     LeftOut(String),
     /// The time limit was reached before the plan had a result.
@@ -139,12 +143,24 @@ impl<'a> Driver<'a> {
             };
             return doubt.map_or(PlanResult::Unclear { reason, output: finding.harm.output }, PlanResult::NotTested);
         }
+        if let Some(output) = finding.harm.broken.is_empty().then(|| self.failure_without_fault()).flatten() {
+            return PlanResult::NotTested(Doubt { reason: "the test also fails without a fault".to_owned(), output });
+        }
         while let Some(simpler) = self.shrink(&finding) {
             finding = simpler;
         }
         causes.push(finding.cause().to_owned());
         IS_INTERRUPTED.fetch_or(self.stops_at_finding, Ordering::Relaxed);
         PlanResult::Found(Box::new(finding))
+    }
+
+    /// Runs the test without a fault, and returns its output if it fails. Earlier or parallel runs can be the reason for that.
+    fn failure_without_fault(&self) -> Option<String> {
+        self.verdicts(&vec![Plan::default(); CONTROL_RUNS]).into_iter().find_map(|verdict| match verdict {
+            Verdict::Harm(harm) => Some(harm.output),
+            Verdict::Unclear { output, .. } => Some(output),
+            _ => None,
+        })
     }
 
     /// Runs the plans at once, and returns the verdict on each. The time limit does not apply, so that a finding is not lost to it.

@@ -1,7 +1,7 @@
 //! Judges one run: whether its fault struck, whether it did harm, and what the cluster saw of it.
 
 use super::mistakes::{Mistake, Signs, diagnose};
-use super::plan::{Plan, is_selected};
+use super::plan::{Plan, innermost, is_selected};
 use crate::serve::test::FinishedTest;
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::{Fact, FactKind};
@@ -55,12 +55,12 @@ impl Verdict {
     }
 }
 
-/// A promise that was not tested, so that `serve` would fail the run whatever the test says. `nothing-lost` is also in doubt if
-/// records with acks=0 are missing.
+/// Why a run counts as neither passed nor harmful. Usually a promise was not tested, so that `serve` would fail the run whatever the
+/// test says. `nothing-lost` is also in doubt if records with acks=0 are missing.
 #[derive(Clone)]
 pub(super) struct Doubt {
-    pub(super) promise: String,
-    /// The test's output, followed by the report.
+    pub(super) reason: String,
+    /// The test's output. If a promise is in doubt, the report follows.
     pub(super) output: String,
 }
 
@@ -108,7 +108,7 @@ impl Judge<'_> {
         let is_in_doubt =
             |of: &&PromiseVerdict| (of.outcome == Outcome::NotTested && test.review.fails_run(of)) || of.missing_without_ack > 0;
         let doubt = test.review.verdicts.iter().find(is_in_doubt).map(|of| Doubt {
-            promise: of.promise.to_string(),
+            reason: of.promise.to_string(),
             output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None)),
         });
         if broken.is_empty() {
@@ -120,9 +120,13 @@ impl Judge<'_> {
             }
             if has_passed {
                 // A fault of several steps may do its harm only with the last one, such as the crash of a leader that is cut off.
-                let is_missing_step = |line: &str| Command::parse(line).is_ok_and(|command| command.is_fault());
-                let missing = test.review.unapplied.iter().find(|(line, error)| error.is_none() && is_missing_step(line));
-                let unfinished = missing.map(|(line, _)| Verdict::NotStruck(describe_unapplied(Lang::En, line, None).text()));
+                // `expire` only saves time, and is refused for a client without a session.
+                let is_missing_step = |(line, error): &&(String, Option<_>)| match Command::parse(line).map(innermost) {
+                    Ok(Command::Expire { .. }) => error.is_none(),
+                    command => command.is_ok_and(|command| command.is_fault()),
+                };
+                let missing = test.review.unapplied.iter().find(is_missing_step);
+                let unfinished = missing.map(|(line, error)| Verdict::NotStruck(describe_unapplied(Lang::En, line, error.as_ref()).text()));
                 return doubt.map(Verdict::NotTested).or(unfinished).unwrap_or(Verdict::Passed);
             }
             let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));

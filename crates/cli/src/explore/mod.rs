@@ -4,6 +4,7 @@ mod catalogue;
 mod driver;
 mod judge;
 mod mistakes;
+mod names;
 mod plan;
 mod report;
 mod runner;
@@ -19,6 +20,7 @@ use driver::{Driver, PlanResult};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::format_report;
+use names::Names;
 use plan::{Plan, Profile};
 use report::Report;
 use runner::{IS_INTERRUPTED, Runner, with_quick_settings};
@@ -36,12 +38,13 @@ const RUN_LIMIT_MARGIN: Duration = Duration::from_secs(60);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 /// How many lines of the test's output are shown if it fails without a fault.
 const MAX_OUTPUT_LINES: usize = 20;
+const REPEATED_RUN_FAILS: &str = "The first run passed, but the second did not. Does a run leave a file or a row behind?";
 
 /// Find bugs in your application: run its test again and again, each time with another fault
 ///
-/// First runs the command without faults, to learn its clients, topics, groups and transactions. Then runs it with one fault from a
+/// First runs the command twice without faults, to learn its clients, topics, groups and transactions. Then runs it with one fault from a
 /// catalogue, then with pairs. Each run has a fresh cluster, whose addresses are in BOOTSTRAP_SERVERS. A run does harm if the command fails
-/// or hangs, or if a promise is broken. The exit code is 1 for a finding, and 2 if nothing could be tested or a promise was left in doubt.
+/// or hangs, or if a promise is broken. The exit code is 1 for a finding, and 2 if nothing could be tested or something was left in doubt.
 ///
 /// Example: kafka-playground explore --client billing --jobs 6 -- pytest tests/test_orders.py
 #[derive(clap::Args)]
@@ -111,16 +114,23 @@ impl ExploreArgs {
         }
         ctrlc::set_handler(|| IS_INTERRUPTED.store(true, Ordering::Relaxed)).map_err(io::Error::other)?;
         let (began, mut runner) = (Instant::now(), self.runner()?);
-        eprintln!("Running the command without faults");
+        eprintln!("Running the command twice without faults");
         let (test, output) = runner.run(&[], None)?;
+        let first_duration = began.elapsed();
         if self.run_limit.is_none() {
-            runner.run_limit = 3 * began.elapsed() + RUN_LIMIT_MARGIN;
+            runner.run_limit = 3 * first_duration + RUN_LIMIT_MARGIN;
         }
-        let profile = Profile { activity: &test.activity, world: &test.world, clients: &self.client };
-        let obstacle = self.obstacle(&test, &profile, &output);
+        // The second run shows which names are random, and whether a run leaves something behind that fails the next one.
+        let in_first_run = obstacle(&test, &output);
+        let second = in_first_run.is_none().then(|| runner.run(&[], None)).transpose()?;
+        let names = Names::new(&test.activity, &second.as_ref().map_or(&test, |(second, _)| second).activity, &self.client);
+        let profile = Profile { activity: &test.activity, world: &test.world, names: &names, clients: &self.client };
+        let in_second_run = second.as_ref().and_then(|(second, output)| obstacle(second, output));
+        let obstacle =
+            in_first_run.or_else(|| self.missing_client(&profile)).or(in_second_run.map(|why| format!("{REPEATED_RUN_FAILS} {why}")));
         let mut report = Report { runner: &runner, folder: &self.out, results: Vec::new(), findings: Default::default(), obstacle };
         if report.obstacle.is_none() {
-            writeln!(out, "Without faults, the command passes in {:.1} s.", began.elapsed().as_secs_f32())?;
+            writeln!(out, "Without faults, the command passes in {:.1} s.", first_duration.as_secs_f32())?;
             profile.describe().iter().try_for_each(|line| writeln!(out, "  {line}")).and_then(|()| out.flush())?;
             let plans = self.plans(&recipes, &profile, &mut report).map_err(io::Error::other)?;
             self.explore(plans, began, &mut report, out)?;
@@ -143,27 +153,13 @@ impl ExploreArgs {
         })
     }
 
-    /// Why the run without faults is no basis for an exploration, if it is not.
-    fn obstacle(&self, test: &FinishedTest, profile: &Profile, output: &str) -> Option<String> {
-        let FinishedTest { review, world, failure, .. } = test;
-        let names: Vec<&str> = world.outside_clients().map(|(_, client)| &*client.name).collect();
-        if names.is_empty() || failure.is_some() {
-            let lines: Vec<&str> = output.lines().collect();
-            let end = lines[lines.len().saturating_sub(MAX_OUTPUT_LINES)..].join("\n");
-            let how = failure.as_ref().map_or(String::new(), |how| format!("{how}, even without a fault. "));
-            let hint = if names.is_empty() { "It never connected to the brokers in BOOTSTRAP_SERVERS. " } else { "" };
-            Some(format!(
-                "{how}{hint}{}",
-                if end.is_empty() { "It printed nothing.".to_owned() } else { format!("Its output ends with:\n{end}") }
-            ))
-        } else if !review.has_passed() {
-            Some(format!("The run fails even without a fault:\n{}", format_report(Lang::En, review, world, &[], None).trim_end()))
-        } else {
-            let is_unknown = |pattern: &&String| Profile { clients: std::slice::from_ref(pattern), ..*profile }.describe().is_empty();
-            let unknown = self.client.iter().find(is_unknown).map(|pattern| format!(" called {pattern}"));
-            let which = unknown.or(profile.describe().is_empty().then(String::new))?;
-            Some(format!("No client{which} read or wrote records. These clients connected: {}.", names.join(", ")))
-        }
+    /// Says which client was to be struck, but has neither read nor written records.
+    fn missing_client(&self, profile: &Profile) -> Option<String> {
+        let is_unknown = |pattern: &&String| Profile { clients: std::slice::from_ref(pattern), ..*profile }.describe().is_empty();
+        let unknown = self.client.iter().find(is_unknown).map(|pattern| format!(" called {pattern}"));
+        let which = unknown.or(profile.describe().is_empty().then(String::new))?;
+        let connected = Vec::from_iter(profile.world.outside_clients().map(|(_, client)| &*client.name));
+        Some(format!("No client{which} read or wrote records. These clients connected: {}.", connected.join(", ")))
     }
 
     /// The plans of this shard: earlier findings, single faults, and pairs. The faults that are left out are added to `report`.
@@ -182,10 +178,7 @@ impl ExploreArgs {
             };
             report.results.push((Plan::named(&recipe.name), PlanResult::LeftOut(reason)));
         }
-        for pattern in profile.ambiguous_topics() {
-            let reason = "a fault can't tell them apart; begin each name with its own word".to_owned();
-            report.results.push((Plan::named(&format!("some of the topics that match {pattern}")), PlanResult::LeftOut(reason)));
-        }
+        report.results.extend(profile.names.unreliable().into_iter().map(|name| (Plan::named(name), PlanResult::UnreliableName)));
         singles.sort_by_cached_key(|plan| plan.rank);
         let pairs = if self.faults > 1 { plan::pairs(&singles) } else { Vec::new() };
         let mut files: Vec<PathBuf> =
@@ -226,6 +219,20 @@ impl ExploreArgs {
             }
         })
     }
+}
+
+/// Why a run without faults is no basis for an exploration, if it is not.
+fn obstacle(FinishedTest { review, world, failure, .. }: &FinishedTest, output: &str) -> Option<String> {
+    let has_connected = world.outside_clients().next().is_some();
+    if has_connected && failure.is_none() {
+        let report = || format_report(Lang::En, review, world, &[], None);
+        return (!review.has_passed()).then(|| format!("The run fails even without a fault:\n{}", report().trim_end()));
+    }
+    let lines: Vec<&str> = output.lines().collect();
+    let end = lines[lines.len().saturating_sub(MAX_OUTPUT_LINES)..].join("\n");
+    let how = failure.as_ref().map_or(String::new(), |how| format!("{how}, even without a fault. "));
+    let hint = if has_connected { "" } else { "It never connected to the brokers in BOOTSTRAP_SERVERS. " };
+    Some(format!("{how}{hint}{}", if end.is_empty() { "It printed nothing.".to_owned() } else { format!("Its output ends with:\n{end}") }))
 }
 
 fn duration(micros: Micros) -> Duration {

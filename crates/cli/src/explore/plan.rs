@@ -1,6 +1,7 @@
 //! Turns the catalogue into the faults to try, by filling in the clients, topics and groups of the run without faults.
 
 use super::catalogue::Recipe;
+use super::names::{Name, Names};
 use crate::serve::activity::{Activity, Subject};
 use kafka_playground::kafka::clients::consumer::assignor::Assignor;
 use kafka_playground::kafka::fault::matches_pattern;
@@ -83,7 +84,8 @@ impl Plan {
     }
 }
 
-fn innermost(command: Command) -> Command {
+/// The command without the `on` and `after` that defer it.
+pub(super) fn innermost(command: Command) -> Command {
     match command {
         Command::On { command, .. } | Command::After { command, .. } => innermost(Rc::unwrap_or_clone(command)),
         command => command,
@@ -94,6 +96,7 @@ fn innermost(command: Command) -> Command {
 pub(super) struct Profile<'a> {
     pub(super) activity: &'a Activity,
     pub(super) world: &'a World,
+    pub(super) names: &'a Names<'a>,
     /// The patterns of `--client`. Without any, all clients are meant.
     pub(super) clients: &'a [String],
 }
@@ -146,14 +149,6 @@ impl Profile<'_> {
         clients.into_iter().map(|(client, does)| format!("{client} {}", Vec::from_iter(does.into_iter().map(phrase)).join("; "))).collect()
     }
 
-    /// The patterns that stand for several topics of one client. A fault that waits for such a pattern may never strike some of them.
-    pub(super) fn ambiguous_topics(&self) -> BTreeSet<String> {
-        let topics = self.occurrences().into_iter().filter_map(|(client, _, subject, _)| Some((client, topic_of(subject)?)));
-        let mut seen = BTreeSet::new();
-        let patterns = BTreeSet::from_iter(topics).into_iter().map(|(client, topic)| (client, generalize(topic)));
-        patterns.filter(|pattern| !seen.insert(pattern.clone())).map(|(_, pattern)| pattern).collect()
-    }
-
     /// The plans with one fault of this recipe. There are none if no client does what the recipe waits for.
     ///
     /// # Errors
@@ -188,12 +183,15 @@ impl Profile<'_> {
         Ok(plans)
     }
 
-    /// The pattern that finds a client again in the next run. It must not match a client that faults have to spare.
-    fn pattern_of(&self, client: &str) -> String {
-        let pattern = generalize(client);
-        let mut spared = self.activity.counts.keys().map(|(other, ..)| other).filter(|other| !is_selected(self.clients, other));
-        let is_too_wide = spared.any(|other| matches_pattern(other, &pattern));
-        self.clients.iter().find(|given| is_too_wide && matches_pattern(client, given)).cloned().unwrap_or(pattern)
+    /// The variable that stands for a subject, and its value.
+    fn variable(&self, subject: &Subject) -> (&'static str, String) {
+        let pattern = self.names.pattern(Name::of(subject));
+        match subject {
+            Subject::Topic(_) => ("$topic", pattern),
+            Subject::Partition(partition) => ("$partition", format!("{pattern}-{}", partition.partition)),
+            Subject::Group(_) => ("$group", pattern),
+            Subject::Transaction(_) => ("$transaction", pattern),
+        }
     }
 
     /// The variables for each client and subject that the recipe's first line can wait for, with the number of its occurrences.
@@ -204,18 +202,18 @@ impl Profile<'_> {
             return Vec::from_iter((!recipe.lines.is_empty()).then(|| (variant.clone(), 1)));
         };
         let (all, mut known, mut targets) = (self.occurrences(), BTreeSet::new(), Vec::new());
-        for (client, _, subject, count) in all.iter().filter(|(_, name, subject, _)| *name == trigger && variable(subject).0 == kind) {
+        for (client, _, subject, count) in all.iter().filter(|(_, name, subject, _)| *name == trigger && self.variable(subject).0 == kind) {
             let own = || all.iter().filter(|(other, ..)| other == client);
             let has_sent = |request: &str| own().any(|(_, name, ..)| *name == request);
             let topic = topic_of(subject).or_else(|| own().find_map(|(_, name, of, _)| topic_of(of).filter(|_| *name == "RecordsRead")));
-            let (client, name) = (self.pattern_of(client), generalize(&topic_of(subject).map_or(variable(subject).1, ToString::to_string)));
+            let (client, name) = (self.names.pattern(Name::client(client)), self.names.pattern(Name::of(subject)));
             // One partition stands for its topic.
             if !recipe.needs.iter().all(|request| has_sent(request)) || !known.insert((client.clone(), name)) {
                 continue;
             }
             let mut variables = variant.clone();
             let related = own().map(|(.., subject, _)| *subject).filter(|other| topic_of(other).is_none() || topic_of(other) == topic);
-            for (name, value) in [*subject].into_iter().chain(related).map(variable) {
+            for (name, value) in [*subject].into_iter().chain(related).map(|subject| self.variable(subject)) {
                 variables.entry(name.to_owned()).or_insert(value);
             }
             variables.extend(topic.map(|topic| ("$more_partitions".into(), (3 * self.world.partitions(topic).len()).to_string())));
@@ -224,7 +222,7 @@ impl Profile<'_> {
             let members = || {
                 all.iter()
                     .filter(|(_, name, ..)| matches!(*name, "JoinGroup" | "ConsumerGroupHeartbeat"))
-                    .map(|(member, ..)| self.pattern_of(member))
+                    .map(|(member, ..)| self.names.pattern(Name::client(member)))
             };
             let member = members().find(|member| *member == client).or_else(|| members().next().filter(|_| !self.clients.is_empty()));
             variables.insert("$member".into(), member.unwrap_or_else(|| client.clone()));
@@ -246,33 +244,6 @@ fn topic_of(subject: &Subject) -> Option<&Rc<str>> {
         Subject::Partition(partition) => Some(&partition.topic),
         Subject::Group(_) | Subject::Transaction(_) => None,
     }
-}
-
-/// The variable that stands for a subject, and its value.
-fn variable(subject: &Subject) -> (&'static str, String) {
-    match subject {
-        Subject::Topic(topic) => ("$topic", generalize(topic)),
-        Subject::Partition(partition) => ("$partition", format!("{}-{}", generalize(&partition.topic), partition.partition)),
-        Subject::Group(group) => ("$group", generalize(group)),
-        Subject::Transaction(id) => ("$transaction", generalize(id)),
-    }
-}
-
-/// Replaces the parts of a name that look random with `*`, because tests often use new names in every run. Characters that a line of a
-/// scenario can't hold without quotes are replaced as well.
-fn generalize(name: &str) -> String {
-    static PART: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r##"[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[[:alnum:]]+|[\s"#=,$]"##).expect("a valid regex")
-    });
-    let replace = |part: &Captures| {
-        let (part, digits) = (&part[0], part[0].bytes().filter(u8::is_ascii_digit).count());
-        let is_hex = part.len() >= 8 && part.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let is_numbered_word = part.trim_end_matches(|last: char| last.is_ascii_digit()).len() + digits == part.len() && digits <= 2;
-        let is_kept =
-            part.starts_with(|first: char| first.is_ascii_alphanumeric()) && !is_hex && digits < 4 && (is_numbered_word || part.len() < 6);
-        if is_kept { part.to_owned() } else { "*".to_owned() }
-    };
-    PART.replace_all(name, replace).into_owned()
 }
 
 /// Where in a series of `count` requests a fault strikes, each with its rank. The second request is usually the first in a steady state.
@@ -324,40 +295,24 @@ pub(super) fn pairs(singles: &[Plan]) -> Vec<Plan> {
 mod tests {
     use super::*;
 
-    // Why: a fault that names last run's random topic never strikes.
-    #[test]
-    fn random_parts_of_names_become_patterns() {
-        for (name, pattern) in [
-            ("consumer-billing-1", "consumer-billing-1"),
-            ("orders.v2", "orders.v2"),
-            ("billing1", "billing1"),
-            ("eos-c276870a-1111-4bcd-abcd-0123456789ab-StreamThread-1-producer", "eos-*-StreamThread-1-producer"),
-            ("test_1766448000123", "test_*"),
-            ("orders-k3jzhq", "orders-*"),
-            ("my group", "my*group"),
-        ] {
-            assert_eq!(generalize(name), pattern);
-        }
-    }
-
     #[test]
     fn a_fault_reaches_the_whole_application_and_no_other_client() {
-        // Why: `kill *` hit the test, the killed process's consumer kept its session, and the second topic silently got no fault.
+        // Why: `kill *` hit the test, and the killed process's consumer kept its session.
         let counts = [
             ("s3sink", "Produce", Subject::Topic("out-k3jzhq".into())),
-            ("s3sink", "Produce", Subject::Topic("out-x7abcd".into())),
             ("reader", "JoinGroup", Subject::Group("g".into())),
             ("test", "Produce", Subject::Topic("in".into())),
         ];
         let mut activity = Activity::default();
         activity.counts.extend(counts.map(|(client, name, subject)| ((client.into(), name, subject), 1)));
-        let profile = Profile { activity: &activity, world: &World::new(), clients: &["s3*".into(), "reader".into()] };
+        let clients = &["s3*".into(), "reader".into()];
+        let names = &Names::new(&activity, &activity, clients);
+        let profile = Profile { activity: &activity, world: &World::new(), names, clients };
         let plans =
             profile.plans(&Recipe::parse("crash", "on Produce $topic kill $client\non Produce $topic expire $member")).expect("valid");
         assert_eq!(
             Vec::from_iter(plans.iter().flat_map(|plan| &plan.lines)),
-            ["on Produce out-* kill s3*", "on Produce out-* expire reader"]
+            ["on Produce out-* kill s3sink", "on Produce out-* expire reader"]
         );
-        assert_eq!(profile.ambiguous_topics(), ["out-*".to_owned()].into());
     }
 }
