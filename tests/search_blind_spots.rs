@@ -188,6 +188,15 @@ fn a_commit_does_not_hide_linger_ms() {
 }
 
 #[test]
+fn one_outage_that_almost_reaches_the_limit_is_no_all_clear() {
+    // Why: the longest wait was 10.1 s, but in three shards the same search sampled other times, and broke the promise.
+    let scenario = "cluster brokers=3 uneven=on\ntopic t replicas=1,2\nproducer p\nwait 8s\n";
+    let (promise, lasts) = (Promise::OnlineWithin(11 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
+    let outcome = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }).outcome();
+    assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::CloseToLimit { .. })), "{outcome:?}");
+}
+
+#[test]
 fn two_outages_that_almost_reach_the_limit_are_no_all_clear() {
     // Why: the longest wait was 15.9 s, and with another time between the same two crashes it was 16.9 s.
     let scenario = "cluster brokers=3 broker.session.timeout.ms=8000\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 5s\n";

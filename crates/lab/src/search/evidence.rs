@@ -579,8 +579,7 @@ fn overrun_in(run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
 
 fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTestedReason> {
     let (wait, limit) = (verdict.longest_wait(), verdict.promise.time_limit()?);
-    let depends_on_traffic = !matches!(verdict.promise, Promise::OnlineWithin(_));
-    if (depends_on_traffic || run.injections.len() > 1) && wait > limit / 100 * CLOSE_TO_LIMIT_PERCENT {
+    if wait > limit / 100 * CLOSE_TO_LIMIT_PERCENT {
         return Some(NotTestedReason::CloseToLimit { faults: fault_names(run) });
     }
     // A write also fails if it exceeds a timeout of its producer.
@@ -590,6 +589,7 @@ fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTested
     // TCP doubles the time between its attempts, so the one that succeeds can come as long after a cut as the cut has lasted.
     // During a longer cut, the client's own timeouts decide.
     let can_exceed = |lasts| lasts < MIN_CONNECT_TIMEOUT && lasts <= wait && wait + lasts + FIRST_CONNECT_RETRY > limit;
+    let depends_on_traffic = !matches!(verdict.promise, Promise::OnlineWithin(_));
     let is_at_risk = depends_on_traffic && cuts.filter_map(|cut| cut.lasts.finite()).any(can_exceed);
     is_at_risk.then(|| NotTestedReason::LateRetransmission { faults: fault_names(run) })
 }
