@@ -47,6 +47,38 @@ fn a_remedy_says_that_it_was_not_searched_with_the_milder_form() {
     assert!(describe_remedy_result(Lang::En, &finished).ends_with("The faults of the milder form were not searched."));
 }
 
+/// The cost of a remedy, without waiting for its search.
+fn cost(spec: SearchSpec, setting: &str) -> String {
+    let mut trials = RemedyTrials::new(&search(spec), Shard::ALL).expect("the trials");
+    while trials.results().iter().all(|tried| tried.setting != setting) && trials.advance(1) {}
+    describe_remedy_cost(Lang::En, remedy(&trials.results(), setting))
+}
+
+#[test]
+fn the_cost_says_if_a_producer_no_longer_keeps_up_with_its_stream() {
+    // Why: it said "up to 4.6 s without a fault", but that wait was 88 s after an hour, and then every record failed.
+    let cost = |rate| {
+        let producer = format!("producer p1 acks=1 batch.size=100 max.in.flight.requests.per.connection=1\nrate p1 orders {rate}/s key=a");
+        let scenario = format!("cluster brokers=3\ntopic orders replicas=1,2,3\nslow 1 2 latency=48ms\n{producer}\nwait 3s\n");
+        let spec = SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(&scenario, &[FaultKind::Stop], 1) };
+        cost(spec, "acks=all")
+    };
+    assert!(cost(25).contains("no longer keeps up"));
+    assert!(!cost(5).contains("no longer keeps up"));
+}
+
+#[test]
+fn the_cost_of_a_shorter_request_timeout_includes_its_duplicates() {
+    // Why: it seemed to cost nothing, although the producer then retries each write that waits for a dead follower.
+    let spec = |producer: &str| SearchSpec {
+        promise: Promise::WriteWithin(20 * SECOND),
+        lasts: vec![FaultDuration::For(50 * SECOND)],
+        ..spec(&SAFE.replace("producer p1", producer), &[FaultKind::Pause], 1)
+    };
+    assert!(cost(spec("producer p1 enable.idempotence=false"), "request.timeout.ms=5000").contains("more duplicates"));
+    assert!(!cost(spec("producer p1"), "request.timeout.ms=5000").contains("duplicate"));
+}
+
 #[test]
 fn the_cost_for_a_transactional_producer_includes_its_commits() {
     // Why: the producer was blocked in `commit` for 25 s and sent nothing, so a remedy that shortens this stall seemed to double it.

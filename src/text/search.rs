@@ -510,7 +510,18 @@ pub fn describe_remedy_cost(lang: Lang, tried: &RemedyResult) -> String {
     let failed = tried.waits.iter().map(|waits| waits.more_failed).max().filter(|count| *count > 0);
     let failed = failed.map(|count| say(lang, en, ko, &[Arg::Text(&count)]));
     let unmeasured = say(lang, "Some producers or partitions were not measured.", "일부 프로듀서나 파티션은 측정하지 않았습니다.", &[]);
-    Rich::join_sentences([waits].into_iter().chain(failed).chain(tried.has_unmeasured_writes.then_some(unmeasured))).text()
+    let duplicated = tried.waits.iter().map(|waits| waits.more_duplicated).max().filter(|count| *count > 0).map(|count| {
+        say(lang, "Retries store up to %0 more duplicate|s.", "재시도로 저장되는 중복 레코드가 최대 %0개 늘어납니다.", &[Arg::Text(&count)])
+    });
+    let backlog = tried.causes_backlog.then(|| {
+        let (en, ko) = (
+            "Over time, the waits become longer still, because a producer no longer keeps up with its `rate`.",
+            "프로듀서가 `rate`를 따라가지 못해, 시간이 지날수록 대기 시간은 더 길어집니다.",
+        );
+        say(lang, en, ko, &[])
+    });
+    let sentences = [Some(waits), backlog, failed, duplicated, tried.has_unmeasured_writes.then_some(unmeasured)];
+    Rich::join_sentences(sentences.into_iter().flatten()).text()
 }
 
 /// For a remedy that helps or may still turn out to, names the clients and topics that also have to change. Returns `None` if there are none.

@@ -8,7 +8,7 @@ use super::what_if::LARGE_CLUSTER_BROKERS;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::account::{ClientStats, ClientWait};
+use crate::world::account::{ClientStats, ClientWait, Finding};
 use crate::world::command::{Command, Rate, SendSpec, When};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -25,6 +25,10 @@ const WRITE_INTERVAL: Micros = SECOND;
 const DELAYS: [Micros; 3] = [0, 3_300 * MILLISECOND, 6_600 * MILLISECOND];
 /// How many pairs of a producer and a partition are measured.
 const MAX_MEASURED_WRITERS: usize = 6;
+/// The length of each of the three periods whose longest waits show whether a producer falls behind its stream.
+const BACKLOG_PERIOD: Micros = 30 * SECOND;
+/// By how much the longest wait must grow from one such period to the next.
+const MIN_BACKLOG_GROWTH: Micros = 100 * MILLISECOND;
 
 /// A situation in which the wait for acks is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,6 +56,9 @@ pub struct AckWaits {
     pub is_ongoing: bool,
     /// How many more records the producer gives up with the remedy than without it.
     pub more_failed: u64,
+    /// How many more of its records are stored twice.
+    #[serde(default)]
+    pub more_duplicated: u64,
 }
 
 impl AckWaits {
@@ -69,12 +76,14 @@ pub(super) struct Observation {
     longest_wait: Micros,
     is_ongoing: bool,
     failed: u64,
+    duplicated: u64,
 }
 
 impl Observation {
-    /// Combines the longer wait with the larger number of failed records.
+    /// Combines the longer wait with the larger numbers of failed and duplicated records.
     fn worst(self, other: Observation) -> Observation {
-        Observation { failed: self.failed.max(other.failed), ..std::cmp::max_by_key(self, other, |of| of.longest_wait) }
+        let (failed, duplicated) = (self.failed.max(other.failed), self.duplicated.max(other.duplicated));
+        Observation { failed, duplicated, ..std::cmp::max_by_key(self, other, |of| of.longest_wait) }
     }
 }
 
@@ -116,7 +125,8 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         // A transactional write has succeeded only with its commit, and the producer sends nothing while it waits for that.
         let commit = own().filter_map(|tally| length(&tally.longest_commit_wait)).max();
         let (longest_wait, is_ongoing) = waits.into_iter().flatten().min().max(commit).unwrap_or_default();
-        Some(Observation { situation, longest_wait, is_ongoing, failed: own().map(|tally| tally.given_up).sum() })
+        let (failed, duplicated) = (own().map(|tally| tally.given_up).sum(), own().map(|tally| tally.stored_twice).sum());
+        Some(Observation { situation, longest_wait, is_ongoing, failed, duplicated })
     };
     // Followers differ, for example if one of them is also the active controller.
     let wait = |base: &SearchRun, situation, producer: &Rc<str>, send: &SendSpec| {
@@ -156,7 +166,8 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
 pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckWaits> {
     let pair = |situation, (without, with): (&Measurement, &Measurement)| {
         let find = |measurement: &Measurement| measurement.iter().find(|of| of.situation == situation).copied();
-        let (wait, failed) = find(without).or(without.first().copied()).map_or((0, 0), |of| (of.longest_wait, of.failed));
+        let without = find(without).or(without.first().copied());
+        let (wait, failed, duplicated) = without.map_or((0, 0, 0), |of| (of.longest_wait, of.failed, of.duplicated));
         let with = find(with)?;
         Some(AckWaits {
             situation,
@@ -164,13 +175,30 @@ pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckW
             with: with.longest_wait,
             is_ongoing: with.is_ongoing,
             more_failed: with.failed.saturating_sub(failed),
+            more_duplicated: with.duplicated.saturating_sub(duplicated),
         })
     };
     let worst = |situation| {
         let pairs = || without.iter().zip(with).filter_map(|both| pair(situation, both));
-        Some(AckWaits { more_failed: pairs().map(|of| of.more_failed).max()?, ..pairs().max_by_key(|of| of.with - of.without)? })
+        let (more_failed, more_duplicated) = (pairs().map(|of| of.more_failed).max()?, pairs().map(|of| of.more_duplicated).max()?);
+        Some(AckWaits { more_failed, more_duplicated, ..pairs().max_by_key(|of| of.with - of.without)? })
     };
     Situation::ALL.into_iter().filter_map(worst).collect()
+}
+
+/// Whether a producer falls ever further behind the scenario's own streams. The runs of [`measure`] are too short to show such waits.
+pub(super) fn has_growing_backlog(base: &SearchRun) -> bool {
+    if base.world.producers().all(|(_, producer)| producer.rate.is_none()) {
+        return false;
+    }
+    let mut run = base.clone();
+    let [first, second, third] = [(); 3].map(|()| {
+        run = run.with_new_account();
+        run.run_until(When { at: run.world.now + BACKLOG_PERIOD, steps: None });
+        run.report().findings.longest(Finding::WriteDelay)
+    });
+    // A wait counts only from the start of its period, so it can't grow beyond that.
+    third >= BACKLOG_PERIOD || (second - first).min(third - second) >= MIN_BACKLOG_GROWTH
 }
 
 /// How long after the first write an outage begins. With a long `linger.ms`, the cluster could recover while the batch is still in the

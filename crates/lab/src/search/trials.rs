@@ -62,6 +62,8 @@ pub struct RemedyResult {
     pub waits: Vec<AckWaits>,
     /// Whether `waits` leaves out some producers or partitions.
     pub has_unmeasured_writes: bool,
+    /// Whether a producer falls ever further behind the scenario's streams, but only with the remedy. `waits` is then no upper bound.
+    pub causes_backlog: bool,
     pub rollout: Rollout,
 }
 
@@ -150,6 +152,7 @@ pub struct RemedyTrials {
     /// The partition that the found run harms.
     harmed: Option<TopicPartition>,
     waits_without: Vec<Measurement>,
+    has_backlog_without: bool,
     /// The number of records that producers give up in the found run.
     given_up_without: u64,
     /// The line that Kafka refuses even without a remedy.
@@ -180,6 +183,7 @@ impl RemedyTrials {
             found: Schedule::default(),
             harmed: None,
             waits_without: Vec::new(),
+            has_backlog_without: false,
             given_up_without: 0,
             refused_without: None,
             world_without: World::new(),
@@ -197,6 +201,7 @@ impl RemedyTrials {
         let all = remedies(&spec.scenario, &scope, found, harmed.map(|harmed| &harmed.topic), has_skip).into_iter().enumerate();
         trials.waiting.extend(all.skip(shard.index as usize).step_by(shard.of.max(1) as usize));
         trials.waits_without = availability::measure(&scope.base, &report.traffic, found, harmed);
+        trials.has_backlog_without = availability::has_growing_backlog(&scope.base);
         trials.is_traffic_partial |=
             run.as_ref().is_some_and(|run| availability::has_other_writers(&scope.base.world, &run.world, &report.traffic));
         trials.given_up_without = run.as_ref().map_or(0, given_up);
@@ -274,6 +279,7 @@ impl RemedyTrials {
             longest_wait: 0,
             breaking_seed: None,
             has_unmeasured_writes: self.is_traffic_partial || availability::writers(&self.traffic).len() > self.waits_without.len(),
+            causes_backlog: !self.has_backlog_without && availability::has_growing_backlog(base),
             rollout: Rollout::new(&self.spec.scenario, &remedy, &self.world_without, &search.scope),
             waits: availability::compare(
                 &self.waits_without,
