@@ -346,7 +346,9 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     let idle =
         Vec::from_iter(idle_topics.chain(idle_partitions).chain(idle_producers).chain(promises.map(|promise| format!("`{promise}`"))));
     if !idle.is_empty() {
-        writeln!(out, "Not tried: {}.", idle.join("; "))?;
+        // An `on` line can start a stream in only some of the runs.
+        let may_vary = odds.base().deferred_lines().any(|line| matches!(line, Line::On { .. }));
+        writeln!(out, "Not tried{}: {}.", if may_vary { " in a sample run" } else { "" }, idle.join("; "))?;
     }
     let Some((_, first)) = lost.first() else {
         if world.producers().any(|(node, producer)| has_written(node) && producer.client.config().acks == 1) {

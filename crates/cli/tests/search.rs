@@ -99,6 +99,9 @@ fn only_a_complete_search_with_records_at_risk_exits_with_0() {
     }
     std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\nproducer idle acks=1\n")).expect("a scenario");
     assert!(playground(&folder, &["odds", "odds.txt", "--runs", "2"]).1.contains("Not tried: writes of idle"));
+    let with_trigger = "producer rare\non LeaderElected orders rate rare off";
+    std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\n{with_trigger}\n")).expect("a scenario");
+    assert!(playground(&folder, &["odds", "odds.txt", "--runs", "2"]).1.contains("Not tried in a sample run: writes of rare"));
     std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\npromise write-within 1s\n")).expect("a scenario");
     assert!(playground(&folder, &["odds", "odds.txt", "--runs", "2"]).1.contains("Not tried: `promise write-within 1s`"));
     std::fs::write(folder.join("own.txt"), format!("{safe}promise online-within 1s\n")).expect("a scenario");

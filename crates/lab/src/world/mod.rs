@@ -235,7 +235,7 @@ impl World {
     }
 
     /// The `after` and `on` lines that are still waiting.
-    pub(crate) fn deferred_lines(&self) -> impl Iterator<Item = &Command> {
+    pub fn deferred_lines(&self) -> impl Iterator<Item = &Command> {
         self.later.waiting_lines()
     }
 
