@@ -37,6 +37,7 @@ pub(crate) struct ReportArgs {
 
 impl ReportArgs {
     pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<u8> {
+        self.junit.iter().for_each(|file| remove_earlier_result(file));
         let text = run::read_scenario(&self.file)?;
         let mut player = match Player::open(&text) {
             Ok(player) => player,
@@ -146,6 +147,14 @@ pub(crate) fn write_suite(file: &Path, suite: TestSuite) -> io::Result<()> {
     // The schema that Jenkins validates against does not allow `skipped` on the root element.
     let text = report.to_string().map_err(io::Error::other)?.replacen(&format!(r#" skipped="{}""#, report.skipped), "", 1);
     write_file(file, &text)
+}
+
+/// Removes the result file of an earlier run, so that it can't stand for a run that ends with an error.
+pub(crate) fn remove_earlier_result(file: &Path) {
+    // A path such as `/dev/stdout` must stay. Any other problem shows when the file is written.
+    if file.symlink_metadata().is_ok_and(|metadata| metadata.is_file()) {
+        _ = fs::remove_file(file);
+    }
 }
 
 /// Writes a file. An error names its path.

@@ -4,7 +4,7 @@
 
 use kafka_playground::kafka::record::{Record, RecordBatch};
 use kafka_wire::produce_request::{PartitionProduceData, TopicProduceData};
-use kafka_wire::{ApiKey, ProduceRequest, Request, RequestHeader};
+use kafka_wire::{ApiKey, OffsetFetchRequest, ProduceRequest, Request, RequestHeader};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -29,13 +29,18 @@ fn folder(name: &str) -> PathBuf {
         let (first, rest) = RecordBatch::new([record]).to_bytes(0).unwrap();
         let partition_data = vec![PartitionProduceData { index: 0, records: Some([&first[..], &rest[..]].concat().into()) }];
         let topic_data = vec![TopicProduceData { name: "orders".into(), partition_data, ..Default::default() }];
-        let header = RequestHeader { api: ApiKey::Produce, version: 9, correlation_id: 7, client_id: Some(client.into()) };
-        let bytes = Request::from(ProduceRequest { acks, timeout_ms: 5_000, topic_data, ..Default::default() }).encode(&header);
-        fs::write(folder.join(format!("{client}.request")), String::from_iter(bytes.iter().map(|byte| format!("\\x{byte:02x}")))).unwrap();
+        let request = ProduceRequest { acks, timeout_ms: 5_000, topic_data, ..Default::default() };
+        save_request(&folder, client, (ApiKey::Produce, 9), request.into());
     }
     fs::write(folder.join("write"), WRITE).unwrap();
     fs::write(folder.join("cluster.txt"), "cluster brokers=1\ntopic orders replicas=1\n").unwrap();
     folder
+}
+
+/// Saves the request that `sh write` sends as this client.
+fn save_request(folder: &Path, client: &str, (api, version): (ApiKey, i16), request: Request) {
+    let bytes = request.encode(&RequestHeader { api, version, correlation_id: 7, client_id: Some(client.into()) });
+    fs::write(folder.join(format!("{client}.request")), String::from_iter(bytes.iter().map(|byte| format!("\\x{byte:02x}")))).unwrap();
 }
 
 /// Starts the program with these options, which are separated by commas, and with a shell script as the test command.
@@ -232,7 +237,10 @@ fn a_fault_file_with_a_mistake_is_refused() {
     fs::create_dir(folder.join("own")).unwrap();
     for text in ["# exposes: no-such-mistake\nkill 1\n", "kil 1\n"] {
         fs::write(folder.join("own/mine.txt"), text).unwrap();
-        assert_eq!(run(&folder, "explore,cluster.txt,--catalogue,own,--time-limit,2s", "sh write app; true").0, Some(2), "{text}");
+        fs::write(folder.join("earlier.xml"), "<testsuites/>").unwrap();
+        let options = "explore,cluster.txt,--catalogue,own,--time-limit,2s,--junit,earlier.xml";
+        assert_eq!(run(&folder, options, "sh write app; true").0, Some(2), "{text}");
+        assert!(!folder.join("earlier.xml").exists(), "an earlier result must not stand for this one");
     }
 }
 
@@ -273,6 +281,22 @@ fn a_run_that_loses_a_record_of_the_test_has_not_passed() {
     fs::write(folder.join("own/wipe.txt"), format!("# The only disk is lost.\n{trigger} lose-disk 1\n")).unwrap();
     let (_, said) = run(&folder, "explore,cluster.txt,--client,app,--catalogue,own,--faults,1", "sh write seed; sh write app; true");
     assert!(said.lines().any(|line| line.contains("harmed the test's own clients") && line.contains("wipe")), "{said}");
+}
+
+#[test]
+fn a_skip_by_the_group_of_the_test_is_no_finding() {
+    // Why: a correct application was told to change `auto.offset.reset`, because the test's own monitor had skipped records.
+    let folder = folder("spared-group");
+    save_request(&folder, "monitor", (ApiKey::OffsetFetch, 7), OffsetFetchRequest { group_id: "g".into(), ..Default::default() }.into());
+    let cluster = "cluster brokers=1 group.initial.rebalance.delay.ms=0\ntopic orders replicas=1\n";
+    fs::write(folder.join("cluster.txt"), format!("{cluster}consumer c topics=orders group=g\nwait 6s\nclose c\n")).unwrap();
+    fs::create_dir(folder.join("own")).unwrap();
+    let fault =
+        "on Produce $topic after 100ms delete-records $partition -1\non Produce $topic after 200ms consumer d topics=orders group=g\n";
+    fs::write(folder.join("own/skip.txt"), fault).unwrap();
+    let options = format!("explore,cluster.txt,--client,app,--catalogue,own{}", without_all_but(""));
+    let (_, said) = run(&folder, &options, "sh write monitor; sh write app; sleep 2");
+    assert!(said.contains("Unclear (the fault harmed the test's own clients): skip"), "{said}");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::mistakes::{Mistake, Signs, diagnose};
 use super::plan::{Plan, innermost, is_selected};
+use crate::serve::activity::Subject;
 use crate::serve::test::FinishedTest;
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::{Fact, FactKind};
@@ -192,10 +193,18 @@ impl Judge<'_> {
     }
 
     fn harms_only_spared(&self, verdict: &PromiseVerdict) -> bool {
-        let is_spared = |client: &ReportedClient| matches!(client, ReportedClient::Producer(node) if !self.is_application(*node));
+        let is_spared = |client: &ReportedClient| match client {
+            ReportedClient::Producer(node) => !self.is_application(*node),
+            ReportedClient::Group(group) => {
+                let users = self.test.activity.counts.keys().filter(|(.., subject)| matches!(subject, Subject::Group(of) if of == group));
+                users.map(|(client, ..)| !is_selected(self.clients, client)).reduce(|all, one| all && one).unwrap_or(false)
+            }
+            _ => false,
+        };
         let harmed = self.test.review.report.clients.iter().filter(|of| match verdict.finding {
             Some(Finding::Lost) => of.tally.lost > 0,
             Some(Finding::OutOfOrder) => of.tally.out_of_order > 0,
+            Some(Finding::Skipped) => of.tally.skipped > 0,
             _ => false,
         });
         harmed.map(|of| is_spared(&of.client)).reduce(|all, one| all && one).unwrap_or(false)
@@ -268,6 +277,7 @@ impl Judge<'_> {
         let is_one_too_low = |((_, partition), offset): (&(_, _), &i64)| activity.read_to.get(partition) == Some(&(offset + 1));
         Signs {
             lost_with_weak_acks: has(Finding::MissingWithoutAck) || (has(Finding::Lost) && self.weakest_acks().is_some()),
+            lost_with_acks_all: has(Finding::Lost) && activity.weak_acks.is_empty(),
             reused_sequence: has(Finding::Discarded),
             assumed_stored: has(Finding::AssumedStored) || has(Finding::PossiblyAssumedStored),
             reordered: has(Finding::OutOfOrder),

@@ -5,6 +5,7 @@
 pub(super) struct Signs {
     /// The application wrote with acks=0 or acks=1, and records were lost.
     pub(super) lost_with_weak_acks: bool,
+    pub(super) lost_with_acks_all: bool,
     pub(super) reused_sequence: bool,
     /// The client has, or may have, reported a failed batch as delivered.
     pub(super) assumed_stored: bool,
@@ -63,6 +64,12 @@ pub(super) const MISTAKES: &[Mistake] = &[
         title: "records are written with acks=0 or acks=1",
         fix: "Use acks=all, and min.insync.replicas=2 for the topic.",
         fit: |signs| fit(signs.lost_with_weak_acks, false),
+    },
+    Mistake {
+        name: "weak-replication",
+        title: "the topic's settings do not protect acknowledged records from this fault",
+        fix: "Use three replicas, min.insync.replicas=2 and unclean.leader.election.enable=false. `kafka-playground search` tests such settings.",
+        fit: |signs| fit(signs.lost_with_acks_all, false),
     },
     Mistake {
         name: "reused-sequence",
@@ -204,6 +211,13 @@ mod tests {
         let signs = Signs { reused_sequence: true, stored_twice: true, reordered: true, ..Signs::default() };
         let found = diagnose(&signs, &["resend".into(), "reordering".into()]);
         assert_eq!(Vec::from_iter(found.iter().map(|mistake| mistake.name)), ["reused-sequence"]);
+    }
+
+    #[test]
+    fn an_application_is_not_blamed_for_a_loss_with_acks_all() {
+        // Why: it was told to check its results, although the only replica had lost its disk after the ack.
+        let found = diagnose(&Signs { lost_with_acks_all: true, ..Signs::default() }, &["ignored-send-result".into()]);
+        assert_eq!(Vec::from_iter(found.iter().map(|mistake| mistake.name)), ["weak-replication"]);
     }
 
     #[test]

@@ -124,6 +124,7 @@ impl ScenarioArgs {
 
 impl ServeArgs {
     pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
+        self.junit.iter().for_each(|file| crate::report::remove_earlier_result(file));
         let player = match self.scenario.open() {
             Ok((_, player)) => player,
             Err(error) => {
