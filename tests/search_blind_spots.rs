@@ -610,6 +610,22 @@ fn a_rack_with_two_replicas_leaves_truncation_to_the_high_watermark_untested() {
 }
 
 #[test]
+fn a_waiting_fault_leaves_the_truncation_to_the_high_watermark_untested() {
+    // Why: a random schedule beat the search. It wrote and killed the leader just before the waiting line killed the next one.
+    let lines = |cluster: &str| {
+        format!("{cluster}\ntopic t replicas=3,1,2 min.insync.replicas=2\nproducer p\nwait 2s\nafter 14s kill 1\nafter 40s start 1\n")
+    };
+    let outcome = |cluster, more: &str| {
+        let spec = spec(&(lines(cluster) + more), &[FaultKind::Kill], 1);
+        search(SearchSpec { lasts: vec![FaultDuration::For(50 * SECOND)], ..spec }).outcome()
+    };
+    let old = "cluster brokers=3 truncate=hw elr=off";
+    assert_eq!(outcome(old, "wait 12s\nproduce p t value=a\nkill 3\nwait 20s\n"), SearchOutcome::NotTested(NotTestedReason::AlreadyBroken));
+    assert!(matches!(outcome(old, ""), SearchOutcome::NotTested(NotTestedReason::TruncationRace { .. })), "{:?}", outcome(old, ""));
+    assert_eq!(outcome("cluster brokers=3 elr=off", ""), SearchOutcome::Kept);
+}
+
+#[test]
 fn a_leader_that_cannot_write_share_state_leaves_the_wait_untested() {
     // Why: the search reported 44 s. At another time, a record was acquired for the stalled fetch and waited for the whole cut.
     let scenario = "cluster brokers=3 · topic t replicas=1,3 · producer p · config group=g share.auto.offset.reset=earliest \

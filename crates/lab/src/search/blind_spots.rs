@@ -4,7 +4,7 @@
 use super::evidence::NotTestedReason;
 use super::partitions::{MAX_RECORD_OVERHEAD, replicas_of};
 use super::scope::Scope;
-use super::traffic::{TRANSACTION_INTERVAL, send_of, user_topics, writes};
+use super::traffic::{TRANSACTION_INTERVAL, is_repeatable, send_of, user_topics, writes};
 use super::unclean_race;
 use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::clients::producer::TransactionStatus;
@@ -59,13 +59,16 @@ fn idle_share_consumer(scope: &Scope) -> Option<NotTestedReason> {
 
 /// Finds a rack that fails with several replicas of a partition, while another one truncates to its high watermark. If the leader is fenced
 /// first, that replica truncates to follow a broker that has failed too, and is then elected without these records (KIP-101).
+/// A single broker is enough if a waiting line changes the cluster too, because the search does not write just before that.
 fn truncation_race(scope: &Scope) -> Option<NotTestedReason> {
     let world = unclean_race::can_break(&scope.promise).then_some(&scope.trial.world)?;
     let truncates = |id: &i32| world.brokers.get(id).is_some_and(|of| of.settings.truncation == TruncationProtocol::HighWatermark);
-    let fault = scope.faults.iter().filter(|fault| fault.rack.is_some()).find(|fault| {
+    let has_waiting_change = !scope.base.world.deferred_lines().all(is_repeatable);
+    let fault = scope.faults.iter().find(|fault| {
         scope.partitions.iter().filter(|partition| !is_internal(&partition.topic)).any(|partition| {
             let (failed, spared): (Vec<i32>, _) = replicas_of(world, partition).iter().partition(|id| fault.nodes.contains(&NodeId(**id)));
-            failed.len() > 1 && spared.iter().any(truncates)
+            let is_one_of_several = (fault.rack.is_some() && failed.len() > 1) || (has_waiting_change && !failed.is_empty());
+            is_one_of_several && spared.iter().any(truncates)
         })
     })?;
     Some(NotTestedReason::TruncationRace { fault: fault.to_string() })

@@ -113,7 +113,7 @@ pub enum NotTestedReason {
     IdleShareConsumer {
         consumer: String,
     },
-    /// With this fault of a rack and `truncate=hw`, the order in which its brokers are fenced decides whether records are lost.
+    /// With this fault and `truncate=hw`, the order in which brokers are fenced decides whether records are lost.
     TruncationRace {
         fault: String,
     },
