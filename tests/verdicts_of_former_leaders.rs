@@ -91,3 +91,12 @@ fn a_record_waits_whichever_log_its_reader_has_read_before() {
         · cut 1 3001 · cut 1 p · send p t key=k5 · wait 5s · wait 35s · after 0ms resume 2 · heal · wait 150s";
     assert_verdict(scenario, "read-within 40s", (Broken, Some(Finding::ReadDelay)));
 }
+
+#[test]
+fn a_leader_serves_until_it_learns_that_the_metadata_is_lost() {
+    // Why: the report said that clients could not reach a leader for 37 s, right above the writes that it had acknowledged meanwhile.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · produce p t value=a · lose-disk 3001";
+    assert_verdict(&format!("{scenario} · wait 40s · produce p t value=b"), "online-within 30s", (Kept, None));
+    assert_verdict(&format!("{scenario} · kill 1 · wait 40s"), "online-within 30s", (Broken, Some(Finding::Offline)));
+    assert_verdict(&format!("{scenario} · start 3001 · wait 40s"), "online-within 30s", (Broken, Some(Finding::Offline)));
+}

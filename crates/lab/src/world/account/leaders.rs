@@ -220,16 +220,18 @@ impl Leaders {
                 }
                 return self.partitions.retain(|partition, _| partition.topic != *topic);
             }
-            // Clients cannot find the leaders of these topics any more. A new topic with the same name starts at epoch 0.
+            // The metadata names no leader for these topics any more. A new topic with the same name starts at epoch 0.
             Fact::MetadataLost { topics } => {
                 for (_, leader) in self.partitions.iter_mut().filter(|(partition, _)| topics.contains(&partition.topic)) {
-                    (leader.epoch, leader.broker, leader.successor_epoch) = (0, None, None);
+                    (leader.epoch, leader.is_revoked, leader.successor_epoch) = (0, true, None);
                 }
             }
             Fact::Started => _ = running.insert(*node),
             Fact::Killed | Fact::Stopped | Fact::Disconnected | Fact::PowerLost | Fact::DiskLost => {
                 running.remove(node);
                 paused.remove(node);
+                // The brokers learn of lost metadata only from the next active controller.
+                controller.take_if(|active| active == node && *fact == Fact::DiskLost);
                 self.partitions.iter_mut().for_each(|(_, leader)| _ = leader.broker.take_if(|broker| broker == node));
             }
             Fact::DirectoryFailed { partitions, .. } => {
