@@ -49,8 +49,8 @@ pub(super) enum PlanResult {
         output: String,
     },
     NotTested(Doubt),
-    /// Stands for the faults of a client, topic, group or transactional id that they may have missed.
-    UnreliableName,
+    /// The faults may have missed what this plan is named after, such as a client with a random name. The text says what to do about it.
+    Missed(&'static str),
     NotStruck(String),
     LeftOut(String),
     /// The time limit was reached before the plan had a result.

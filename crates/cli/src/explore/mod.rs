@@ -38,6 +38,11 @@ const RUN_LIMIT_MARGIN: Duration = Duration::from_secs(60);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 /// How many lines of the test's output are shown if it fails without a fault.
 const MAX_OUTPUT_LINES: usize = 20;
+const NAMING_ADVICE: &str = "begin each name with its own word, and make only a number or a UUID random";
+/// Leaving this fault out says that the application is not meant to commit.
+const COMMIT_FAULT: &str = "crash-after-commit";
+const COMMIT_ADVICE: &str =
+    "none came in the run without faults; let the test outlast auto.commit.interval.ms, or use --without crash-after-commit";
 const REPEATED_RUN_FAILS: &str = "The first run passed, but the second did not. Does a run leave a file or a row behind?";
 
 /// Find bugs in your application: run its test again and again, each time with another fault
@@ -179,7 +184,12 @@ impl ExploreArgs {
             };
             report.results.push((Plan::named(&recipe.name), PlanResult::LeftOut(reason)));
         }
-        report.results.extend(profile.names.unreliable().into_iter().map(|name| (Plan::named(name), PlanResult::UnreliableName)));
+        report.results.extend(profile.names.unreliable().into_iter().map(|name| (Plan::named(name), PlanResult::Missed(NAMING_ADVICE))));
+        for group in profile.groups_without_commit().into_iter().filter(|_| !self.without.iter().any(|name| name == COMMIT_FAULT)) {
+            // Without --client, the group may be the one that checks the test's result.
+            let result = if self.client.is_empty() { PlanResult::LeftOut(COMMIT_ADVICE.into()) } else { PlanResult::Missed(COMMIT_ADVICE) };
+            report.results.push((Plan::named(&format!("the commits of group {group}")), result));
+        }
         singles.sort_by_cached_key(|plan| plan.rank);
         let pairs = if self.faults > 1 { plan::pairs(&singles) } else { Vec::new() };
         let mut files: Vec<PathBuf> =

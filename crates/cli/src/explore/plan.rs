@@ -149,6 +149,17 @@ impl Profile<'_> {
         clients.into_iter().map(|(client, does)| format!("{client} {}", Vec::from_iter(does.into_iter().map(phrase)).join("; "))).collect()
     }
 
+    /// The groups in which a selected client has read records, but none has committed. A short test ends before the first automatic commit.
+    pub(super) fn groups_without_commit(&self) -> BTreeSet<&Rc<str>> {
+        let all = self.occurrences();
+        let has_read = |client: &Rc<str>| all.iter().any(|(other, name, ..)| *other == client && *name == "RecordsRead");
+        let has_commit =
+            |group: &Subject| all.iter().any(|(_, name, of, _)| matches!(*name, "OffsetCommit" | "TxnOffsetCommit") && *of == group);
+        let joins = all.iter().filter(|(client, name, ..)| matches!(*name, "JoinGroup" | "ConsumerGroupHeartbeat") && has_read(client));
+        let groups = joins.filter(|(_, _, subject, _)| !has_commit(subject));
+        groups.filter_map(|(_, _, subject, _)| if let Subject::Group(group) = subject { Some(group) } else { None }).collect()
+    }
+
     /// The plans with one fault of this recipe. There are none if no client does what the recipe waits for.
     ///
     /// # Errors
@@ -294,6 +305,20 @@ pub(super) fn pairs(singles: &[Plan]) -> Vec<Plan> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_group_that_reads_without_a_commit_is_noticed() {
+        // Why: the test ended before the first automatic commit, so the faults that lose its records were "not applicable".
+        let (group, mut activity) = (Subject::Group("g".into()), Activity::default());
+        let mut count_after = |name, subject| {
+            activity.counts.insert(("app".into(), name, subject), 1);
+            let names = &Names::new(&activity, &activity, &[]);
+            Profile { activity: &activity, world: &World::new(), names, clients: &[] }.groups_without_commit().len()
+        };
+        assert_eq!(count_after("JoinGroup", group.clone()), 0);
+        assert_eq!(count_after("RecordsRead", Subject::Topic("in".into())), 1);
+        assert_eq!(count_after("TxnOffsetCommit", group), 0);
+    }
 
     #[test]
     fn a_fault_reaches_the_whole_application_and_no_other_client() {

@@ -117,7 +117,7 @@ impl Report<'_> {
             (0, _) if is_interrupted() => (EXIT_ERROR, "Interrupted before a finding"),
             (0, _) if self.lacks_single_faults() => (EXIT_ERROR, "No finding, but the time limit left out some single faults"),
             (0, _) if self.count("not tested") > 0 => (EXIT_ERROR, "No finding, but some runs left a doubt"),
-            (0, _) if self.count("unreliable name") > 0 => (EXIT_ERROR, "No finding, but the faults may have missed some random names"),
+            (0, _) if self.count("missed") > 0 => (EXIT_ERROR, "No finding, but the faults may have missed a part of the application"),
             (0, _) if self.count("unclear") > 0 => (EXIT_SUCCESS, "No finding, but some failures are unclear"),
             (0, _) => (EXIT_SUCCESS, "No finding"),
             (1, _) => (EXIT_CHECK_FAILED, "1 finding"),
@@ -137,7 +137,7 @@ impl Report<'_> {
         let titles = [
             ("finding", "Harm"),
             ("not tested", "Not tested"),
-            ("unreliable name", "May have been missed"),
+            ("missed", "May have been missed"),
             ("unclear", "Unclear"),
             ("passed", "Passed"),
             ("not struck", "Never struck"),
@@ -189,7 +189,7 @@ impl Report<'_> {
             let mut status = match result {
                 PlanResult::Passed => TestCaseStatus::success(),
                 PlanResult::Found(_) | PlanResult::SameCause(_) => TestCaseStatus::non_success(NonSuccessKind::Failure),
-                PlanResult::NotTested(_) | PlanResult::UnreliableName => TestCaseStatus::non_success(NonSuccessKind::Error),
+                PlanResult::NotTested(_) | PlanResult::Missed(_) => TestCaseStatus::non_success(NonSuccessKind::Error),
                 PlanResult::OutOfTime if !plan.is_pair() => TestCaseStatus::non_success(NonSuccessKind::Error),
                 _ => TestCaseStatus::skipped(),
             };
@@ -225,7 +225,7 @@ fn label(result: &PlanResult) -> (&'static str, &str) {
         PlanResult::SameCause(cause) => ("finding", cause),
         PlanResult::Unclear { reason, .. } => ("unclear", reason),
         PlanResult::NotTested(Doubt { reason, .. }) => ("not tested", reason),
-        PlanResult::UnreliableName => ("unreliable name", "begin each name with its own word, and make only a number or a UUID random"),
+        PlanResult::Missed(advice) => ("missed", advice),
         PlanResult::NotStruck(reason) => ("not struck", reason),
         PlanResult::LeftOut(reason) => ("left out", reason),
         PlanResult::OutOfTime => ("left out", "the time limit was reached"),
