@@ -236,6 +236,16 @@ fn a_long_fault_of_zookeeper_is_repeated_with_other_random_numbers() {
 }
 
 #[test]
+fn a_fault_is_tried_just_before_zookeeper_ends_a_session() {
+    // Why: if the controller crashes then, no controller sees that the broker was away, and it stays in the ISR with an empty disk.
+    let scenario = "cluster brokers=3 seed=484 profile=3.9-zk zookeeper.session.timeout.ms=3000\n\
+                    topic t replicas=3,1,2 flush.messages=1\nproducer p\nwait 3619ms\n";
+    let (lasts, spared) = (vec![FaultDuration::For(2 * SECOND)], ["2", "lose-disk 3", "kill 1"].map(String::from).into());
+    let scope = SearchSpec { lasts, spared, random_within_scope: 0, ..spec(scenario, &[FaultKind::LoseDisk, FaultKind::Kill], 2) };
+    assert_eq!(search(scope).outcome(), Broken);
+}
+
+#[test]
 fn a_combined_node_can_be_named_by_either_id() {
     // Why: the commands of a scenario accept both.
     let scenario = "cluster brokers=3 combined=1,2,3\ntopic t replicas=1,2,3\nproducer p\nwait 1s\n";

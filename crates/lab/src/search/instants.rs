@@ -10,6 +10,7 @@ use super::outline::{self, WriteMessage};
 use super::run::SearchRun;
 use super::scope::Scope;
 use super::traffic::{LateWrite, is_repeatable};
+use crate::kafka::fact::Fact;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::When;
 use crate::world::trace::TraceEntry;
@@ -39,6 +40,8 @@ pub(super) fn sort_key(when: When) -> (Micros, u64) {
 struct StateChange {
     before: When,
     after: When,
+    /// Whether ZooKeeper has ended a session. If the controller fails just before that, its successor may never see that the broker was away.
+    ends_session: bool,
 }
 
 /// Observes a run until it halts, and records when its state changes.
@@ -90,7 +93,9 @@ impl InstantRecorder {
             }
         }
         if has_changed && run.is_eventful() {
-            self.changes.push(StateChange { before: When { at: world.now, steps: world.steps_now().checked_sub(1) }, after: world.when() });
+            let before = When { at: world.now, steps: world.steps_now().checked_sub(1) };
+            let ends_session = facts.iter().any(|entry| matches!(entry.fact, Fact::SessionEnded { .. }));
+            self.changes.push(StateChange { before, after: world.when(), ends_session });
         }
         let writes = outline::writes_in_flight(scope, run);
         if run.is_eventful() && writes.iter().any(|write| !self.writes_in_flight.contains(write)) {
@@ -118,7 +123,7 @@ impl InstantRecorder {
             let mut known = self.begin.at;
             for change in &self.changes {
                 let now = change.after.at;
-                if now - known > LONG_IDLE_DURATION || self.every_step {
+                if now - known > LONG_IDLE_DURATION || change.ends_session || self.every_step {
                     at.push((change.before, true));
                 }
                 let tick = of.injection_spacing(run.injections.is_empty());

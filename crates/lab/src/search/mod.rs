@@ -360,6 +360,7 @@ impl FaultSearch {
             }
             Move::Begin(_, case) if run.inject(&scope.faults[case.fault], scope.shortest_duration(), case.late_write) => {
                 self.report.evidence.on_injected(case.fault, case.late_write);
+                run.late_fault_at = case.ends_idle_period.then_some(case.when.at).or(run.late_fault_at);
             }
             // The fault cannot be injected, for example a kill of a broker that is already down, so the case adds nothing new.
             Move::Begin(..) => {

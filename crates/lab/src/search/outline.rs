@@ -9,6 +9,7 @@ use crate::kafka::broker::replica::ReplicaRole;
 use crate::kafka::metadata::MetadataImage;
 use crate::kafka::protocol::{Api, Request, Response};
 use crate::kafka::record::{TopicPartition, is_internal};
+use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::network::{Flight, FlightBody};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::command::Promise;
@@ -47,6 +48,8 @@ pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
         }
     } else if let Some(controller) = world.controllers.get(&node.0) {
         (controller.is_active, metadata_hash(scope, controller.committed_image())).hash(&mut state);
+    } else if let Some(zookeeper) = world.zookeeper.as_ref().filter(|_| node == ZOOKEEPER) {
+        (zookeeper.controller.map(|(broker, _)| broker), metadata_hash(scope, &zookeeper.image)).hash(&mut state);
     } else if let Some(client) = world.clients.get(&node) {
         for sent in world.ledger.recent_sends(node).filter(|sent| scope.partitions.contains(&sent.partition)) {
             let is_retried = sent.status == SendStatus::Sent { retried: true };
@@ -96,6 +99,8 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
         faults.insert((active.fault.kind, &active.fault.nodes, outlasted, can_last_longer, scope.passed_lead_times(active.when.at)));
     }
     faults.hash(&mut state);
+    // Until the sessions have expired, nothing else shows that a fault began late.
+    run.late_fault_at.is_some_and(|at| world.now - at <= world.session_timeout()).hash(&mut state);
     run.injections.iter().find_map(|injection| injection.late_write).hash(&mut state);
     // A run that has raised a doubt must not be skipped in favour of one that has not.
     let retries = [run.retries.can_reorder, run.retries.can_duplicate, run.retries.has_failure];

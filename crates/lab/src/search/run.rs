@@ -111,6 +111,8 @@ pub(super) struct SearchRun {
     pub(super) has_unclean_race: bool,
     pub(super) early_acks: EarlyAcks,
     pub(super) timeout_races: TimeoutRaces,
+    /// When a fault last began at the end of an idle period. Its timers expire in another order than those of an earlier start.
+    pub(super) late_fault_at: Option<Micros>,
     pub(super) retries: Retries,
     pub(super) shortened_logs: ShortenedLogs,
     /// All faults so far, in the order of their injection.
@@ -178,6 +180,7 @@ impl SearchRun {
             has_unclean_race: false,
             early_acks: EarlyAcks::default(),
             timeout_races: TimeoutRaces::default(),
+            late_fault_at: None,
             retries: Retries::default(),
             shortened_logs: ShortenedLogs::default(),
             injections: Vec::new(),

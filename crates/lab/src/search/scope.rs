@@ -12,6 +12,7 @@ use super::{SearchError, durations, traffic};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::protocol::Placement;
 use crate::kafka::record::{TopicPartition, is_internal};
+use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
 use crate::world::command::{Command, Promise};
@@ -169,6 +170,7 @@ impl Scope {
         let streams = if needs_streams { traffic::possible_streams(&trial.world, &traffic) } else { Vec::new() };
         let readers = trial.world.clients.keys().filter(|node| follows_readers || trial.world.producer(**node).is_some());
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id)).filter(matters);
+        let servers = servers.chain(world.zookeeper.is_some().then_some(ZOOKEEPER));
         let nodes = servers.chain(readers.copied()).chain(faults.iter().flat_map(|fault| fault.nodes.clone())).collect();
         (base.min_fault_age, base.timeout_races) = (with_traffic.min_fault_age, with_traffic.timeout_races.clone());
         [&mut base, &mut with_traffic].into_iter().for_each(|run| run.await_consumers_of(&trial));
