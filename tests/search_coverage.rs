@@ -217,7 +217,8 @@ fn random_schedule(rng: &mut Rng, report: &SearchReport, faults: &[Fault], world
     // A fault can also begin at any distance from a waiting line.
     anchors.extend(world.deferred_times().max().map(|due| world.now + rng.up_to(due - world.now)));
     let mut last: Option<(Fault, Micros)> = None;
-    for _ in 0..spec.faults {
+    // A scope can be without faults, such as `cut` among the controllers of a ZooKeeper cluster, and the scenario alone breaks the promise.
+    for _ in (0..spec.faults).filter(|_| !faults.is_empty()) {
         let (fault, at) = (pick(rng, faults), pick(rng, &anchors) + random_delay(rng));
         let lasts = pick(rng, durations).finite().or((!fault.can_be_permanent).then(|| durations[0].finite()).flatten());
         // A link that is cut twice would be healed early by the first fault's end.
