@@ -1,6 +1,8 @@
 //! Tests the verdicts on readers that start late, go back, or are killed.
 
 use crate::verdicts::{assert_verdict, run};
+use kafka_playground::kafka::fact::{Fact, ShareChange};
+use kafka_playground::lab::runner;
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
 
@@ -616,4 +618,24 @@ fn a_consumer_whose_group_has_another_type_has_never_started() {
     let both = "cluster brokers=3 · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g auto.offset.reset=earliest · wait 8s \
         · share s topics=t group=g · produce p t value=a · wait 20s";
     assert_verdict(both, "read-all", (NotTested, Some(Finding::NeverStarted)));
+}
+
+#[test]
+fn expire_ends_the_session_and_the_locks_of_a_share_member() {
+    // Why: it said so and did nothing. `explore` then blamed a correct application for the wait, and never saw a redelivery.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nshare s topics=t group=g share.acknowledgement.mode=explicit\n\
+                    wait 20s\nproduce p t\nwait 1s\npause s\nexpire s\nwait 100ms";
+    let facts = runner::run(scenario).facts;
+    assert!(facts.iter().any(|entry| matches!(entry.fact, Fact::MemberLeft { expired: true, .. })));
+    assert!(facts.iter().any(|entry| matches!(entry.fact, Fact::RecordsShared { change: ShareChange::LockExpired, .. })));
+}
+
+#[test]
+fn a_trigger_finds_the_acknowledgements_in_a_share_fetch() {
+    // Why: by default, a share consumer sends no request of their own for them, so no fault could strike there.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nshare s topics=t group=g\n\
+                    on ShareAcknowledge g lose request\nwait 20s\nproduce p t\nwait 5s";
+    let facts = runner::run(scenario).facts;
+    let struck = facts.iter().position(|entry| matches!(entry.fact, Fact::FaultInjected { .. })).expect("the fault strikes");
+    assert!(facts[..struck].iter().any(|entry| matches!(entry.fact, Fact::RecordsRead { .. })));
 }

@@ -134,8 +134,8 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
             "리더가 바뀔 때까지 팔로워가 파티션 복제를 멈추게 합니다.",
         ),
         Command::Expire { .. } => (
-            "Lets a client's sessions in its consumer groups expire now, without waiting for the session timeout.",
-            "세션 타임아웃을 기다리지 않고, 클라이언트의 컨슈머 그룹 세션을 지금 만료시킵니다.",
+            "Lets a client's sessions in its groups expire now, without waiting for the session timeout. Its record locks in a share group expire too.",
+            "세션 타임아웃을 기다리지 않고, 클라이언트의 그룹 세션을 지금 만료시킵니다. 공유 그룹의 레코드 잠금도 만료됩니다.",
         ),
         Command::Disk { .. } => ("Slows a disk down.", "디스크를 느리게 합니다."),
         Command::Elect { .. } => ("Elects a partition's leader.", "파티션의 리더를 선출합니다."),

@@ -197,7 +197,7 @@ pub fn request_mentions(request: &Request, name: &str) -> bool {
         Request::Group(GroupRequest::FindCoordinator { group }) => matches_pattern(group, name),
         Request::Group(request) => request.group().is_some_and(|group| matches_pattern(group, name)),
         Request::Transaction(request) => matches_pattern(request.id(), name),
-        Request::Share(request) => matches_pattern(request.group(), name),
+        Request::Share(request) => matches_pattern(request.group(), name) || request.added_partitions().any(is_called),
         Request::Admin(request) => admin_request_mentions(request, name),
         _ => false,
     }

@@ -364,6 +364,12 @@ impl ShareGroups {
         self.groups.remove(group).map(|group| group.partition)
     }
 
+    /// Lets the sessions of these members expire at `now`.
+    pub(crate) fn shorten_sessions(&mut self, now: Micros, members: &[Rc<str>]) {
+        let sessions = self.groups.iter_mut().flat_map(|(_, group)| group.sessions.iter_mut());
+        sessions.filter(|(member, _)| members.contains(member)).for_each(|(_, ends)| *ends = now);
+    }
+
     /// Removes members whose session has expired. Returns the groups that changed.
     pub(crate) fn expire_members(&mut self, now: Micros, facts: &mut Vec<Fact>) -> Vec<Rc<str>> {
         let mut changed = Vec::new();

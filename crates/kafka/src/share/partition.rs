@@ -475,6 +475,13 @@ impl SharePartition {
         changes
     }
 
+    /// Lets the acquisition locks of these members expire at `now`.
+    pub(crate) fn shorten_locks(&mut self, now: Micros, members: &[Rc<str>]) {
+        let records = self.batches.iter_mut().flat_map(|(_, records)| records);
+        records.filter(|record| record.member.as_ref().is_some_and(|of| members.contains(of))).for_each(|record| record.locked_until = now);
+        self.next_lock_expiry = self.next_lock_expiry.map(|at| at.min(now));
+    }
+
     /// Releases records whose acquisition lock has expired. Returns the state changes to persist. They take effect immediately, without
     /// `complete_write`.
     pub(crate) fn expire_locks(&mut self, now: Micros, limits: &ShareLimits) -> Vec<StateBatch> {

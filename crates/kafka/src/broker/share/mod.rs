@@ -103,6 +103,15 @@ impl Broker {
         self.set_share_timer(out);
     }
 
+    /// Lets the group sessions and the acquisition locks of these members expire now, as after a long silence.
+    pub fn expire_share_sessions(&mut self, now: Micros, members: &[Rc<str>], out: &mut Effects) {
+        self.share.groups.shorten_sessions(now, members);
+        self.share.partitions.iter_mut().for_each(|(_, shared)| shared.shorten_locks(now, members));
+        self.expire_share_members(now, out);
+        self.expire_locks(now, out);
+        self.set_share_timer(out);
+    }
+
     /// Sets the single share group timer to the earliest pending deadline.
     fn set_share_timer(&mut self, out: &mut Effects) {
         let share = &mut self.share;

@@ -172,10 +172,16 @@ impl Cluster {
         self.add_fact(client, Fact::SessionsExpired);
         let own_id = self.outside_client(client).map_or_else(|| self.name(client), |outside| outside.client_id.clone());
         let coordinators: Vec<i32> = self.brokers.keys().copied().filter(|id| self.is_running(*id)).collect();
+        let is_meant = |client_id: &str| *client_id == *own_id || (client_id.is_empty() && client_name(client_id) == *own_id);
+        // The leaders hold the locks of a share group, and know its members only by their ids.
+        let members = self.brokers.values().flat_map(|broker| broker.share.groups.iter()).flat_map(|(_, group)| group.members().iter());
+        let share_members: Vec<_> = members.filter(|(_, member)| is_meant(&member.client_id)).map(|(id, _)| id.clone()).collect();
         for id in coordinators {
             self.act(NodeId(id), |cluster, now, out| {
-                let is_meant = |client_id: &str| *client_id == *own_id || (client_id.is_empty() && client_name(client_id) == *own_id);
-                cluster.brokers.get_mut(&id).into_iter().for_each(|broker| broker.expire_group_sessions(now, &is_meant, out));
+                if let Some(broker) = cluster.brokers.get_mut(&id) {
+                    broker.expire_group_sessions(now, &is_meant, out);
+                    broker.expire_share_sessions(now, &share_members, out);
+                }
             });
         }
         Ok(())
