@@ -50,6 +50,7 @@ const EXAMPLES: &[Example] = &[
     python("fenced_producer", "failed-producer"),
     python("off_by_one", "off-by-one"),
     python("reordering", "reordering"),
+    python("share_redelivery", "repeated-work"),
     // These applications are correct, and their client libraries are not.
     Example { name: "AbortedOrders", mistake: "late-transaction-request", clients: [Client::Java("3.8.0"), JAVA], options: &[] },
     Example { clients: [Client::Python("2.2.0"), LIBRDKAFKA], ..python("live_consumer", "stuck-client") },

@@ -35,6 +35,7 @@ const BUILT_IN: &[(&str, &str)] = &built_in![
     "member-joins",
     "long-pause",
     "crash-after-write",
+    "crash-after-acknowledgement",
     "late-end-of-transaction",
     "lost-commit-ack",
     "leader-crash",

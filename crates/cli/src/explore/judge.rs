@@ -5,7 +5,7 @@ use super::plan::{Plan, innermost, is_selected};
 use crate::serve::activity::Subject;
 use crate::serve::test::FinishedTest;
 use kafka_playground::kafka::errors::ErrorCode;
-use kafka_playground::kafka::fact::{Fact, FactKind};
+use kafka_playground::kafka::fact::{Fact, FactKind, ShareChange};
 use kafka_playground::kafka::fault::RequestFault;
 use kafka_playground::kafka::protocol::Api;
 use kafka_playground::sim::{EPOCH, Micros, NodeId, SECOND};
@@ -246,11 +246,25 @@ impl Judge<'_> {
             Some("the test read a partition before its new leader had made the last acknowledged records readable")
         } else if self.test.activity.open_transactions.values().any(is_abandoned) {
             Some("the test gave up while the killed process's transaction was open; a stable transactional.id aborts it at the restart")
-        } else if facts.iter().any(is_stalled) {
+        } else if facts.iter().any(is_stalled) || self.has_dead_share_member() {
             Some("the test gave up while the group waited for a member's session timeout")
         } else {
             facts.iter().any(is_undiscovered).then_some("the test gave up before the consumer had refreshed its metadata")
         }
+    }
+
+    /// Whether a process has ended, and no member has left its share group since. Such a group does not rebalance, so the partitions of
+    /// the dead member wait without any sign.
+    fn has_dead_share_member(&self) -> bool {
+        let mut ended = self.own_facts().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
+        let Some(gone) = ended.next_back() else { return false };
+        let client = self.test.world.name(gone.node);
+        self.test.activity.counts.keys().any(|(of, name, subject)| match subject {
+            Subject::Group(group) if *of == client && *name == Api::ShareGroupHeartbeat.name() => {
+                !self.has_after(gone.at - 1, |entry| matches!(&entry.fact, Fact::MemberLeft { group: of, .. } if of == group))
+            }
+            _ => false,
+        })
     }
 
     /// Whether a commit was refused for good, and the consumer then neither committed nor was assigned partitions again.
@@ -274,6 +288,9 @@ impl Judge<'_> {
         };
         let is_ack = |entry: &TraceEntry| matches!(entry.fact, Fact::BatchAcknowledged { .. }) && self.is_application(entry.node);
         let fatal = [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch, ErrorCode::OutOfOrderSequenceNumber];
+        let got_error = |errors: &[ErrorCode]| {
+            self.own_facts().any(|of| matches!(of.fact, Fact::RequestFailed { error: Some(error), .. } if errors.contains(&error)))
+        };
         let is_one_too_low = |((_, partition), offset): (&(_, _), &i64)| activity.read_to.get(partition) == Some(&(offset + 1));
         Signs {
             lost_with_weak_acks: has(Finding::MissingWithoutAck) || (has(Finding::Lost) && self.weakest_acks().is_some()),
@@ -292,9 +309,8 @@ impl Judge<'_> {
             was_restarted: self.own_facts().any(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested)),
             stopped_after_refused_commit: self.has_stopped_consuming(),
             stopped_writing: self.own_facts().rfind(is_write_failure).is_some_and(|failure| !self.has_after(failure.at, is_ack)),
-            had_fatal_error: self
-                .own_facts()
-                .any(|of| matches!(of.fact, Fact::RequestFailed { error: Some(error), .. } if fatal.contains(&error))),
+            had_fatal_error: got_error(&fatal),
+            had_unreleased_instance_id: got_error(&[ErrorCode::UnreleasedInstanceId]),
             has_failed_promise: self.test.review.verdicts.iter().any(|verdict| self.test.review.fails_run(verdict)),
             loops: report.notes.iter().any(|note| matches!(note, Note::RepeatedRequest { .. })),
         }
@@ -307,7 +323,11 @@ impl Judge<'_> {
 
     /// The first read of the application at an offset that it had fetched before. Unlike `read-once`, this also counts a restart.
     fn rereads(&self) -> Option<&TraceEntry> {
-        let assigned = self.own_facts().find(|entry| matches!(entry.fact, Fact::PartitionsAssigned { .. }))?;
+        let is_handed_over = |entry: &&TraceEntry| match entry.fact {
+            Fact::PartitionsAssigned { .. } => self.is_application(entry.node),
+            ref fact => matches!(fact, Fact::RecordsShared { change: ShareChange::Acquired { deliveries: 2.. }, .. }),
+        };
+        let assigned = self.facts().iter().find(is_handed_over)?;
         let read_before = |partition| self.test.activity.read_before_fault.get(partition).copied().unwrap_or(0);
         self.own_facts().filter(|entry| entry.at >= assigned.at).find(
             |entry| matches!(&entry.fact, Fact::RecordsRead { partition, first_offset, .. } if *first_offset < read_before(partition)),

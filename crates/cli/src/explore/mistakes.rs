@@ -21,6 +21,8 @@ pub(super) struct Signs {
     pub(super) passed_aborted_input: bool,
     pub(super) aborted: bool,
     pub(super) was_restarted: bool,
+    /// A static member was refused, because its predecessor had not left the group (KIP-848).
+    pub(super) had_unreleased_instance_id: bool,
     /// A commit was refused, and the group neither committed nor was assigned partitions afterwards.
     pub(super) stopped_after_refused_commit: bool,
     /// A write or a transaction failed, and nothing was acknowledged afterwards.
@@ -82,6 +84,12 @@ pub(super) const MISTAKES: &[Mistake] = &[
         title: "librdkafka reports a refused batch as delivered, because a later one was accepted (KAFKA-15591)",
         fix: "Set max.in.flight.requests.per.connection=1. Checking the delivery reports does not help.",
         fit: |signs| fit(signs.assumed_stored, false),
+    },
+    Mistake {
+        name: "unreleased-instance-id",
+        title: "a static member can't join while its predecessor's session lasts",
+        fix: "Close the consumer on SIGTERM. After a crash, UNRELEASED_INSTANCE_ID is fatal until the session times out, so keep restarting.",
+        fit: |signs| fit(signs.had_unreleased_instance_id, false),
     },
     Mistake {
         name: "no-rewind",

@@ -16,6 +16,11 @@ use std::sync::LazyLock;
 /// The line of a finding's `faults.txt` that separates the setup from the fault.
 pub(super) const FAULT_MARKER: &str = "# fault: ";
 
+/// The requests with which a client joins a group.
+const JOINS: [&str; 3] = ["JoinGroup", "ConsumerGroupHeartbeat", "ShareGroupHeartbeat"];
+/// The requests with which a client marks records as processed.
+const COMMITS: [&str; 3] = ["OffsetCommit", "TxnOffsetCommit", "ShareAcknowledge"];
+
 /// The faults of one run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Plan {
@@ -135,7 +140,7 @@ impl Profile<'_> {
         let mut clients: BTreeMap<String, BTreeMap<(u8, &str), BTreeSet<&str>>> = BTreeMap::new();
         for (client, name, subject, _) in self.occurrences() {
             let (verb, what) = match (name, subject) {
-                ("Fetch", Subject::Topic(topic)) => ((0, "reads"), topic),
+                ("Fetch" | "ShareFetch", Subject::Topic(topic)) => ((0, "reads"), topic),
                 ("JoinGroup" | "ConsumerGroupHeartbeat" | "ShareFetch" | "OffsetCommit", Subject::Group(group)) => {
                     ((1, "is in group"), group)
                 }
@@ -153,9 +158,8 @@ impl Profile<'_> {
     pub(super) fn groups_without_commit(&self) -> BTreeSet<&Rc<str>> {
         let all = self.occurrences();
         let has_read = |client: &Rc<str>| all.iter().any(|(other, name, ..)| *other == client && *name == "RecordsRead");
-        let has_commit =
-            |group: &Subject| all.iter().any(|(_, name, of, _)| matches!(*name, "OffsetCommit" | "TxnOffsetCommit") && *of == group);
-        let joins = all.iter().filter(|(client, name, ..)| matches!(*name, "JoinGroup" | "ConsumerGroupHeartbeat") && has_read(client));
+        let has_commit = |group: &Subject| all.iter().any(|(_, name, of, _)| COMMITS.contains(name) && *of == group);
+        let joins = all.iter().filter(|(client, name, ..)| JOINS.contains(name) && has_read(client));
         let groups = joins.filter(|(_, _, subject, _)| !has_commit(subject));
         groups.filter_map(|(_, _, subject, _)| if let Subject::Group(group) = subject { Some(group) } else { None }).collect()
     }
@@ -228,16 +232,23 @@ impl Profile<'_> {
                 variables.entry(name.to_owned()).or_insert(value);
             }
             variables.extend(topic.map(|topic| ("$more_partitions".into(), (3 * self.world.partitions(topic).len()).to_string())));
-            let protocol = if has_sent("ConsumerGroupHeartbeat") { "group.protocol=consumer".into() } else { classic_protocol() };
+            // A consumer can join neither a share group nor the group of a client that assigns its partitions itself.
+            let protocol = has_sent("ConsumerGroupHeartbeat").then(|| "group.protocol=consumer".into());
+            variables.extend(protocol.or_else(|| has_sent("JoinGroup").then(classic_protocol)).map(|of| ("$protocol".into(), of)));
             // The application's consumer can have another client id than its producer.
-            let members = || {
-                all.iter()
-                    .filter(|(_, name, ..)| matches!(*name, "JoinGroup" | "ConsumerGroupHeartbeat"))
-                    .map(|(member, ..)| self.names.pattern(Name::client(member)))
+            let members = |group: Option<&Subject>| {
+                let joins = all.iter().filter(|(_, name, of, _)| JOINS.contains(name) && group.is_none_or(|group| group == *of));
+                Vec::from_iter(joins.map(|(member, ..)| self.names.pattern(Name::client(member))))
             };
-            let member = members().find(|member| *member == client).or_else(|| members().next().filter(|_| !self.clients.is_empty()));
+            let candidates = members(Some(*subject).filter(|_| kind == "$group"));
+            let other = candidates.first().filter(|_| kind == "$group" || !self.clients.is_empty());
+            let member = candidates.iter().find(|member| **member == client).or(other).cloned();
+            // Without a member, such a fault would do nothing, and the run would pass.
+            if member.is_none() && first.contains("$member") {
+                continue;
+            }
             variables.insert("$member".into(), member.unwrap_or_else(|| client.clone()));
-            variables.extend([("$client".into(), client), ("$protocol".into(), protocol)]);
+            variables.insert("$client".into(), client);
             targets.push((variables, *count));
         }
         targets
@@ -269,7 +280,7 @@ fn substitute(line: &str, variables: &Variables) -> String {
 
 /// The recipe's lines with these variables. Returns `None` if they need one that the client does not have, such as a group.
 fn fill(recipe: &Recipe, variables: &Variables, nth: u64) -> Result<Option<Vec<String>>, String> {
-    const OF_CLIENT: [&str; 5] = ["$topic", "$partition", "$more_partitions", "$group", "$transaction"];
+    const OF_CLIENT: [&str; 6] = ["$topic", "$partition", "$more_partitions", "$group", "$transaction", "$protocol"];
     let lines: Vec<String> = recipe.lines.iter().map(|line| substitute(line, variables).replace("$nth", &nth.to_string())).collect();
     if lines.iter().any(|line| OF_CLIENT.iter().any(|name| line.contains(name))) {
         return Ok(None);
@@ -318,6 +329,24 @@ mod tests {
         assert_eq!(count_after("JoinGroup", group.clone()), 0);
         assert_eq!(count_after("RecordsRead", Subject::Topic("in".into())), 1);
         assert_eq!(count_after("TxnOffsetCommit", group), 0);
+    }
+
+    #[test]
+    fn the_faults_of_a_group_depend_on_how_the_client_uses_it() {
+        // Why: no fault struck at a share consumer's acknowledgements, and a consumer without a session passed `session-expires`.
+        let applicable = |requests: &[&'static str]| {
+            let mut activity = Activity::default();
+            activity.counts.insert(("app".into(), "RecordsRead", Subject::Topic("in".into())), 1);
+            activity.counts.extend(requests.iter().map(|name| (("app".into(), *name, Subject::Group("g".into())), 1)));
+            let profile =
+                Profile { activity: &activity, world: &World::new(), names: &Names::new(&activity, &activity, &[]), clients: &[] };
+            let recipes = crate::explore::catalogue::load(None).expect("the built-in faults");
+            let applies = |name| recipes.iter().any(|recipe| recipe.name == name && !profile.plans(recipe).expect("valid").is_empty());
+            ["crash-before-commit", "session-expires", "member-joins"].map(applies)
+        };
+        assert_eq!(applicable(&["JoinGroup", "OffsetCommit"]), [true, true, true]);
+        assert_eq!(applicable(&["ShareGroupHeartbeat", "ShareAcknowledge"]), [true, true, false]);
+        assert_eq!(applicable(&["OffsetCommit"]), [true, false, false]);
     }
 
     #[test]

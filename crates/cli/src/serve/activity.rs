@@ -1,8 +1,8 @@
 //! Notes what the clients of a test do: which requests they send about what, and what happens once a fault has struck.
 
 use kafka_playground::kafka::fact::Fact;
-use kafka_playground::kafka::protocol::Request;
 use kafka_playground::kafka::protocol::group::GroupRequest;
+use kafka_playground::kafka::protocol::{Api, Request};
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::sim::{Micros, NodeId, Origin};
 use kafka_playground::world::World;
@@ -80,7 +80,13 @@ impl Activity {
             Request::ListOffsets { partitions, .. } => partition_subjects(partitions.iter().map(|(partition, ..)| partition)),
             Request::Group(GroupRequest::FindCoordinator { .. }) => return,
             Request::Group(request) => request.group().cloned().map(Subject::Group).into_iter().collect(),
-            Request::Share(request) => [Subject::Group(request.group().clone())].into(),
+            Request::Share(request) => {
+                let group = BTreeSet::from([Subject::Group(request.group().clone())]);
+                if request.is_acknowledging_fetch() {
+                    self.count(&client, Api::ShareAcknowledge.name(), group.clone());
+                }
+                &group | &partition_subjects(request.added_partitions())
+            }
             Request::Transaction(request) => [Subject::Transaction(request.id().clone())].into(),
             _ => return,
         };
