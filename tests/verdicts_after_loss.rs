@@ -2,6 +2,8 @@
 
 use crate::stock_clients::{TestServer, produce};
 use crate::verdicts::{assert_says, assert_verdict, run};
+use kafka_playground::kafka::fact::Fact;
+use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, cause_chain};
 use kafka_playground::sim::SECOND;
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome::{Broken, Kept, NotTested};
@@ -203,4 +205,17 @@ fn a_leader_that_only_its_clients_cannot_reach_puts_no_record_at_risk() {
     let scenario = "cluster brokers=3 · topic o replicas=1,2,3 min.insync.replicas=2 · producer p · stop 3 · produce p o value=1";
     assert_verdict(&format!("{scenario} · isolate p · wait 10s"), "nothing-lost", (Kept, None));
     assert_verdict(&format!("{scenario} · isolate 1 · wait 1s"), "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+}
+
+#[test]
+fn a_second_unclean_election_is_named_as_the_cause_of_a_loss() {
+    // Why: the partition was still recovering from the first one, and the new leader had another record at that offset.
+    let lab = run(
+        "cluster brokers=2 broker.session.timeout.ms=4000 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p \
+        · kill 1 · wait 10s · produce p t value=first · kill 2 · start 1 · wait 10s · produce p t value=second · kill 1 · start 2 · wait 20s",
+    );
+    let (partition, position) = lab.world().lost_records().into_iter().rfind(|(_, of)| of.epoch > 1).expect("the second record is lost");
+    let is_cause =
+        |step: &CauseStep| matches!(&step.what, CauseKind::Fact(of) if matches!(of.fact, Fact::LeaderElected { to: 2, unclean: true, .. }));
+    assert!(cause_chain(&lab, &WhyTarget::Record(partition, position)).iter().any(is_cause));
 }

@@ -395,7 +395,9 @@ impl Controller {
 
     fn report_partition_changes(&mut self, partition: &TopicPartition, before: &PartitionRegistration, after: &PartitionRegistration) {
         if before.leader_epoch != after.leader_epoch {
-            let unclean = after.leader_recovery_state == Recovering && before.leader_recovery_state != Recovering;
+            // A partition can still be recovering from an earlier unclean election.
+            let was_eligible = after.leader < 0 || before.isr.contains(&after.leader) || before.elr.contains(&after.leader);
+            let unclean = after.leader_recovery_state == Recovering && (before.leader_recovery_state != Recovering || !was_eligible);
             self.defer_fact(Fact::LeaderElected {
                 partition: partition.clone(),
                 from: before.leader,

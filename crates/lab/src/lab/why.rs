@@ -524,7 +524,15 @@ impl<'a> CauseSearch<'a> {
         let mut earlier = self.before(appended).take_while(|(_, e)| !e.fact.deletes(partition));
         let earlier = earlier.find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(e, epoch.saturating_add(1)));
         let loses_topic = |e: &TraceEntry| matches!(&e.fact, Fact::MetadataLost { topics } if topics.contains(&partition.topic));
-        let later = earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(e, epoch)));
+        // After an unclean election, a leader can have another record at this offset.
+        let never_got_it = |e: &TraceEntry| {
+            let is_copy = |fact: &Fact| matches!(fact, Fact::Replicated { .. }) && fact.is_about_record(partition, offset);
+            let mut own = self.facts.since(appended).map(|(_, of)| of).take_while(|of| of.step <= e.step).filter(|of| of.node == e.node);
+            matches!(e.fact, Fact::BecameLeader { leader_epoch, .. } if leader_epoch > epoch)
+                && e.node != entry.node
+                && !own.any(|of| is_copy(&of.fact))
+        };
+        let later = earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(e, epoch) || never_got_it(e)));
         later.or_else(|| self.latest(self.facts.next_number(), loses_topic))
     }
 
