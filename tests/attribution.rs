@@ -453,6 +453,12 @@ fn two_groups_that_assign_one_partition_under_one_client_id_get_no_verdict() {
 }
 
 #[test]
+fn a_routine_error_of_a_transaction_is_no_reason_to_send_again() {
+    // Why: ON, OFF, ON in three transactions broke the promise without a fault, because one of them met CONCURRENT_TRANSACTIONS.
+    assert_verdict(include_str!("runs/equal-transactions.txt"), "stored-once", (NotTested, Some(Finding::EqualContents)));
+}
+
+#[test]
 fn a_second_tombstone_without_an_ack_is_no_duplicate() {
     // Why: a job that wrote and deleted a key in each of its two runs broke the promise without any retry.
     assert_verdict(include_str!("runs/tombstones-without-acks.txt"), "stored-once", (NotTested, Some(Finding::EqualContents)));

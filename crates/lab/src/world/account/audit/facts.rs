@@ -110,8 +110,12 @@ impl Audit {
                 self.partition(partition).reads_without_group.get_mut(&node)?.on_out_of_range();
             }
             Fact::FetchConnectionClosed { partition } => self.partition(partition).on_disconnected(node, when),
-            Fact::RequestFailed { request, partition, .. } => {
-                if matches!(request, Api::Produce | Api::InitProducerId | Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn) {
+            Fact::RequestFailed { request, partition, error } => {
+                // A healthy cluster returns these errors too, and client libraries retry them without telling the application.
+                let is_routine = matches!(error, Some(ErrorCode::ConcurrentTransactions | ErrorCode::CoordinatorLoadInProgress));
+                let is_write =
+                    matches!(request, Api::Produce | Api::InitProducerId | Api::AddPartitionsToTxn | Api::TxnOffsetCommit | Api::EndTxn);
+                if is_write && !is_routine {
                     self.last_trouble = when.fact;
                 }
                 if let (Api::Produce, Some(partition)) = (request, partition) {
