@@ -473,3 +473,13 @@ fn idempotence_needs_a_message_format_with_producer_ids() {
         assert_eq!(rollout.contains("upgrade any message format"), is_old, "{rollout}");
     }
 }
+
+#[test]
+fn a_new_follower_is_not_charged_with_what_its_broker_cost_before() {
+    // Why: the outage of that broker already blocked the producer through another topic, but it was compared with a run without a fault.
+    let scenario = "cluster brokers=3\ntopic t replicas=1\ntopic logs replicas=1,2,3 min.insync.replicas=3\nproducer p\n\
+                    produce p t\nproduce p logs\nwait 8s\n";
+    let all = remedies(&search(spec(scenario, &[FaultKind::PowerLoss], 1)));
+    let waits = &remedy(&all, "replication.factor=3").waits;
+    assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.without > 20 * SECOND), "{waits:?}");
+}

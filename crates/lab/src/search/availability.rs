@@ -73,6 +73,8 @@ impl AckWaits {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Observation {
     situation: Situation,
+    /// The broker that was down in the run with the longest wait.
+    down: Option<NodeId>,
     longest_wait: Micros,
     is_ongoing: bool,
     failed: u64,
@@ -87,8 +89,14 @@ impl Observation {
     }
 }
 
-/// The observations of one producer that writes to one partition, in each situation that can occur.
-pub(super) type Measurement = Vec<Observation>;
+/// The observations of one producer that writes to one partition.
+#[derive(Clone, Debug)]
+pub(super) struct Measurement {
+    /// One for each situation that can occur.
+    situations: Vec<Observation>,
+    /// If the partition has no follower, one for the outage of each other broker. A remedy may put a follower there.
+    bystanders: Vec<Observation>,
+}
 
 /// The first send of each producer to each partition. A send that names no partition stands for its topic.
 pub(super) fn writers(traffic: &[Command]) -> Vec<(&Rc<str>, &SendSpec)> {
@@ -113,7 +121,8 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
     let harmed_by =
         |send: &SendSpec| harmed.filter(|of| of.topic == send.topic && send.partition.is_none_or(|index| index == of.partition));
     let (first, others): (Vec<_>, _) = writers(traffic).into_iter().partition(|(_, send)| harmed_by(send).is_some());
-    let observe = |base: &SearchRun, situation, injections, delay, producer: &Rc<str>, send: &SendSpec| {
+    let observe = |base: &SearchRun, situation, injections: Vec<Injection>, delay, producer: &Rc<str>, send: &SendSpec| {
+        let down = injections.first().and_then(|injection| injection.fault.nodes.first().copied());
         let (meanwhile, delay) = (steady_writes(traffic, producer, send), found.delay + delay);
         let report = Schedule { meanwhile, injections, delay, ..found.clone() }.run(base)?.report();
         let own = || report.clients.iter().filter(|client| client.name == *producer).map(|client| &client.tally);
@@ -126,7 +135,12 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         let commit = own().filter_map(|tally| length(&tally.longest_commit_wait)).max();
         let (longest_wait, is_ongoing) = waits.into_iter().flatten().min().max(commit).unwrap_or_default();
         let (failed, duplicated) = (own().map(|tally| tally.given_up).sum(), own().map(|tally| tally.stored_twice).sum());
-        Some(Observation { situation, longest_wait, is_ongoing, failed, duplicated })
+        Some(Observation { situation, down, longest_wait, is_ongoing, failed, duplicated })
+    };
+    let outage = |base: &SearchRun, broker: i32, producer: &str| {
+        let when = When { at: found.begin + outage_delay(&base.world, producer), steps: None };
+        let fault = CandidateFault::of_node(&base.world, FaultKind::Kill, NodeId(broker))?;
+        Some(vec![Injection::new(when, Rc::new(fault), FaultDuration::For(OUTAGE_DURATION))])
     };
     // Followers differ, for example if one of them is also the active controller.
     let wait = |base: &SearchRun, situation, producer: &Rc<str>, send: &SendSpec| {
@@ -134,7 +148,7 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
             Situation::NoFault => vec![Vec::new()],
             Situation::FoundFaults => vec![found.injections.clone()],
             Situation::FollowerDown | Situation::LeaderDown => {
-                outages(base, send, situation == Situation::LeaderDown, found.begin + outage_delay(&base.world, producer))
+                replicas(base, send, situation == Situation::LeaderDown).into_iter().filter_map(|id| outage(base, id, producer)).collect()
             }
         };
         let delays = if situation == Situation::NoFault || base.world.brokers.len() >= LARGE_CLUSTER_BROKERS { &[0][..] } else { &DELAYS };
@@ -156,19 +170,27 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
             let mut starts = settled.iter().filter(|_| situation != Situation::FoundFaults).chain([base]);
             starts.find_map(|start| wait(start, situation, producer, &send))
         };
-        Situation::ALL.into_iter().filter_map(wait).collect()
+        let start = settled.as_ref().unwrap_or(base);
+        let is_needed = replicas(start, &send, false).is_empty() && start.world.brokers.len() < LARGE_CLUSTER_BROKERS;
+        let others = start.world.brokers.keys().filter(|id| is_needed && !replicas(start, &send, true).contains(id));
+        let bystander = |id: &i32| observe(start, Situation::FollowerDown, outage(start, *id, producer)?, 0, producer, &send);
+        Measurement {
+            situations: Situation::ALL.into_iter().filter_map(wait).collect(),
+            bystanders: others.filter_map(bystander).collect(),
+        }
     };
     first.into_iter().chain(others).take(MAX_MEASURED_WRITERS).map(measure).collect()
 }
 
 /// Pairs the measurements without a remedy and with it, and keeps for each situation the wait that grew most. Without the remedy, a
-/// partition may have no follower that could fail, so that situation is compared with the one without a fault.
+/// partition may have no follower that could fail, so that situation is compared with the outage of the same broker, or else with no fault.
 pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckWaits> {
     let pair = |situation, (without, with): (&Measurement, &Measurement)| {
-        let find = |measurement: &Measurement| measurement.iter().find(|of| of.situation == situation).copied();
-        let without = find(without).or(without.first().copied());
-        let (wait, failed, duplicated) = without.map_or((0, 0, 0), |of| (of.longest_wait, of.failed, of.duplicated));
+        let find = |measurement: &Measurement| measurement.situations.iter().find(|of| of.situation == situation).copied();
         let with = find(with)?;
+        let bystander = without.bystanders.iter().find(|of| of.situation == situation && of.down == with.down);
+        let without = find(without).or(bystander.or(without.situations.first()).copied());
+        let (wait, failed, duplicated) = without.map_or((0, 0, 0), |of| (of.longest_wait, of.failed, of.duplicated));
         Some(AckWaits {
             situation,
             without: wait,
@@ -208,13 +230,11 @@ fn outage_delay(world: &World, producer: &str) -> Micros {
     config.filter(|config| config.transactional_id.is_none()).map_or(0, |config| (config.linger - WRITE_INTERVAL).max(0))
 }
 
-/// The faults of one run for the leader, or for each follower, of the partition that `send` writes to. That broker is killed.
-fn outages(base: &SearchRun, send: &SendSpec, is_leader: bool, at: Micros) -> Vec<Vec<Injection>> {
+/// The leader, or the in-sync followers, of the partition that `send` writes to.
+fn replicas(base: &SearchRun, send: &SendSpec, is_leader: bool) -> Vec<i32> {
     let partition = TopicPartition::new(&send.topic, send.partition.unwrap_or(0));
     let Some(state) = base.world.metadata().and_then(|image| image.partition(&partition)) else { return Vec::new() };
-    let brokers = state.isr.iter().filter(|id| (**id == state.leader) == is_leader);
-    let faults = brokers.filter_map(|id| CandidateFault::of_node(&base.world, FaultKind::Kill, NodeId(*id)));
-    faults.map(|fault| vec![Injection::new(When { at, steps: None }, Rc::new(fault), FaultDuration::For(OUTAGE_DURATION))]).collect()
+    state.isr.iter().copied().filter(|id| (*id == state.leader) == is_leader).collect()
 }
 
 /// The run after one write, once the cluster has settled. A first write also waits for a connection, and the scenario may end in an
