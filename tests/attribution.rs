@@ -459,6 +459,12 @@ fn a_routine_error_of_a_transaction_is_no_reason_to_send_again() {
 }
 
 #[test]
+fn the_ack_of_a_later_batch_does_not_prove_that_a_write_succeeded() {
+    // Why: librdkafka had run out of retries and reported the failure, and every write was said to have succeeded.
+    assert_verdict(include_str!("runs/retries-exhausted.txt"), "write-within 10s", (NotTested, Some(Finding::AcknowledgedImplicitly)));
+}
+
+#[test]
 fn a_second_tombstone_without_an_ack_is_no_duplicate() {
     // Why: a job that wrote and deleted a key in each of its two runs broke the promise without any retry.
     assert_verdict(include_str!("runs/tombstones-without-acks.txt"), "stored-once", (NotTested, Some(Finding::EqualContents)));

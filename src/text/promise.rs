@@ -174,6 +174,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The transaction of %1 was committed, but its marker is missing. No `read_committed` consumer can read from there on.",
             "%1의 트랜잭션은 커밋됐지만 마커가 없습니다. `read_committed` 컨슈머는 그 지점부터 읽을 수 없습니다.",
         ),
+        Finding::AcknowledgedImplicitly => (
+            "The write of %1 failed, and only a later batch was acknowledged. The cluster can't see whether the client had given up on it.",
+            "%1 쓰기는 실패했고, 그 뒤의 배치만 ack를 받았습니다. 클라이언트가 그 쓰기를 포기했는지 클러스터는 알 수 없습니다.",
+        ),
         Finding::AbortedWhileWaiting => (
             "A transaction was aborted while its write to %1 had no ack. The cluster can't see whether that write had failed in the client.",
             "%1에 보낸 쓰기가 ack를 받지 못한 채 트랜잭션이 중단됐습니다. 그 쓰기가 클라이언트에서 실패했는지 클러스터는 알 수 없습니다.",

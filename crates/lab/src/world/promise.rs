@@ -237,7 +237,15 @@ impl Promise {
             ),
             Promise::WriteWithin(_) => (
                 &[F::WriteDelay, F::CommitDelay, F::WriteFailed, F::TransactionFailed, F::DeadLetterFailed],
-                &[F::HiddenWait, F::DelayedStart, F::HeldBack, F::AbortedWhileWaiting, F::OpenTransaction, F::PendingWrites],
+                &[
+                    F::HiddenWait,
+                    F::DelayedStart,
+                    F::HeldBack,
+                    F::AbortedWhileWaiting,
+                    F::AcknowledgedImplicitly,
+                    F::OpenTransaction,
+                    F::PendingWrites,
+                ],
             ),
             Promise::ReadWithin(_) => (
                 &[F::Skipped, F::SkippedWithoutGroup, F::ReadDelay],

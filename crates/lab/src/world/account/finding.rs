@@ -159,6 +159,8 @@ pub enum Finding {
     AbortUndone,
     /// A transaction of an external client was aborted while a write had no ack. The client may have given up on it.
     AbortedWhileWaiting,
+    /// A failed batch was stored, and only the ack of a later batch confirms it. The client may have given up on it by then.
+    AcknowledgedImplicitly,
     /// Records had no outcome when the run ended, or when their producer was killed.
     PendingWrites,
     /// Records were still waiting for a group or consumer when the run ended.

@@ -131,6 +131,10 @@ impl ClientAccounting {
                 self.tallies.count(partition, None, |tally| tally.acknowledged += (last_offset - base_offset + 1) as u64);
             }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, is_implicit, digests, .. } => {
+                if *is_implicit {
+                    let case = WorstCase::of_record(partition, *base_offset, None, at);
+                    self.tallies.findings.add(Finding::AcknowledgedImplicitly, 1, Some(case));
+                }
                 let writes = self.writes.entry((node, partition.clone())).or_default();
                 let timestamp = if *is_implicit { None } else { writes.on_response() };
                 let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
