@@ -112,6 +112,8 @@ pub enum Fact {
         digests: Digests,
         /// Whether the batch's own request has failed, and the client takes the ack of a later batch for it.
         is_implicit: bool,
+        /// Whether the client may have run out of retries for such a batch before that ack.
+        may_be_given_up: bool,
     },
     /// An external client takes the ack of a later batch, at `next_offset`, for a failed one that the leader does not have.
     /// `is_certain` is false if the client's library is unknown, or if the client may have given the batch up by then.

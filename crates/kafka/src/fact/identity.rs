@@ -41,6 +41,7 @@ impl Fact {
                 transaction: _,
                 digests,
                 is_implicit: _,
+                may_be_given_up: _,
             } => (*base_offset, *last_offset, *leader_epoch, *acks, *digests) = (0, 0, 0, 0, None),
             Fact::BatchAssumedStored { partition: _, records, next_offset, is_transactional: _, is_certain: _, digests } => {
                 (*records, *next_offset, *digests) = (0, 0, None)

@@ -115,6 +115,7 @@ impl Broker {
                         transaction: None,
                         digests: None,
                         is_implicit: false,
+                        may_be_given_up: false,
                     });
                     self.archive_dead_letter(now, &letter, ShareChange::DeadLettered, out);
                 }

@@ -130,8 +130,8 @@ impl ClientAccounting {
             Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } if !self.outside.contains(&node) => {
                 self.tallies.count(partition, None, |tally| tally.acknowledged += (last_offset - base_offset + 1) as u64);
             }
-            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, is_implicit, digests, .. } => {
-                if *is_implicit {
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, is_implicit, may_be_given_up, digests, .. } => {
+                if *may_be_given_up {
                     let case = WorstCase::of_record(partition, *base_offset, None, at);
                     self.tallies.findings.add(Finding::AcknowledgedImplicitly, 1, Some(case));
                 }
