@@ -219,3 +219,17 @@ fn a_second_unclean_election_is_named_as_the_cause_of_a_loss() {
         |step: &CauseStep| matches!(&step.what, CauseKind::Fact(of) if matches!(of.fact, Fact::LeaderElected { to: 2, unclean: true, .. }));
     assert!(cause_chain(&lab, &WhyTarget::Record(partition, position)).iter().any(is_cause));
 }
+
+#[test]
+fn the_cause_of_a_loss_includes_the_crash_of_a_leader_that_restarted_before_it_was_fenced() {
+    // Why: the leader was running again when it lost the partition, so the chain named no fault of that broker.
+    for downtime in ["1ms", "1s"] {
+        let lab = run(&format!(
+            "cluster brokers=2 · topic t replicas=1,2 · producer p acks=1 · produce p t · wait 1s · cut 1 2 · wait 1s \
+            · produce p t · produce p t · kill 1 · wait {downtime} · start 1 · heal 1 2 · wait 20s"
+        ));
+        let (partition, position) = lab.world().lost_records().pop().expect("a record is lost");
+        let is_crash = |step: &CauseStep| matches!(&step.what, CauseKind::Command(command) if command.to_string() == "kill 1");
+        assert!(cause_chain(&lab, &WhyTarget::Record(partition, position)).iter().any(is_crash), "down for {downtime}");
+    }
+}

@@ -1,6 +1,7 @@
 //! Answers "Why?" by finding the chain of commands, timers and facts that led to an event or a state.
 
 mod question;
+mod record;
 mod relations;
 
 use super::facts::Facts;
@@ -14,10 +15,10 @@ use crate::kafka::timer::Timer;
 use crate::sim::{Micros, NodeId, Origin};
 use crate::world::World;
 use crate::world::command::{Command, Outside};
-use crate::world::fate::OffsetAndEpoch;
 use crate::world::trace::{TraceCause, TraceEntry};
 pub use question::WhyTarget;
-use relations::{changes_record, is_link_between, is_outcome, is_related, node_with_state_change, resolves_send};
+pub use record::lost_at;
+use relations::{changes_record, is_crash_of, is_link_between, is_related, node_with_state_change, resolves_send};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -185,14 +186,6 @@ fn sort_key(entry: &TraceEntry, order: Order) -> SortKey {
 /// Whether a command takes effect some time after it is applied. The chain shows such a command at the time at which it takes effect.
 fn is_deferred(command: &Command) -> bool {
     matches!(command, Command::After { .. } | Command::On { .. })
-}
-
-/// The time at which an acknowledged record was lost. Usually this is the time at which a leader without the record took over. For a record
-/// that a deposed leader appended, it is the time of the append.
-pub fn lost_at(lab: &Lab, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
-    let search = CauseSearch { lab, facts: lab.facts() };
-    let (number, appended) = search.appended(partition, position)?;
-    search.loss((number, appended), partition, position.offset).map(|(_, entry)| entry.at.max(appended.at))
 }
 
 /// The root cause of a chain.
@@ -503,100 +496,6 @@ impl<'a> CauseSearch<'a> {
         }
     }
 
-    /// Finds the fact that reports the leader's append of this record.
-    fn appended(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<NumberedFact<'a>> {
-        // A topic that is created again has the same positions. The record that needs an explanation is the lost one.
-        let overwritten_at = position.overwritten_at();
-        let until = overwritten_at.or(self.lab.world().ledger.deletion_after_loss(partition, position)).unwrap_or(Micros::MAX);
-        let has_epoch = |epoch: i32| epoch == position.epoch || overwritten_at.is_some();
-        let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if has_epoch(*leader_epoch));
-        self.latest(self.facts.next_number(), |e| e.at <= until && is_it(&e.fact) && e.fact.is_about_record(partition, position.offset))
-    }
-
-    /// Finds the election of a leader that lacks the record. This election can precede the append, because a deposed leader keeps appending
-    /// until it learns of the election.
-    fn loss(&self, (appended, entry): NumberedFact<'a>, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
-        let Fact::Appended { leader_epoch: epoch, .. } = entry.fact else { return None };
-        let lacks_it = |e: &TraceEntry, since: i32| match e.fact {
-            Fact::BecameLeader { leader_epoch, start_offset, .. } => leader_epoch >= since && start_offset <= offset,
-            _ => false,
-        };
-        let mut earlier = self.before(appended).take_while(|(_, e)| !e.fact.deletes(partition));
-        let earlier = earlier.find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(e, epoch.saturating_add(1)));
-        let loses_topic = |e: &TraceEntry| matches!(&e.fact, Fact::MetadataLost { topics } if topics.contains(&partition.topic));
-        // After an unclean election, a leader can have another record at this offset.
-        let never_got_it = |e: &TraceEntry| {
-            let is_copy = |fact: &Fact| matches!(fact, Fact::Replicated { .. }) && fact.is_about_record(partition, offset);
-            let mut own = self.facts.since(appended).map(|(_, of)| of).take_while(|of| of.step <= e.step).filter(|of| of.node == e.node);
-            matches!(e.fact, Fact::BecameLeader { leader_epoch, .. } if leader_epoch > epoch)
-                && e.node != entry.node
-                && !own.any(|of| is_copy(&of.fact))
-        };
-        let later = earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(e, epoch) || never_got_it(e)));
-        later.or_else(|| self.latest(self.facts.next_number(), loses_topic))
-    }
-
-    /// The marker that aborted an append, and the commit that was nevertheless confirmed to its producer (KAFKA-17754).
-    fn abort_before_commit(&self, appended: u64, entry: &TraceEntry) -> Option<[NumberedFact<'a>; 2]> {
-        let Fact::Appended { partition, records, client, transactional_producer_id: id @ 0.., .. } = &entry.fact else { return None };
-        let producer = client.or(records.first().map(|record| NodeId(record.producer)))?;
-        let marker =
-            self.next_of(partition, appended, |e| matches!(e.fact, Fact::MarkerAppended { producer_id, .. } if producer_id == *id))?;
-        let is_end = |e: &TraceEntry| e.node == producer && matches!(e.fact, Fact::CommitConfirmed { .. } | Fact::TransactionBegun { .. });
-        let end = self.facts.since(appended).find(|(_, e)| is_end(e))?;
-        matches!((&marker.1.fact, &end.1.fact), (Fact::MarkerAppended { commit: false, .. }, Fact::CommitConfirmed { .. }))
-            .then_some([marker, end])
-    }
-
-    /// The history of a record. For a lost record, the history includes the election that caused the loss and the removal of the last copy.
-    fn record_history(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Vec<NumberedFact<'a>> {
-        let Some((appended, entry)) = self.appended(partition, position) else { return Vec::new() };
-        let Fact::Appended { base_offset, records, leader_epoch: epoch, .. } = &entry.fact else { return Vec::new() };
-        let (offset, until) = (position.offset, position.overwritten_at().unwrap_or(Micros::MAX));
-        let id = records.get((offset - base_offset) as usize).copied();
-        let mut asked = vec![(appended, entry)];
-        asked.extend(self.latest(self.facts.next_number(), |e| match (id, &e.fact) {
-            (Some(id), fact) => is_outcome(fact, id),
-            (None, Fact::BatchAcknowledged { leader_epoch, .. }) => {
-                leader_epoch == epoch && e.at <= until && e.fact.is_about_record(partition, offset)
-            }
-            _ => false,
-        }));
-        let world = self.lab.world();
-        let fate = world.ledger.fate(partition, position);
-        let was_lost = fate.lost || world.ledger.deletion_after_loss(partition, position).is_some();
-        if !was_lost && !world.lost_records().contains(&(partition.clone(), position)) {
-            let is_committed = |e: &TraceEntry| matches!(e.fact, Fact::HighWatermarkAdvanced { to, .. } if to > offset);
-            asked.extend(self.next_of(partition, appended, is_committed));
-            asked.extend(self.abort_before_commit(appended, entry).into_iter().flatten());
-            return asked;
-        }
-        // The disk failures and power losses that destroyed a copy.
-        let is_destroyed = |e: &TraceEntry| matches!(e.fact, Fact::DataLost { .. }) && e.fact.is_about_record(partition, offset);
-        let loss = self.loss((appended, entry), partition, offset);
-        asked.extend(
-            self.facts
-                .range(appended..loss.map_or(self.facts.next_number(), |(lost, _)| lost.max(appended)))
-                .filter(|(_, e)| is_destroyed(e)),
-        );
-        let Some((lost, elected)) = loss else { return asked };
-        if let Fact::MetadataLost { .. } = elected.fact {
-            asked.push((lost, elected));
-            return asked;
-        }
-        asked.extend(self.election(lost, partition));
-        // The record was in flight to the new leader.
-        let is_too_late = |e: &TraceEntry| e.node == elected.node && matches!(e.fact, Fact::FetchIgnored { leads: true, .. });
-        asked.extend(self.next_of(partition, lost, |e| is_too_late(e) && e.fact.is_about_record(partition, offset)));
-        // Why the followers did not replicate the record in time.
-        let followers = self.isr(appended, partition).into_iter().map(NodeId).filter(|follower| *follower != entry.node);
-        asked.extend(followers.filter(|_| !fate.committed).filter_map(|follower| self.unreachable_cause(lost, follower, entry.node)));
-        // Find where the old leader lost its copy: in a disk failure before the election, or in a later log truncation.
-        let is_loss = |e: &TraceEntry| e.node == entry.node && matches!(e.fact, Fact::DataLost { .. } | Fact::Truncated { .. });
-        asked.extend(self.next_of(partition, appended, |e| is_loss(e) && e.fact.is_about_record(partition, offset)));
-        asked
-    }
-
     fn election(&self, before: u64, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
         self.latest_of(partition, before, |fact| matches!(fact, Fact::LeaderElected { .. }))
     }
@@ -652,8 +551,10 @@ impl<'a> CauseSearch<'a> {
         let latest = |is_it: &dyn Fn(&Fact) -> bool| self.latest(number, |e| is_it(&e.fact));
         let node = entry.node;
         let found = match &entry.fact {
-            Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => {
-                self.unreachable_cause(number, NodeId(*broker), node)
+            Fact::BrokerFenced { broker, silent: Some(silent) } | Fact::SessionEnded { broker, silent: Some(silent) } => {
+                // A broker that restarts at once can't register before the session of its crashed process has expired.
+                let crash = || self.latest(number, |e| is_crash_of(e, *broker)).filter(|(_, e)| e.at >= entry.at - silent);
+                self.unreachable_cause(number, NodeId(*broker), node).or_else(crash)
             }
             Fact::Stopped => self.latest(number, |e| (e.at, e.node) == (entry.at, node) && matches!(e.fact, Fact::BrokerNodeExists { .. })),
             Fact::IsrProposed { from, to, .. } => {
@@ -667,7 +568,10 @@ impl<'a> CauseSearch<'a> {
             Fact::LeaderElected { partition, to: -1, .. } => {
                 return self.decision((number, entry)).into_iter().chain(self.isr_removals(number, partition)).collect();
             }
-            Fact::LeaderElected { .. } => self.decision((number, entry)),
+            Fact::LeaderElected { from, .. } => match self.decision((number, entry)) {
+                None => return self.unclean_restart((number, entry), *from),
+                decision => decision,
+            },
             Fact::BecameLeader { partition, .. } | Fact::BecameFollower { partition, .. } => self.election(number, partition),
             Fact::Truncated { partition, .. } => {
                 let started = self.latest(number, |e| e.node == node && e.fact == Fact::Started);
@@ -822,10 +726,24 @@ impl<'a> CauseSearch<'a> {
     }
 
     /// Finds the controller decision that caused this partition change. The decision is about a broker, and is in the same simulation step.
-    fn decision(&self, (number, entry): NumberedFact) -> Option<NumberedFact<'a>> {
+    fn decision(&self, change: NumberedFact) -> Option<NumberedFact<'a>> {
+        self.in_same_step(change, moves_leaders)
+    }
+
+    /// Finds another fact that the same node reported in the same simulation step.
+    fn in_same_step(&self, (number, entry): NumberedFact, is_it: impl Fn(&Fact) -> bool) -> Option<NumberedFact<'a>> {
         let is_same = |(_, e): &NumberedFact| (e.step, e.node) == (entry.step, entry.node);
         let earlier = self.before(number).take_while(is_same);
-        earlier.chain(self.facts.since(number + 1).take_while(is_same)).find(|(_, e)| moves_leaders(&e.fact))
+        earlier.chain(self.facts.since(number + 1).take_while(is_same)).find(|(_, e)| is_it(&e.fact))
+    }
+
+    /// The crash and the start of a broker, if its new registration caused this partition change.
+    fn unclean_restart(&self, change: NumberedFact, id: i32) -> Vec<NumberedFact<'a>> {
+        let registered = self.in_same_step(change, |fact| matches!(fact, Fact::BrokerRegistered { broker, .. } if *broker == id));
+        let started = registered.and_then(|(number, _)| self.latest(number, |e| e.node.0 == id && e.fact == Fact::Started));
+        let ended =
+            started.and_then(|(number, _)| self.latest(number, |e| is_crash_of(e, id) || (e.node.0 == id && e.fact == Fact::Stopped)));
+        ended.filter(|(_, e)| is_crash_of(e, id)).zip(started).map_or(Vec::new(), |(crashed, started)| vec![crashed, started])
     }
 
     /// Why a produce request failed: it was rejected, there was no leader, or the leader or its followers were unreachable.

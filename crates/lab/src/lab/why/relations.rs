@@ -9,6 +9,10 @@ pub(super) fn is_link_between(from: NodeId, to: NodeId, a: NodeId, b: NodeId) ->
     (from, to) == (a, b) || (from, to) == (b, a)
 }
 
+pub(super) fn is_crash_of(entry: &TraceEntry, broker: i32) -> bool {
+    entry.node.0 == broker && matches!(entry.fact, Fact::Killed | Fact::PowerLost | Fact::DiskLost)
+}
+
 pub(super) fn is_outcome(fact: &Fact, id: RecordId) -> bool {
     matches!(fact, Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } if *record == id)
 }
