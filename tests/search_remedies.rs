@@ -481,5 +481,7 @@ fn a_new_follower_is_not_charged_with_what_its_broker_cost_before() {
                     produce p t\nproduce p logs\nwait 8s\n";
     let all = remedies(&search(spec(scenario, &[FaultKind::PowerLoss], 1)));
     let waits = &remedy(&all, "replication.factor=3").waits;
-    assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.without > 20 * SECOND), "{waits:?}");
+    // What remains is the cost for `t` alone: the wait until the dead follower is fenced.
+    let is_cost = |of: &AckWaits| of.situation == Situation::FollowerDown && (5 * SECOND..15 * SECOND).contains(&(of.with - of.without));
+    assert!(waits.iter().any(is_cost), "{waits:?}");
 }

@@ -99,9 +99,14 @@ pub(super) struct Measurement {
 }
 
 /// The first send of each producer to each partition. A send that names no partition stands for its topic.
-pub(super) fn writers(traffic: &[Command]) -> Vec<(&Rc<str>, &SendSpec)> {
+fn writers(traffic: &[Command]) -> Vec<(&Rc<str>, &SendSpec)> {
     let mut known = BTreeSet::new();
     traffic.iter().filter_map(traffic::send_of).filter(|(producer, send)| known.insert((*producer, &send.topic, send.partition))).collect()
+}
+
+/// Whether the traffic has more [`writers`] than are measured.
+pub(super) fn has_unmeasured_writers(traffic: &[Command]) -> bool {
+    writers(traffic).len() > MAX_MEASURED_WRITERS
 }
 
 /// Whether a producer has written to a topic between the worlds `start` and `end`, although it is not one of that topic's [`writers`].
@@ -120,8 +125,32 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
     let base = &base.with_new_account();
     let harmed_by =
         |send: &SendSpec| harmed.filter(|of| of.topic == send.topic && send.partition.is_none_or(|index| index == of.partition));
+    // Only a run shows which partition the partitioner chooses.
+    let chosen_partition = |producer: &str, send: &SendSpec| {
+        let world = Schedule { meanwhile: traffic.to_vec(), injections: Vec::new(), ..found.clone() }.run(base)?.world;
+        let mut partitions = world.ledger.recent_sends(world.client(producer)?).map(|sent| &sent.partition);
+        Some(partitions.rfind(|partition| partition.topic == send.topic)?.partition)
+    };
     let (first, others): (Vec<_>, _) = writers(traffic).into_iter().partition(|(_, send)| harmed_by(send).is_some());
-    let observe = |base: &SearchRun, situation, injections: Vec<Injection>, delay, producer: &Rc<str>, send: &SendSpec| {
+    let mut measurements = Vec::new();
+    for (index, (producer, send)) in first.into_iter().chain(others).take(MAX_MEASURED_WRITERS).enumerate() {
+        let harmed = harmed_by(send).map(|harmed| harmed.partition);
+        let send = SendSpec { partition: harmed.or(send.partition).or_else(|| chosen_partition(producer, send)), ..send.clone() };
+        measurements.push(measure_writer(base, traffic, found, producer, &send));
+        // Another topic that blocks the producer with and without the remedy would hide the cost for this one.
+        let is_to_other_topic =
+            |command: &Command| traffic::send_of(command).is_some_and(|(by, of)| by == producer && of.topic != send.topic);
+        if index == 0 && traffic.iter().any(is_to_other_topic) {
+            let alone = Vec::from_iter(traffic.iter().filter(|command| !is_to_other_topic(command)).cloned());
+            measurements.push(measure_writer(base, &alone, found, producer, &send));
+        }
+    }
+    measurements
+}
+
+/// Measures a producer that sends the traffic and then repeats `send`.
+fn measure_writer(base: &SearchRun, traffic: &[Command], found: &Schedule, producer: &Rc<str>, send: &SendSpec) -> Measurement {
+    let observe = |base: &SearchRun, situation, injections: Vec<Injection>, delay| {
         let down = injections.first().and_then(|injection| injection.fault.nodes.first().copied());
         let (meanwhile, delay) = (steady_writes(traffic, producer, send), found.delay + delay);
         let report = Schedule { meanwhile, injections, delay, ..found.clone() }.run(base)?.report();
@@ -137,49 +166,35 @@ pub(super) fn measure(base: &SearchRun, traffic: &[Command], found: &Schedule, h
         let (failed, duplicated) = (own().map(|tally| tally.given_up).sum(), own().map(|tally| tally.stored_twice).sum());
         Some(Observation { situation, down, longest_wait, is_ongoing, failed, duplicated })
     };
-    let outage = |base: &SearchRun, broker: i32, producer: &str| {
+    let outage = |base: &SearchRun, broker: i32| {
         let when = When { at: found.begin + outage_delay(&base.world, producer), steps: None };
         let fault = CandidateFault::of_node(&base.world, FaultKind::Kill, NodeId(broker))?;
         Some(vec![Injection::new(when, Rc::new(fault), FaultDuration::For(OUTAGE_DURATION))])
     };
     // Followers differ, for example if one of them is also the active controller.
-    let wait = |base: &SearchRun, situation, producer: &Rc<str>, send: &SendSpec| {
+    let wait = |base: &SearchRun, situation| {
         let runs = match situation {
             Situation::NoFault => vec![Vec::new()],
             Situation::FoundFaults => vec![found.injections.clone()],
             Situation::FollowerDown | Situation::LeaderDown => {
-                replicas(base, send, situation == Situation::LeaderDown).into_iter().filter_map(|id| outage(base, id, producer)).collect()
+                replicas(base, send, situation == Situation::LeaderDown).into_iter().filter_map(|id| outage(base, id)).collect()
             }
         };
         let delays = if situation == Situation::NoFault || base.world.brokers.len() >= LARGE_CLUSTER_BROKERS { &[0][..] } else { &DELAYS };
         let runs = runs.iter().flat_map(|faults| delays.iter().map(move |delay| (faults.clone(), *delay)));
-        runs.filter_map(|(faults, delay)| observe(base, situation, faults, delay, producer, send)).reduce(Observation::worst)
+        runs.filter_map(|(faults, delay)| observe(base, situation, faults, delay)).reduce(Observation::worst)
     };
-    // Only a run shows which partition the partitioner chooses.
-    let chosen_partition = |producer: &str, send: &SendSpec| {
-        let world = Schedule { meanwhile: traffic.to_vec(), injections: Vec::new(), ..found.clone() }.run(base)?.world;
-        let mut partitions = world.ledger.recent_sends(world.client(producer)?).map(|sent| &sent.partition);
-        Some(partitions.rfind(|partition| partition.topic == send.topic)?.partition)
+    let settled = settled(base, traffic, producer, send);
+    let wait = |situation| {
+        // The faults that were found need the cluster as it was.
+        let mut starts = settled.iter().filter(|_| situation != Situation::FoundFaults).chain([base]);
+        starts.find_map(|start| wait(start, situation))
     };
-    let measure = |(producer, send): (&Rc<str>, &SendSpec)| {
-        let harmed = harmed_by(send).map(|harmed| harmed.partition);
-        let send = SendSpec { partition: harmed.or(send.partition).or_else(|| chosen_partition(producer, send)), ..send.clone() };
-        let settled = settled(base, traffic, producer, &send);
-        let wait = |situation| {
-            // The faults that were found need the cluster as it was.
-            let mut starts = settled.iter().filter(|_| situation != Situation::FoundFaults).chain([base]);
-            starts.find_map(|start| wait(start, situation, producer, &send))
-        };
-        let start = settled.as_ref().unwrap_or(base);
-        let is_needed = replicas(start, &send, false).is_empty() && start.world.brokers.len() < LARGE_CLUSTER_BROKERS;
-        let others = start.world.brokers.keys().filter(|id| is_needed && !replicas(start, &send, true).contains(id));
-        let bystander = |id: &i32| observe(start, Situation::FollowerDown, outage(start, *id, producer)?, 0, producer, &send);
-        Measurement {
-            situations: Situation::ALL.into_iter().filter_map(wait).collect(),
-            bystanders: others.filter_map(bystander).collect(),
-        }
-    };
-    first.into_iter().chain(others).take(MAX_MEASURED_WRITERS).map(measure).collect()
+    let start = settled.as_ref().unwrap_or(base);
+    let is_needed = replicas(start, send, false).is_empty() && start.world.brokers.len() < LARGE_CLUSTER_BROKERS;
+    let others = start.world.brokers.keys().filter(|id| is_needed && !replicas(start, send, true).contains(id));
+    let bystander = |id: &i32| observe(start, Situation::FollowerDown, outage(start, *id)?, 0);
+    Measurement { situations: Situation::ALL.into_iter().filter_map(wait).collect(), bystanders: others.filter_map(bystander).collect() }
 }
 
 /// Pairs the measurements without a remedy and with it, and keeps for each situation the wait that grew most. Without the remedy, a

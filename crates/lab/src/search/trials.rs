@@ -278,7 +278,7 @@ impl RemedyTrials {
             depends_on_timing: false,
             longest_wait: 0,
             breaking_seed: None,
-            has_unmeasured_writes: self.is_traffic_partial || availability::writers(&self.traffic).len() > self.waits_without.len(),
+            has_unmeasured_writes: self.is_traffic_partial || availability::has_unmeasured_writers(&self.traffic),
             causes_backlog: !self.has_backlog_without && availability::has_growing_backlog(base),
             rollout: Rollout::new(&self.spec.scenario, &remedy, &self.world_without, &search.scope),
             waits: availability::compare(
