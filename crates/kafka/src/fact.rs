@@ -51,6 +51,18 @@ pub enum TransactionEndReason {
     Loaded,
 }
 
+/// The response from which a client concludes that a batch is stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum AckSource {
+    /// The response to the batch's own request.
+    OwnResponse,
+    /// The batch's own request has failed, and the client takes the ack of a later batch for it.
+    LaterBatch {
+        /// Whether the client may have run out of retries for the batch before that ack.
+        may_be_given_up: bool,
+    },
+}
+
 /// A state change of records in a share group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ShareChange {
@@ -110,10 +122,7 @@ pub enum Fact {
         /// The transactional id, if the batch belongs to a transaction.
         transaction: Option<Rc<str>>,
         digests: Digests,
-        /// Whether the batch's own request has failed, and the client takes the ack of a later batch for it.
-        is_implicit: bool,
-        /// Whether the client may have run out of retries for such a batch before that ack.
-        may_be_given_up: bool,
+        source: AckSource,
     },
     /// An external client takes the ack of a later batch, at `next_offset`, for a failed one that the leader does not have.
     /// `is_certain` is false if the client's library is unknown, or if the client may have given the batch up by then.

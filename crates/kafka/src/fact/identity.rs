@@ -32,17 +32,9 @@ impl Fact {
                 (*age, *may_be_older) = (0, false);
                 (*records, *acks, *connection, *producer_id, *max_timestamp_ms, *digests) = (0, 0, 0, 0, 0, None)
             }
-            Fact::BatchAcknowledged {
-                partition: _,
-                base_offset,
-                last_offset,
-                leader_epoch,
-                acks,
-                transaction: _,
-                digests,
-                is_implicit: _,
-                may_be_given_up: _,
-            } => (*base_offset, *last_offset, *leader_epoch, *acks, *digests) = (0, 0, 0, 0, None),
+            Fact::BatchAcknowledged { partition: _, base_offset, last_offset, leader_epoch, acks, transaction: _, digests, source: _ } => {
+                (*base_offset, *last_offset, *leader_epoch, *acks, *digests) = (0, 0, 0, 0, None)
+            }
             Fact::BatchAssumedStored { partition: _, records, next_offset, is_transactional: _, is_certain: _, digests } => {
                 (*records, *next_offset, *digests) = (0, 0, None)
             }

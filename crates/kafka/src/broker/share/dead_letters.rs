@@ -6,7 +6,7 @@ use super::retries::Retries;
 use crate::config::is_true;
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
-use crate::fact::{Fact, ShareChange};
+use crate::fact::{AckSource, Fact, ShareChange};
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::{ProducedPartition, Request, Response};
 use crate::record::share::{ShareKey, StateBatch};
@@ -114,8 +114,7 @@ impl Broker {
                         acks: -1,
                         transaction: None,
                         digests: None,
-                        is_implicit: false,
-                        may_be_given_up: false,
+                        source: AckSource::OwnResponse,
                     });
                     self.archive_dead_letter(now, &letter, ShareChange::DeadLettered, out);
                 }

@@ -6,7 +6,7 @@ use super::leaders::Leaders;
 use super::report::{ClientStats, ClientWait, ReportedClient};
 use super::{ClientAccounting, Tallies};
 use crate::kafka::errors::{ErrorCode, Exception};
-use crate::kafka::fact::{Fact, TransactionEndReason};
+use crate::kafka::fact::{AckSource, Fact, TransactionEndReason};
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordDigest, TopicPartition, is_internal};
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
@@ -130,13 +130,13 @@ impl ClientAccounting {
             Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } if !self.outside.contains(&node) => {
                 self.tallies.count(partition, None, |tally| tally.acknowledged += (last_offset - base_offset + 1) as u64);
             }
-            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, is_implicit, may_be_given_up, digests, .. } => {
-                if *may_be_given_up {
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, transaction, source, digests, .. } => {
+                if let AckSource::LaterBatch { may_be_given_up: true } = source {
                     let case = WorstCase::of_record(partition, *base_offset, None, at);
                     self.tallies.findings.add(Finding::AcknowledgedImplicitly, 1, Some(case));
                 }
                 let writes = self.writes.entry((node, partition.clone())).or_default();
-                let timestamp = if *is_implicit { None } else { writes.on_response() };
+                let timestamp = if *source == AckSource::OwnResponse { writes.on_response() } else { None };
                 let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
                 writes.acknowledged_at = at;
                 writes.is_refused = false;

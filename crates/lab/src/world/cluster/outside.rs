@@ -5,7 +5,7 @@ mod setup;
 
 use super::{ClientNode, Cluster, DeferredInput};
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::fact::Fact;
+use crate::kafka::fact::{AckSource, Fact};
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::share::ShareResponse;
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
@@ -228,7 +228,7 @@ impl Cluster {
         let is_known_library = self.outside_client(client).and_then(|node| node.library.as_ref()?.has_implicit_acks()).is_some();
         for ProducedPartition { partition, error, base_offset, leader_epoch, .. } in produced {
             let Some((_, batch)) = batches.iter().find(|(of, _)| of == partition).filter(|_| error.is_none()) else { continue };
-            let ack = |batch: &RecordBatch, base_offset, leader_epoch, is_implicit, may_be_given_up| Fact::BatchAcknowledged {
+            let ack = |batch: &RecordBatch, base_offset, leader_epoch, source| Fact::BatchAcknowledged {
                 partition: partition.clone(),
                 base_offset,
                 last_offset: base_offset + batch.last_offset - batch.base_offset,
@@ -236,8 +236,7 @@ impl Cluster {
                 acks: *acks,
                 transaction: transaction.clone(),
                 digests: batch.digests(),
-                is_implicit,
-                may_be_given_up,
+                source,
             };
             let earlier = self.outside_mut(client).map(|node| node.take_implicitly_acknowledged(partition, batch));
             for (failed, has_retry_left) in earlier.unwrap_or_default() {
@@ -245,7 +244,9 @@ impl Cluster {
                 let log = self.brokers.get(&broker.0).and_then(|broker| broker.log(partition));
                 let is_copy = |stored: &&Rc<RecordBatch>| stored.has_same_producer(&failed) && stored.base_sequence == failed.base_sequence;
                 let fact = match log.and_then(|log| log.batches(0, *base_offset).find(is_copy)) {
-                    Some(stored) => ack(&failed, stored.base_offset, stored.leader_epoch, true, !has_retry_left),
+                    Some(stored) => {
+                        ack(&failed, stored.base_offset, stored.leader_epoch, AckSource::LaterBatch { may_be_given_up: !has_retry_left })
+                    }
                     // A leader can accept any sequence number from a producer that it does not know (KAFKA-15591).
                     None => Fact::BatchAssumedStored {
                         partition: partition.clone(),
@@ -258,7 +259,7 @@ impl Cluster {
                 };
                 self.add_fact(client, fact);
             }
-            self.add_fact(client, ack(batch, *base_offset, *leader_epoch, false, false));
+            self.add_fact(client, ack(batch, *base_offset, *leader_epoch, AckSource::OwnResponse));
         }
     }
 
