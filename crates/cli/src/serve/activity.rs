@@ -1,8 +1,8 @@
 //! Notes what the clients of a test do: which requests they send about what, and what happens once a fault has struck.
 
 use kafka_playground::kafka::fact::Fact;
+use kafka_playground::kafka::protocol::Request;
 use kafka_playground::kafka::protocol::group::GroupRequest;
-use kafka_playground::kafka::protocol::{Api, Request};
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::sim::{Micros, NodeId, Origin};
 use kafka_playground::world::World;
@@ -81,11 +81,7 @@ impl Activity {
             Request::Group(GroupRequest::FindCoordinator { .. }) => return,
             Request::Group(request) => request.group().cloned().map(Subject::Group).into_iter().collect(),
             Request::Share(request) => {
-                let group = BTreeSet::from([Subject::Group(request.group().clone())]);
-                if request.is_acknowledging_fetch() {
-                    self.count(&client, Api::ShareAcknowledge.name(), group.clone());
-                }
-                &group | &partition_subjects(request.added_partitions())
+                &BTreeSet::from([Subject::Group(request.group().clone())]) | &partition_subjects(request.added_partitions())
             }
             Request::Transaction(request) => [Subject::Transaction(request.id().clone())].into(),
             _ => return,
@@ -93,7 +89,7 @@ impl Activity {
         if let Some(Subject::Group(group)) = subjects.first() {
             self.members.insert(group.clone(), client.clone());
         }
-        self.count(&client, request.api().name(), subjects);
+        request.apis().for_each(|api| self.count(&client, api.name(), subjects.clone()));
     }
 
     fn count(&mut self, client: &Rc<str>, name: &'static str, subjects: BTreeSet<Subject>) {

@@ -589,6 +589,12 @@ impl Request {
         }
     }
 
+    /// The APIs whose work the request does. Unless a share consumer commits explicitly, its ShareFetch also acknowledges records.
+    pub fn apis(&self) -> impl Iterator<Item = Api> {
+        let acknowledges = matches!(self, Request::Share(share::ShareRequest::Fetch(fetch)) if !fetch.acknowledgements.is_empty());
+        [self.api()].into_iter().chain(acknowledges.then_some(Api::ShareAcknowledge))
+    }
+
     /// The API that the request belongs to.
     pub fn api(&self) -> Api {
         match self {

@@ -118,11 +118,6 @@ impl ShareRequest {
         }
     }
 
-    /// Whether the request is a ShareFetch that also acknowledges records, which is how a consumer does so unless it commits explicitly.
-    pub fn is_acknowledging_fetch(&self) -> bool {
-        matches!(self, ShareRequest::Fetch(fetch) if !fetch.acknowledgements.is_empty())
-    }
-
     /// The partitions that a ShareFetch adds to its session.
     pub fn added_partitions(&self) -> impl Iterator<Item = &TopicPartition> {
         let added = if let ShareRequest::Fetch(fetch) = self { &fetch.partitions[..] } else { &[] };

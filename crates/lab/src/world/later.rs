@@ -327,8 +327,7 @@ fn matches_request(occurrence: &Trigger, cluster: &Cluster, (from, to): (NodeId,
     // its sender in `from`.
     let repeats = || matches!(request, Request::Fetch(_) | Request::FetchMetadata(_) | Request::ListOffsets { .. } | Request::Admin(_));
     let is_server = || cluster.brokers.contains_key(&from.0) || cluster.controllers.contains_key(&from.0);
-    let acknowledges = || matches!(request, Request::Share(request) if request.is_acknowledging_fetch());
-    (request.api().name() == occurrence.name || (occurrence.name == "ShareAcknowledge" && acknowledges()))
+    request.apis().any(|api| api.name() == occurrence.name)
         && occurrence.to.as_ref().is_none_or(|name| is_node(name, to))
         && occurrence.from.as_ref().map_or_else(|| !(repeats() && is_server()), |name| is_node(name, from))
 }
