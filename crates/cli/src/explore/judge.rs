@@ -130,8 +130,7 @@ impl Judge<'_> {
                 let unfinished = missing.map(|(line, error)| Verdict::NotStruck(describe_unapplied(Lang::En, line, error.as_ref()).text()));
                 return doubt.map(Verdict::NotTested).or(unfinished).unwrap_or(Verdict::Passed);
             }
-            let mut ended = facts.iter().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
-            if ended.next_back().is_some_and(|gone| !self.has_reconnected(gone) && !self.had_time_to_restart(gone)) {
+            if self.last_ended_process().is_some_and(|gone| !self.has_reconnected(gone) && !self.had_time_to_restart(gone)) {
                 let reason = "the application did not connect again after it was ended; if nothing restarts it, see --app";
                 return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
@@ -177,6 +176,11 @@ impl Judge<'_> {
 
     fn has_after(&self, at: Micros, is_wanted: impl Fn(&TraceEntry) -> bool) -> bool {
         self.facts().iter().any(|entry| entry.at > at && is_wanted(entry))
+    }
+
+    /// The last time that a fault crashed the process of a client or sent it SIGTERM.
+    fn last_ended_process(&self) -> Option<&TraceEntry> {
+        self.facts().iter().rfind(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested))
     }
 
     fn has_reconnected(&self, gone: &TraceEntry) -> bool {
@@ -253,15 +257,21 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether a process has ended, and no member has left its share group since. Such a group does not rebalance, so the partitions of
-    /// the dead member wait without any sign.
+    /// Whether a process has ended, no member has left its share group since, and the group still has records to acknowledge. Such a
+    /// group does not rebalance, so the partitions of the dead member wait without any sign.
     fn has_dead_share_member(&self) -> bool {
-        let mut ended = self.own_facts().filter(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested));
-        let Some(gone) = ended.next_back() else { return false };
-        let client = self.test.world.name(gone.node);
-        self.test.activity.counts.keys().any(|(of, name, subject)| match subject {
-            Subject::Group(group) if *of == client && *name == Api::ShareGroupHeartbeat.name() => {
+        let Some(gone) = self.last_ended_process().filter(|gone| self.is_application(gone.node)) else { return false };
+        let (world, counts) = (&self.test.world, &self.test.activity.counts);
+        let client = world.name(gone.node);
+        let subjects = |api: Api| counts.keys().filter(move |(_, name, _)| *name == api.name());
+        let is_behind = |group: &str, partition| {
+            let log = world.leader(partition).and_then(|leader| world.brokers.get(&leader)?.log(partition));
+            log.zip(world.share_partition(group, partition)).is_none_or(|(log, shared)| shared.start_offset() < log.end_offset())
+        };
+        subjects(Api::ShareGroupHeartbeat).any(|(member, _, subject)| match subject {
+            Subject::Group(group) if *member == client => {
                 !self.has_after(gone.at - 1, |entry| matches!(&entry.fact, Fact::MemberLeft { group: of, .. } if of == group))
+                    && subjects(Api::ShareFetch).any(|(.., of)| matches!(of, Subject::Partition(of) if is_behind(group, of)))
             }
             _ => false,
         })

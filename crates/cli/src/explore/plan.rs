@@ -235,14 +235,7 @@ impl Profile<'_> {
             // A consumer can join neither a share group nor the group of a client that assigns its partitions itself.
             let protocol = has_sent("ConsumerGroupHeartbeat").then(|| "group.protocol=consumer".into());
             variables.extend(protocol.or_else(|| has_sent("JoinGroup").then(classic_protocol)).map(|of| ("$protocol".into(), of)));
-            // The application's consumer can have another client id than its producer.
-            let members = |group: Option<&Subject>| {
-                let joins = all.iter().filter(|(_, name, of, _)| JOINS.contains(name) && group.is_none_or(|group| group == *of));
-                Vec::from_iter(joins.map(|(member, ..)| self.names.pattern(Name::client(member))))
-            };
-            let candidates = members(Some(*subject).filter(|_| kind == "$group"));
-            let other = candidates.first().filter(|_| kind == "$group" || !self.clients.is_empty());
-            let member = candidates.iter().find(|member| **member == client).or(other).cloned();
+            let member = self.member(&client, Some(*subject).filter(|_| kind == "$group"));
             // Without a member, such a fault would do nothing, and the run would pass.
             if member.is_none() && first.contains("$member") {
                 continue;
@@ -252,6 +245,16 @@ impl Profile<'_> {
             targets.push((variables, *count));
         }
         targets
+    }
+
+    /// The value of `$member` for a client's pattern: the client itself if it has joined a group, or else another member of `group`, or
+    /// one that `--client` selects. The application's consumer can have another client id than its producer.
+    fn member(&self, client: &str, group: Option<&Subject>) -> Option<String> {
+        let joins =
+            self.occurrences().into_iter().filter(|(_, name, of, _)| JOINS.contains(name) && group.is_none_or(|group| group == *of));
+        let members = Vec::from_iter(joins.map(|(member, ..)| self.names.pattern(Name::client(member))));
+        let other = members.first().filter(|_| group.is_some() || !self.clients.is_empty());
+        members.iter().find(|member| *member == client).or(other).cloned()
     }
 }
 
