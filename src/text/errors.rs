@@ -195,6 +195,9 @@ fn unmet_requirement(lang: Lang, found: &str, expected: &Requirement) -> Rich {
         Requirement::Paused => ("%0 is not paused.", "%0|은 일시 정지 중이 아닙니다."),
         Requirement::Producer => ("%0 is not a running producer.", "%0|은 실행 중인 프로듀서가 아닙니다."),
         Requirement::Consumer => ("%0 is not a consumer.", "%0|은 컨슈머가 아닙니다."),
+        Requirement::Member => {
+            ("%0 is not a member of a group on a running coordinator.", "%0|은 실행 중인 코디네이터가 관리하는 그룹의 멤버가 아닙니다.")
+        }
         Requirement::Broker => ("%0 is not a broker.", "%0|은 브로커가 아닙니다."),
         Requirement::BrokerId => {
             ("%0 is not a broker id: ids go from 0 to 3000.", "%0|은 브로커 번호가 아닙니다. 번호는 0부터 3000까지입니다.")

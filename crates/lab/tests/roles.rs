@@ -62,3 +62,12 @@ fn expire_does_what_the_session_timeout_would_do() {
         assert_eq!(["kill c2 · wait 1s", "kill c2 · expire c2 · wait 1s", "expire c2 · wait 15s"].map(members), [1, 0, 1], "{protocol}");
     }
 }
+
+#[test]
+fn expire_is_refused_for_a_consumer_without_a_session() {
+    // Why: it did nothing, but a report counted it as a fault that the consumer had survived.
+    for lines in ["consumer c2 topics=orders · wait 1s · expire c2", "kill c1 · expire c1 · expire c1"] {
+        let error = World::from_scenario(&format!("{CLUSTER} · {lines}").replace(" · ", "\n")).expect_err(lines);
+        assert!(error.to_string().contains("is not a member of a group"), "{error}");
+    }
+}

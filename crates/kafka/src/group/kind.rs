@@ -75,6 +75,14 @@ impl Group {
         Some(session.deadline)
     }
 
+    /// Whether a member has one of these client ids.
+    pub fn has_client(&self, is_meant: impl Fn(&str) -> bool) -> bool {
+        match &self.kind {
+            GroupKind::Classic(group) => group.members.values().any(|member| is_meant(&member.client_id)),
+            GroupKind::Consumer(group) => group.members.values().any(|member| is_meant(&member.metadata.client_id)),
+        }
+    }
+
     /// Lets the sessions of the members with these client ids expire now.
     pub(super) fn expire_sessions(&mut self, is_meant: &impl Fn(&str) -> bool, cx: &mut GroupContext) {
         let sessions: Vec<(&Rc<str>, u32, &mut MemberSession)> = match &mut self.kind {

@@ -161,6 +161,7 @@ fn write_unmet(f: &mut fmt::Formatter<'_>, found: &Code, requirement: &Requireme
         Requirement::Paused => write!(f, "{found} is not paused."),
         Requirement::Producer => write!(f, "{found} is not a running producer."),
         Requirement::Consumer => write!(f, "{found} is not a consumer."),
+        Requirement::Member => write!(f, "{found} is not a member of a group on a running coordinator."),
         Requirement::Broker => write!(f, "{found} is not a broker."),
         Requirement::BrokerId => write!(f, "{found} is not a broker id: ids go from 0 to 3000."),
         Requirement::Disk => write!(f, "{found} has no disk: it is neither a broker nor a controller."),

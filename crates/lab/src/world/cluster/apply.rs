@@ -62,6 +62,8 @@ pub enum Requirement {
     /// A running producer.
     Producer,
     Consumer,
+    /// A running coordinator must know the client as a member of a group.
+    Member,
     Broker,
     /// A valid broker id.
     BrokerId,

@@ -169,13 +169,17 @@ impl Cluster {
         if !self.clients.contains_key(&client) || self.producer(client).is_some() {
             return Err(self.requirement_refusal(client, Requirement::Consumer));
         }
-        self.add_fact(client, Fact::SessionsExpired);
         let own_id = self.outside_client(client).map_or_else(|| self.name(client), |outside| outside.client_id.clone());
         let coordinators: Vec<i32> = self.brokers.keys().copied().filter(|id| self.is_running(*id)).collect();
         let is_meant = |client_id: &str| *client_id == *own_id || (client_id.is_empty() && client_name(client_id) == *own_id);
         // The leaders hold the locks of a share group, and know its members only by their ids.
         let members = self.brokers.values().flat_map(|broker| broker.share.groups.iter()).flat_map(|(_, group)| group.members().iter());
         let share_members: Vec<_> = members.filter(|(_, member)| is_meant(&member.client_id)).map(|(id, _)| id.clone()).collect();
+        let coordinates = |id: &i32| self.brokers.get(id).is_some_and(|of| of.groups.groups().any(|(_, group)| group.has_client(is_meant)));
+        if share_members.is_empty() && !coordinators.iter().any(coordinates) {
+            return Err(self.requirement_refusal(client, Requirement::Member));
+        }
+        self.add_fact(client, Fact::SessionsExpired);
         for id in coordinators {
             self.act(NodeId(id), |cluster, now, out| {
                 if let Some(broker) = cluster.brokers.get_mut(&id) {
