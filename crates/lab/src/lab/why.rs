@@ -1,5 +1,6 @@
 //! Answers "Why?" by finding the chain of commands, timers and facts that led to an event or a state.
 
+mod position;
 mod question;
 mod record;
 mod relations;
@@ -142,6 +143,7 @@ pub fn combined_cause_chain(lab: &Lab, questions: &[WhyTarget]) -> Vec<CauseStep
             }
             let (causes, root) = search.causes((number, entry));
             next.extend(causes);
+            shown.extend(search.seek_before((number, entry)).and_then(given));
             match root {
                 Some(Root::Command(id)) => {
                     let is_for_later = search.command(id).is_some_and(|given| is_deferred(&given.command)) && search.repeats_command(entry);
@@ -534,7 +536,7 @@ impl<'a> CauseSearch<'a> {
             return (Vec::new(), self.sending_command(entry).map(Root::Command));
         }
         let special = self.indirect_causes((number, entry));
-        if special.is_empty() { self.origin((number, entry)) } else { (special, None) }
+        if special.is_empty() && self.seek_before((number, entry)).is_none() { self.origin((number, entry)) } else { (special, None) }
     }
 
     /// The id of the command that sent a record. This is needed if the send had to wait for metadata.
@@ -551,9 +553,11 @@ impl<'a> CauseSearch<'a> {
         let latest = |is_it: &dyn Fn(&Fact) -> bool| self.latest(number, |e| is_it(&e.fact));
         let node = entry.node;
         let found = match &entry.fact {
-            Fact::BrokerFenced { broker, silent: Some(silent) } | Fact::SessionEnded { broker, silent: Some(silent) } => {
+            Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => {
                 // A broker that restarts at once can't register before the session of its crashed process has expired.
-                let crash = || self.latest(number, |e| is_crash_of(e, *broker)).filter(|(_, e)| e.at >= entry.at - silent);
+                let is_session_start = |e: &TraceEntry| matches!(e.fact, Fact::BrokerRegistered { broker: id, .. } if id == *broker);
+                let latest = || self.latest(number, |e| is_crash_of(e, *broker) || is_session_start(e));
+                let crash = || latest().filter(|(_, e)| is_crash_of(e, *broker));
                 self.unreachable_cause(number, NodeId(*broker), node).or_else(crash)
             }
             Fact::Stopped => self.latest(number, |e| (e.at, e.node) == (entry.at, node) && matches!(e.fact, Fact::BrokerNodeExists { .. })),
@@ -631,6 +635,10 @@ impl<'a> CauseSearch<'a> {
                 let removed = self.latest_of(partition, number, |fact| matches!(fact, Fact::RecordsRemoved { .. }));
                 return removed.into_iter().chain(self.assignment(number, node, partition)).collect();
             }
+            Fact::OffsetsCommitted { group, offsets, .. } => {
+                offsets.iter().find_map(|(partition, offset)| self.reset_before(number, group, partition, *offset))
+            }
+            Fact::SharePositionLoaded { group, partition, offset, is_reset: false } => self.reset_before(number, group, partition, *offset),
             Fact::RecordsShared { .. } => self.cause_of_sharing(number, &entry.fact),
             Fact::RecordFailed { record, partition: Some(partition), .. } => {
                 let (failure, sent) = (self.produce_failure_causes(number, node, partition), self.sent(number, *record));

@@ -1,0 +1,45 @@
+//! Finds the `reset` or `seek` that chose a group's position. No message leads from there to a later read, or to a commit that had to wait
+//! for a replica.
+
+use super::{CauseSearch, NumberedFact};
+use crate::kafka::fact::Fact;
+use crate::kafka::record::TopicPartition;
+use crate::world::command::Command;
+
+impl<'a> CauseSearch<'a> {
+    /// The request to set the group's offset to `offset`, unless the group has had another position since then.
+    pub(super) fn reset_before(&self, number: u64, group: &str, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
+        let is_asked = |fact: &Fact| match fact {
+            Fact::ResetRequested { group: of, offsets } => **of == *group && offsets.contains(&(partition.clone(), offset)),
+            _ => false,
+        };
+        let is_later_position = |fact: &Fact| match fact {
+            Fact::OffsetsCommitted { group: of, offsets, .. } => **of == *group && offsets.iter().any(|(of, _)| of == partition),
+            Fact::RecordsShared { group: of, partition: shared, .. } => **of == *group && shared == partition,
+            _ => false,
+        };
+        self.latest(number, |e| is_asked(&e.fact) || is_later_position(&e.fact)).filter(|(_, e)| is_asked(&e.fact))
+    }
+
+    /// The id of the `seek` to the offset of this read or commit, unless its consumer has read the partition since then.
+    pub(super) fn seek_before(&self, (number, entry): NumberedFact) -> Option<u64> {
+        if !matches!(entry.fact, Fact::RecordsRead { .. } | Fact::OffsetsCommitted { .. }) {
+            return None;
+        }
+        let world = self.lab.world();
+        self.lab.commands().iter().rev().filter(|recorded| recorded.step <= entry.step).find_map(|recorded| {
+            let Command::Seek { consumer, partition, offset } = &*recorded.command else { return None };
+            let node = world.client(consumer)?;
+            let is_effect = match &entry.fact {
+                Fact::RecordsRead { partition: of, first_offset, .. } => entry.node == node && (of, first_offset) == (partition, offset),
+                Fact::OffsetsCommitted { group, offsets, .. } => {
+                    world.clients.get(&node)?.group() == Some(group) && offsets.contains(&(partition.clone(), *offset))
+                }
+                _ => false,
+            };
+            let mut since = self.before(number).map(|(_, e)| e).take_while(|e| e.step > recorded.step);
+            let is_read = |fact: &Fact| matches!(fact, Fact::RecordsRead { partition: of, .. } if of == partition);
+            (is_effect && !since.any(|e| e.node == node && is_read(&e.fact))).then_some(recorded.id.0)
+        })
+    }
+}
