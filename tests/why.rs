@@ -204,10 +204,15 @@ const SCENES: &[&str] = &[
      consumer own assign=t-0 group=g
      reset idle t-0@0
      outside 1 connect app 1
-     expire app
      stop app
      kill app
      outside 0 killed app",
+    // A member's session is ended early.
+    "cluster brokers=1 seed=1
+     topic t
+     consumer c topics=t group=g
+     wait 5s
+     expire c",
     // Consumers that never get a partition.
     "cluster brokers=3 seed=1 auto.create.topics.enable=false
      topic t replicas=1,2,3
