@@ -309,8 +309,10 @@ pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
 
 /// Says how other timing could break a promise that a search has kept. `longest_wait` is 0 unless the promise is about a time.
 fn timing_warning(lang: Lang, has_early_acks: bool, longest_wait: Micros) -> Option<String> {
-    let (en, ko) =
-        ("The longest wait was %0; with other timing, it can be longer", "가장 긴 대기 시간은 %0이며, 타이밍이 다르면 더 길어질 수 있음");
+    let (en, ko) = (
+        "The longest wait was %0; with other timing or in another search, it can be longer",
+        "가장 긴 대기 시간은 %0이며, 타이밍이 다르거나 다시 탐색하면 더 길어질 수 있음",
+    );
     let wait = (longest_wait > 0).then(|| say(lang, en, ko, &[Arg::Text(&format_duration_us(lang, longest_wait))]).text());
     has_early_acks.then(|| early_acks_warning(lang).to_owned()).into_iter().chain(wait).reduce(|first, second| format!("{first}. {second}"))
 }
