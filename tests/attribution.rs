@@ -754,3 +754,9 @@ fn an_abort_ends_the_wait_of_its_records() {
         assert_verdict(recording, "write-within 5s", (NotTested, Some(Finding::AbortedWhileWaiting)));
     }
 }
+
+#[test]
+fn a_write_that_waited_for_the_metadata_of_a_new_partition_is_not_said_to_be_fast() {
+    // Why: Java's send() blocked for 8.7 s before it set the timestamp, and the report said "each within 111 ms".
+    assert_verdict(include_str!("runs/wait-for-new-partition.txt"), "write-within 4s", (NotTested, Some(Finding::HeldBack)));
+}

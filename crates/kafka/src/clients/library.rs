@@ -26,9 +26,9 @@ impl Library {
     }
 
     /// Whether this library is known to give a record its timestamp as soon as the application hands the record over. The Java client and
-    /// kafka-python first wait for the metadata of a new topic (`KafkaProducer.doSend`). Sarama and KafkaJS always find the leader first.
-    pub fn sets_timestamp_at_once(&self, is_new_topic: bool) -> bool {
-        self.is_librdkafka() || (!is_new_topic && matches!(&*self.name, "apache-kafka-java" | "kafka-python" | "kgo"))
+    /// kafka-python first wait for missing metadata (`KafkaProducer.doSend`). Sarama and KafkaJS always find the leader first.
+    pub fn sets_timestamp_at_once(&self, may_have_lacked_metadata: bool) -> bool {
+        self.is_librdkafka() || (!may_have_lacked_metadata && matches!(&*self.name, "apache-kafka-java" | "kafka-python" | "kgo"))
     }
 
     /// Whether an idempotent producer of this library takes the ack of a batch also for its earlier batches that await a retry

@@ -28,6 +28,8 @@ const MAX_LISTED_OFFSETS: usize = 100;
 
 /// A consumer without a group that does not fetch a partition for this long has stopped reading it.
 const MAX_FETCH_INTERVAL: Micros = 5 * SECOND;
+/// A record whose timestamp follows a `Metadata` response this closely may have waited for that response.
+const METADATA_WAKEUP_MS: i64 = 250;
 
 /// An external client. It counts as running while it has open connections.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -42,6 +44,8 @@ pub struct OutsideNode {
     pub since: Micros,
     /// The time at which the client last sent a request.
     pub last_request_at: Micros,
+    /// The time of the latest `Metadata` response to the client.
+    metadata_at: Option<Micros>,
     /// The partitions that the client writes to.
     pub writes: SortedMap<TopicPartition, OutsideWrite>,
     pub last_ack: Option<Micros>,
@@ -176,6 +180,7 @@ impl OutsideNode {
             library: None,
             since: now,
             last_request_at: now,
+            metadata_at: None,
             writes: SortedMap::new(),
             last_ack: None,
             reads: SortedMap::new(),
@@ -342,6 +347,9 @@ impl OutsideNode {
             (batch.records.len() as i32, batch.producer_id, batch.max_timestamp_ms().unwrap_or(-1));
         let min_timestamp_ms = batch.min_timestamp_ms().unwrap_or(-1);
         let is_new_topic = !self.writes.contains_key(partition) && self.writes.keys().all(|known| known.topic != partition.topic);
+        // A client also waits for the metadata of a new partition, and of a topic that it has forgotten (`metadata.max.idle.ms`).
+        let follows_metadata = |at: Micros| (0..=METADATA_WAKEUP_MS).contains(&min_timestamp_ms.saturating_sub(at / MILLISECOND));
+        let may_have_lacked_metadata = is_new_topic || self.metadata_at.is_some_and(follows_metadata);
         let mut told = vec![Fact::BatchSent {
             partition: partition.clone(),
             records,
@@ -350,7 +358,7 @@ impl OutsideNode {
             producer_id,
             max_timestamp_ms,
             age: (now / MILLISECOND).saturating_sub(min_timestamp_ms).clamp(0, now / MILLISECOND) * MILLISECOND,
-            may_be_older: !self.library.as_ref().is_some_and(|library| library.sets_timestamp_at_once(is_new_topic)),
+            may_be_older: !self.library.as_ref().is_some_and(|library| library.sets_timestamp_at_once(may_have_lacked_metadata)),
             transaction: transaction.clone(),
             digests: batch.digests(),
         }];
@@ -378,6 +386,7 @@ impl OutsideNode {
         match (request, response) {
             (Request::Produce { batches, .. }, Response::Produce(produced)) => self.on_produce_response(now, batches, produced),
             (Request::Produce { .. }, Response::Error(error)) => _ = self.on_request_failed(now, request, OutsideFailure::Refused(*error)),
+            (Request::Metadata { .. }, _) => self.metadata_at = Some(now),
             (Request::Fetch(_), Response::Fetch(fetched)) => self.on_fetch_response(now, fetched),
             (_, Response::ListOffsets(all)) => {
                 for listed in all {
