@@ -50,3 +50,61 @@ fn weak_acks_are_not_blamed_for_the_loss_of_a_committed_record() {
         · produce p o value=b · wait 5s · kill 2 · kill 1 · start 3 · wait 20s · start 1 · start 2 · wait 20s";
     assert_causes(scenario, &["an unclean election"], &["acks=1 does not wait"]);
 }
+
+#[test]
+fn a_leader_that_restarted_before_it_was_fenced_is_blamed_for_its_crash() {
+    // Why: the leader was running again when it lost the partition, so the chain named no fault of that broker.
+    for downtime in ["1ms", "1s"] {
+        let scenario = format!(
+            "cluster brokers=2 · topic t replicas=1,2 · producer p acks=1 · produce p t · wait 1s · cut 1 2 · wait 1s \
+            · produce p t · produce p t · kill 1 · wait {downtime} · start 1 · heal 1 2 · wait 20s"
+        );
+        assert_causes(&scenario, &["kill 1"], &[]);
+    }
+}
+
+#[test]
+fn a_skip_is_blamed_on_the_command_that_moved_the_position() {
+    // Why: a commit that waited for a replica was blamed on the start of that replica, and a later read on the start of its consumer.
+    let (classic, share) = ("consumer c topics=t group=g", "share c topics=t group=g");
+    for (reader, pause, jump, rest) in [
+        (classic, "close c", "reset g t-0@6", "wait 15s · start c"),
+        (share, "close c", "reset g t-0@6", "wait 15s · start c"),
+        (classic, "poll c off", "seek c t-0 6", "commit c · wait 15s · poll c on"),
+        (classic, "poll c off", "seek c t-0 6", "poll c on"),
+    ] {
+        let scenario = format!(
+            "cluster brokers=3 offsets.topic.num.partitions=1 · topic t replicas=1,2,3 · producer p · {reader} · wait 15s · produce p t \
+            · wait 6s · {pause} · produce p t count=9 · kill 2 · wait 3s · start 2 · wait 2s · {jump} · {rest} · wait 30s"
+        );
+        assert_causes(&scenario, &[jump], &["kill 2", "start 2"]);
+    }
+}
+
+#[test]
+fn a_skip_is_traced_to_the_removal_of_the_committed_offset() {
+    // Why: only the restart of the consumer was named, which skips nothing while the offset exists.
+    let scenario = "cluster brokers=1 offsets.retention.minutes=1 offsets.retention.check.interval.ms=5000 · topic t · producer p \
+        · consumer c topics=t group=g · wait 8s · produce p t · wait 6s · close c · produce p t · wait 90s · start c · wait 20s";
+    assert_causes(scenario, &["removes the committed offsets of group g"], &[]);
+}
+
+#[test]
+fn an_earlier_outage_does_not_hide_the_fault_behind_a_later_one() {
+    // Why: the run had an almost equal wait without that fault, so the fault seemed to make no difference.
+    let kraft = "cluster brokers=4 seed=8 offsets.topic.num.partitions=1 · topic t replicas=1,2 · producer p enable.idempotence=false \
+        · promise write-within 8s · @15 rate p t 2/s key=a · @17.278 power-loss 2 · @20.278 start 2 · @48.433 kill 1 · @60.433 start 1 · @90";
+    assert_causes(kraft, &["kill 1"], &["power-loss 2", "start 2"]);
+    let zookeeper = "cluster brokers=4 seed=46 offsets.topic.num.partitions=1 profile=3.9-zk · topic t replicas=1,2 · producer p \
+        · promise write-within 8s · @15 rate p t 2/s key=a · @24.673 pause 1 · @36.673 resume 1 · @41.799 power-loss 2 · @42.799 start 2 · @90";
+    assert_causes(zookeeper, &["power-loss 2"], &["pause 1", "start 2"]);
+}
+
+#[test]
+fn a_late_read_is_blamed_on_the_transaction_that_blocked_it() {
+    // Why: only the abort was named, which had ended the wait.
+    let scenario = "cluster brokers=1 · topic t · producer p · producer x transactional.id=x · promise read-within 5s \
+        · consumer c topics=t group=g auto.offset.reset=earliest isolation.level=read_committed · wait 8s \
+        · begin x · produce x t value=open · produce p t value=late · wait 20s · abort x · wait 5s";
+    assert_causes(scenario, &["produce x t value=open"], &[]);
+}

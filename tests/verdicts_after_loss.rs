@@ -219,36 +219,3 @@ fn a_second_unclean_election_is_named_as_the_cause_of_a_loss() {
         |step: &CauseStep| matches!(&step.what, CauseKind::Fact(of) if matches!(of.fact, Fact::LeaderElected { to: 2, unclean: true, .. }));
     assert!(cause_chain(&lab, &WhyTarget::Record(partition, position)).iter().any(is_cause));
 }
-
-#[test]
-fn the_cause_of_a_loss_includes_the_crash_of_a_leader_that_restarted_before_it_was_fenced() {
-    // Why: the leader was running again when it lost the partition, so the chain named no fault of that broker.
-    for downtime in ["1ms", "1s"] {
-        let lab = run(&format!(
-            "cluster brokers=2 · topic t replicas=1,2 · producer p acks=1 · produce p t · wait 1s · cut 1 2 · wait 1s \
-            · produce p t · produce p t · kill 1 · wait {downtime} · start 1 · heal 1 2 · wait 20s"
-        ));
-        let (partition, position) = lab.world().lost_records().pop().expect("a record is lost");
-        let is_crash = |step: &CauseStep| matches!(&step.what, CauseKind::Command(command) if command.to_string() == "kill 1");
-        assert!(cause_chain(&lab, &WhyTarget::Record(partition, position)).iter().any(is_crash), "down for {downtime}");
-    }
-}
-
-#[test]
-fn the_cause_of_a_skip_includes_the_command_that_moved_the_position() {
-    // Why: a commit that waited for a replica was blamed on the start of that replica, and a later read on the start of its consumer.
-    let (classic, share) = ("consumer c topics=t group=g", "share c topics=t group=g");
-    for (reader, pause, jump, rest) in [
-        (classic, "close c", "reset g t-0@6", "wait 15s · start c"),
-        (share, "close c", "reset g t-0@6", "wait 15s · start c"),
-        (classic, "poll c off", "seek c t-0 6", "commit c · wait 15s · poll c on"),
-        (classic, "poll c off", "seek c t-0 6", "poll c on"),
-    ] {
-        let lab = run(&format!(
-            "cluster brokers=3 offsets.topic.num.partitions=1 · topic t replicas=1,2,3 · producer p · {reader} · wait 15s · produce p t \
-            · wait 6s · {pause} · produce p t count=9 · kill 2 · wait 3s · start 2 · wait 2s · {jump} · {rest} · wait 30s"
-        ));
-        let is_jump = |step: &CauseStep| matches!(&step.what, CauseKind::Command(command) if command.to_string() == jump);
-        assert!(lab.review().causes(&lab).iter().any(is_jump), "{reader} · {jump} · {rest}");
-    }
-}

@@ -22,29 +22,42 @@ const SAME_WAIT_PERCENT: Micros = 80;
 
 impl RunReview {
     /// The events that led to the first broken promise, oldest first. They include the latest faults without which the harm is smaller.
-    /// If they include no fault, the latest ones that could not be examined are added, and marked as uncertain.
+    /// If they include no fault, the latest ones that could not be examined are added, and marked as uncertain. The end of a fault that
+    /// makes no difference is left out, even if a message leads from there to the harm.
     pub fn causes(&self, lab: &Lab) -> Vec<CauseStep> {
         let Some(verdict) = self.first_timed_violation() else { return Vec::new() };
         let mut targets = Vec::from_iter(self.why_target(&verdict.promise, [&World::new(), lab.world()]));
-        let (traced, mut unexamined) = (combined_cause_chain(lab, &targets), Vec::new());
+        let (traced, mut unexamined, mut harmless) = (combined_cause_chain(lab, &targets), Vec::new(), Vec::new());
         let earlier = self.report.faults.iter().rev().filter(|fault| Some(fault.at) <= verdict.worst_case_time());
         for fault in earlier.take(MAX_PRECEDING_FAULTS).map(|fault| WhyTarget::Fact(fault.fact)) {
             match cause_chain(lab, &fault).iter().rfind(|step| fault_command(step).is_some()) {
                 Some(step) if traced.contains(step) => {}
                 step => match step.and_then(|step| contributes(lab, step, verdict)) {
                     Some(true) => targets.push(fault),
-                    Some(false) => {}
+                    Some(false) => harmless.extend(step.and_then(fault_command).cloned()),
                     None => unexamined.push(fault),
                 },
             }
         }
-        let known = combined_cause_chain(lab, &targets);
-        if known.iter().any(CauseStep::is_fault) {
-            return known;
+        let mut steps = combined_cause_chain(lab, &targets);
+        if !steps.iter().any(CauseStep::is_fault) {
+            steps = combined_cause_chain(lab, &[targets, unexamined].concat());
+            steps.iter_mut().for_each(|step| step.is_uncertain = step.is_fault());
         }
-        let all = combined_cause_chain(lab, &[targets, unexamined].concat());
-        all.into_iter().map(|step| CauseStep { is_uncertain: step.is_fault(), ..step }).collect()
+        let named = Vec::from_iter(steps.iter().filter_map(fault_command).cloned());
+        steps.retain(|step| match &step.what {
+            CauseKind::Command(command) if matches!(**command, Command::Cluster(_)) => false,
+            CauseKind::Command(command) => !ends_one_of(command, &harmless) || ends_one_of(command, &named),
+            _ => true,
+        });
+        steps
     }
+}
+
+/// Whether `command` brings back the servers or links of one of these faults.
+fn ends_one_of(command: &Command, faults: &[Rc<Command>]) -> bool {
+    matches!(command, Command::Start { .. } | Command::Resume { .. } | Command::Heal { .. } | Command::HealNodes { .. })
+        && faults.iter().any(|fault| fault.nodes() == command.nodes())
 }
 
 fn fault_command(step: &CauseStep) -> Option<&Rc<Command>> {
@@ -60,12 +73,22 @@ fn contributes(lab: &Lab, step: &CauseStep, verdict: &PromiseVerdict) -> Option<
     if !is_latest || lab.is_in_past() || lab.world().step > MAX_REPEATED_STEPS || lab.world().outside_clients().next().is_some() {
         return None;
     }
-    let twin = Twin::simulate_to_playhead(lab, Change::Without(fault.clone())).filter(|twin| twin.stopped.is_none())?.lab;
-    let without = verdict.promise.evaluate(&twin.account_since(&World::new()).report(twin.world()), twin.world());
+    let mut twin = Twin::simulate_to_playhead(lab, Change::Without(fault.clone())).filter(|twin| twin.stopped.is_none())?.lab;
+    let evaluate = |twin: &Lab, before: &World| verdict.promise.evaluate(&twin.account_since(before).report(twin.world()), twin.world());
     let wait = |verdict: &PromiseVerdict| verdict.worst.as_ref().map_or(0, WorstCase::duration);
-    let is_same = without.outcome == Outcome::Broken
-        && without.finding == verdict.finding
-        && without.records >= verdict.records
-        && wait(&without) >= wait(verdict) / 100 * SAME_WAIT_PERCENT;
-    Some(!is_same)
+    let is_as_long = |without: &PromiseVerdict| wait(without) >= wait(verdict) / 100 * SAME_WAIT_PERCENT;
+    let without = evaluate(&twin, &World::new());
+    if without.outcome != Outcome::Broken || without.finding != verdict.finding || !is_as_long(&without) {
+        return Some(true);
+    }
+    // Another outage of the run can be as long as this one. What counts then is the wait at the time of this one.
+    match verdict.worst.as_ref().zip(without.worst.as_ref()) {
+        Some((own, other)) if own.duration() > 0 && (other.to <= own.from || own.to <= other.from) => {
+            twin.seek(own.from - 1);
+            let before = twin.world().clone();
+            twin.seek(own.to);
+            Some(!is_as_long(&evaluate(&twin, &before)))
+        }
+        _ => Some(without.records < verdict.records),
+    }
 }

@@ -10,7 +10,7 @@ use super::group_protocol::is_member_of_client;
 use super::{Lab, RecordedCommand};
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::{Fact, FactKind, ShareChange};
-use crate::kafka::protocol::Api;
+use crate::kafka::protocol::{Api, Isolation};
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::timer::Timer;
 use crate::sim::{Micros, NodeId, Origin};
@@ -504,9 +504,11 @@ impl<'a> CauseSearch<'a> {
 
     /// Why `peer` cannot reach `node`: the earliest ongoing fault that stopped the node or cut the link between them.
     fn unreachable_cause(&self, before: u64, node: NodeId, peer: NodeId) -> Option<NumberedFact<'a>> {
-        let (mut is_up, mut is_healed, mut first) = (false, false, None);
+        let (mut is_up, mut is_healed, mut has_failed_to_start, mut first) = (false, false, false, None);
         for (number, entry) in self.before(before) {
             match &entry.fact {
+                Fact::BrokerNodeExists { .. } if entry.node == node => has_failed_to_start = true,
+                Fact::Started if entry.node == node && has_failed_to_start => has_failed_to_start = false,
                 Fact::Started | Fact::Connected | Fact::Resumed if entry.node == node => is_up = true,
                 Fact::Killed | Fact::Stopped | Fact::Disconnected | Fact::PowerLost | Fact::DiskLost | Fact::Paused
                     if entry.node == node && !is_up =>
@@ -616,24 +618,31 @@ impl<'a> CauseSearch<'a> {
                 e.node == node && matches!(&e.fact, Fact::RequestFailed { partition: Some(of), .. } if of == partition)
             }),
             Fact::HighWatermarkAdvanced { partition, to, .. } => return self.high_watermark_causes(number, partition, *to),
-            Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
+            Fact::RecordsRead { partition, first_offset, last_offset, isolation, .. } => {
                 if let Some(before) = self.read_before(number, node, partition, *first_offset) {
                     return self.assignment(number, node, partition).into_iter().chain([before]).collect();
                 }
                 let is_shared = self.lab.world().share_consumer(node).is_some();
-                self.latest_of(partition, number, |f| match f {
+                let readable = self.latest_of(partition, number, |f| match f {
                     // A member of a share group acquired these records from the leader.
                     Fact::RecordsShared { last_offset: last, change: ShareChange::Acquired { .. }, .. } => is_shared && last == last_offset,
                     Fact::HighWatermarkAdvanced { to, .. } => to > last_offset,
                     _ => false,
-                })
+                });
+                let blocking = readable.filter(|_| *isolation == Isolation::LastStable);
+                return blocking
+                    .and_then(|of| self.blocking_transaction(of, partition, *first_offset))
+                    .into_iter()
+                    .chain(readable)
+                    .collect();
             }
             Fact::OffsetsSkipped { partition, .. } => {
                 self.latest_of(partition, number, |fact| matches!(fact, Fact::MarkerAppended { .. } | Fact::LogCompacted { .. }))
             }
             Fact::PositionReset { partition, .. } | Fact::ShareRecordsDelivered { partition, .. } => {
                 let removed = self.latest_of(partition, number, |fact| matches!(fact, Fact::RecordsRemoved { .. }));
-                return removed.into_iter().chain(self.assignment(number, node, partition)).collect();
+                let forgotten = self.offset_removal(number, node, partition);
+                return removed.into_iter().chain(forgotten).chain(self.assignment(number, node, partition)).collect();
             }
             Fact::OffsetsCommitted { group, offsets, .. } => {
                 offsets.iter().find_map(|(partition, offset)| self.reset_before(number, group, partition, *offset))
@@ -704,6 +713,19 @@ impl<'a> CauseSearch<'a> {
         let is_external_member = |node| world.outside_client(node).is_some_and(|client| client.group.as_ref() == Some(group));
         let is_member = |e: &TraceEntry| members.get(&e.node).is_some_and(|since| *since <= e.at) || is_external_member(e.node);
         self.latest(number, |e| matches!(e.fact, Fact::RecordsRead { .. }) && e.fact.is_about_record(partition, offset) && is_member(e))
+    }
+
+    /// The first append of another transaction that kept the record at `offset` unreadable until this advance of the high watermark.
+    fn blocking_transaction(&self, (number, advance): NumberedFact, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
+        let Fact::HighWatermarkAdvanced { from, to, .. } = advance.fact else { return None };
+        let marker =
+            self.latest_of(partition, number, |f| matches!(f, Fact::MarkerAppended { offset, .. } if (from..to).contains(offset)))?;
+        let Fact::MarkerAppended { producer_id: id, .. } = marker.1.fact else { return None };
+        let of_partition = self.before(marker.0).filter(|(_, e)| e.fact.partition() == Some(partition));
+        let open = of_partition.take_while(|(_, e)| !matches!(e.fact, Fact::MarkerAppended { producer_id, .. } if producer_id == id));
+        let is_earlier =
+            |f: &Fact| matches!(f, Fact::Appended { transactional_producer_id: of, last_offset, .. } if *of == id && *last_offset < offset);
+        open.filter(|(_, e)| is_earlier(&e.fact)).last()
     }
 
     /// The fact that assigned the partition to the consumer.

@@ -1,9 +1,10 @@
-//! Finds the `reset` or `seek` that chose a group's position. No message leads from there to a later read, or to a commit that had to wait
-//! for a replica.
+//! Finds the `reset`, `seek` or deletion that decided a group's position. No message leads from there to a later read, or to a commit that
+//! had to wait for a replica.
 
 use super::{CauseSearch, NumberedFact};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
+use crate::sim::NodeId;
 use crate::world::command::Command;
 
 impl<'a> CauseSearch<'a> {
@@ -19,6 +20,19 @@ impl<'a> CauseSearch<'a> {
             _ => false,
         };
         self.latest(number, |e| is_asked(&e.fact) || is_later_position(&e.fact)).filter(|(_, e)| is_asked(&e.fact))
+    }
+
+    /// The removal of the offset that the consumer's group had committed, unless it has committed another one since then.
+    pub(super) fn offset_removal(&self, number: u64, consumer: NodeId, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
+        let world = self.lab.world();
+        let group = world.outside_client(consumer).and_then(|of| of.group.as_ref()).or_else(|| world.clients.get(&consumer)?.group())?;
+        let latest = self.latest(number, |e| match &e.fact {
+            Fact::OffsetsCommitted { group: of, offsets, .. } => of == group && offsets.iter().any(|(of, _)| of == partition),
+            Fact::OffsetsRemoved { group: of, partitions } => of == group && partitions.contains(partition),
+            Fact::GroupDeleted { group: of } => of == group,
+            _ => false,
+        });
+        latest.filter(|(_, e)| !matches!(e.fact, Fact::OffsetsCommitted { .. }))
     }
 
     /// The id of the `seek` to the offset of this read or commit, unless its consumer has read the partition since then.
