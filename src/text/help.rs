@@ -125,9 +125,10 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
             "Cuts a node off from all others, also from later ones. Several nodes still reach each other.",
             "노드를 다른 모든 노드에서 격리합니다. 나중에 생기는 노드도 포함합니다. 함께 격리된 노드끼리는 계속 통신합니다.",
         ),
-        Command::Heal { .. } | Command::HealNodes { .. } => {
-            ("Heals a link, all links of a node, or all links.", "링크 하나, 한 노드의 모든 링크, 또는 전체 링크를 다시 잇습니다.")
-        }
+        Command::Heal { .. } | Command::HealNodes { .. } => (
+            "Heals a link, all links of a node, or all links. A slow link stays slow.",
+            "링크 하나, 한 노드의 모든 링크, 또는 전체 링크를 다시 잇습니다. 느린 링크는 계속 느립니다.",
+        ),
         Command::Slow { .. } => ("Makes a link slow or lossy.", "링크를 느리게 하거나 패킷이 유실되게 합니다."),
         Command::Fail { .. } => (
             "Makes a follower stop fetching a partition until its leader changes.",

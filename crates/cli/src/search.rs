@@ -340,7 +340,7 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
         Some(format!("writes to {}{}", idle.first()?, if idle.len() > 1 { " and other partitions of that topic" } else { "" }))
     });
     let idle_producers = world.producers().filter(|(node, of)| !has_written(node) && (of.rate.is_none() || !world.is_up(**node)));
-    let idle_producers = idle_producers.map(|(_, of)| format!("writes of {}, which sends no stream", of.name));
+    let idle_producers = idle_producers.map(|(_, of)| format!("writes of {}, which sent nothing", of.name));
     let commands = result.script.iter().flat_map(|script| &script.steps).map(|step| &step.command);
     let promises = commands.filter(|command| matches!(command, Line::Promise(promise) if *promise != Promise::NothingLost));
     let idle =
