@@ -760,3 +760,35 @@ fn a_write_that_waited_for_the_metadata_of_a_new_partition_is_not_said_to_be_fas
     // Why: Java's send() blocked for 8.7 s before it set the timestamp, and the report said "each within 111 ms".
     assert_verdict(include_str!("runs/wait-for-new-partition.txt"), "write-within 4s", (NotTested, Some(Finding::HeldBack)));
 }
+
+#[test]
+fn the_commit_of_a_removed_member_does_not_count_its_reads_again() {
+    // Why: aiokafka committed without a generation, so it was taken for a new consumer with `assign` that had read everything again.
+    let verdict = run(include_str!("runs/commit-after-removal.txt")).review().verdicts.remove(0);
+    assert_ne!(verdict.outcome, Broken, "{verdict:?}");
+}
+
+/// A pipeline that has processed its first input.
+const PIPELINE: &str = "cluster brokers=3 · topic in replicas=1,2,3 · topic out replicas=1,2,3 · producer feed · producer p transactional.id=t \
+    · consumer c topics=in group=g auto.offset.reset=earliest isolation.level=read_committed enable.auto.commit=false · wait 5s \
+    · produce feed in value=a · wait 1s · begin p · produce p out value=A · offsets p c · commit p · wait 1s";
+
+#[test]
+fn output_that_is_lost_with_its_producer_is_no_all_clear() {
+    // Why: the coordinator had not heard of the transaction, so there was no abort, and the promise was kept without an output for b.
+    let scenario = format!(
+        "{PIPELINE} · produce feed in value=b · wait 1s · begin p · cut p 1 · send p out value=B · wait 1s · kill p · heal \
+        · producer p transactional.id=t · produce feed in value=c · wait 1s · begin p · produce p out value=C · offsets p c · commit p · wait 1s"
+    );
+    assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}
+
+#[test]
+fn an_aborted_output_is_not_taken_for_that_of_an_input_that_was_read_later() {
+    // Why: its producer had died before the input was read, and only the append came after that.
+    let scenario = format!(
+        "{PIPELINE} · slow p 1 latency=500ms · begin p · send p out value=tick · wait 100ms · produce feed in value=b · wait 100ms · kill p \
+        · wait 5s · producer p transactional.id=t · begin p · offsets p c · commit p · wait 1s"
+    );
+    assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+}

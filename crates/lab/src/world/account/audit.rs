@@ -52,6 +52,12 @@ pub(super) struct Audit {
     last_commit_at: Micros,
     /// The number of the fact that began the latest transaction of each transactional id.
     transaction_starts: SortedMap<Rc<str>, u64>,
+    /// For each transactional id, the number of the fact with which a producer began a transaction that has not ended yet, and the fact
+    /// numbers of earlier ones that ended with their producer. A coordinator that has not heard of a transaction decides nothing.
+    undecided_starts: SortedMap<Rc<str>, u64>,
+    abandoned_transactions: SortedMap<Rc<str>, Vec<Range<u64>>>,
+    /// The number of the fact of each simulated producer's latest send.
+    last_sends: SortedMap<NodeId, u64>,
     decisions: Vec<Decision>,
     /// The number of aborted transactions whose application may have been told that they are committed.
     silent_aborts: u64,

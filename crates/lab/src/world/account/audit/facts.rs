@@ -32,6 +32,7 @@ impl Audit {
         }
         match fact {
             Fact::RecordSent { record, partition, key, .. } => {
+                self.last_sends.insert(node, when.fact);
                 self.topic(partition).records.on_simulated_send(
                     *record,
                     key.as_deref(),
@@ -144,6 +145,9 @@ impl Audit {
                 self.last_trouble = if *commit { self.last_trouble } else { when.fact };
             }
             Fact::TransactionBegun { id } => {
+                if let Some(began) = self.undecided_starts.insert(id.clone(), when.fact) {
+                    self.abandoned_transactions.entry(id.clone()).or_default().push(began..when.fact);
+                }
                 self.producer_transactions.insert((node, id.clone()), ProducerTransaction::default());
             }
             Fact::CommitRequested { id, .. } => {
@@ -159,6 +163,7 @@ impl Audit {
                 }
             }
             Fact::CommitConfirmed { id } => {
+                self.undecided_starts.remove(id);
                 let transaction = self.producer_transactions.remove(&(node, id.clone()))?;
                 for (partition, offsets) in transaction.acknowledged {
                     self.partition(&partition).transactions.confirmed.add(offsets);
@@ -173,6 +178,12 @@ impl Audit {
             Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. } if !self.transaction_starts.contains_key(id) => {}
             Fact::TransactionDecided { id, producer_id, commit, .. } => {
                 self.last_commit_at = if *commit { when.at } else { self.last_commit_at };
+                // An abandoned transaction counts as aborted. Only this decision shows its producer id.
+                self.undecided_starts.remove(id);
+                for facts in self.abandoned_transactions.remove(id).unwrap_or_default() {
+                    let index = self.decisions.partition_point(|of| of.facts.end < facts.end);
+                    self.decisions.insert(index, Decision { producer_id: *producer_id, commit: false, facts });
+                }
                 let began = self.transaction_starts.remove(id).unwrap_or(when.fact);
                 self.decisions.push(Decision { producer_id: *producer_id, commit: *commit, facts: began..when.fact });
             }
@@ -353,6 +364,7 @@ impl Audit {
         match fact {
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {
                 let incarnation = self.deleted.iter().filter(|(name, ..)| *name == partition.topic).count();
+                let last_send = records.first().and_then(|record| self.last_sends.get(&NodeId(record.producer))).copied();
                 let (of, offsets) =
                     (self.partition(partition), OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
                 of.appended.add(offsets);
@@ -370,6 +382,7 @@ impl Audit {
                         incarnation,
                         offsets,
                         digests: digests.clone(),
+                        sent_by: last_send.unwrap_or(when.fact),
                         appended: when,
                     });
                 }

@@ -18,6 +18,8 @@ pub(super) struct TransactionalBatch {
     pub(super) incarnation: usize,
     pub(super) offsets: OffsetRange,
     pub(super) digests: Digests,
+    /// The number of a fact by which all its records had been sent. Input that is read later can't have led to them.
+    pub(super) sent_by: u64,
     pub(super) appended: FactAt,
 }
 

@@ -242,7 +242,10 @@ impl OutsideNode {
                         told.push(Fact::ListedOffsetFetched { partition: partition.clone(), offset });
                     }
                     let furthest = read.furthest.max(offset);
-                    *read = OutsideRead { next: Some(offset), connection: Some(connection), furthest, ..OutsideRead::default() };
+                    // A removed member can go on fetching until it rejoins. That does not make it a consumer with `assign`.
+                    let goes_on = read.connection == Some(connection) && read.next <= Some(offset);
+                    let departure = read.departure.filter(|departure| *departure == Departure::Removed && goes_on);
+                    *read = OutsideRead { next: Some(offset), connection: Some(connection), furthest, departure, ..OutsideRead::default() };
                 }
                 return told;
             }
@@ -301,7 +304,9 @@ impl OutsideNode {
             let is_manually_assigned =
                 |of: &TopicPartition| self.reads.get(of).is_some_and(|read| read.departure.is_none()) && !self.has_member_for(of);
             let partitions: Vec<_> = offsets.iter().map(|(partition, _)| partition.clone()).filter(is_manually_assigned).collect();
-            if generation < 0 && (self.members.is_empty() || !partitions.is_empty()) {
+            // aiokafka commits without a generation after the coordinator has removed it. Its reads already count for the group.
+            let was_member = self.reads.values().any(|read| read.departure == Some(Departure::Removed));
+            if generation < 0 && ((self.members.is_empty() && !was_member) || !partitions.is_empty()) {
                 facts.push(Fact::ReadsForGroup { group: group.clone(), partitions });
             }
         }

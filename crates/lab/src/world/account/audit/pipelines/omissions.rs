@@ -50,7 +50,8 @@ impl<'a> Pipelines<'a> {
             };
             for input in self.inputs.iter().filter(|input| !input.has_unattributed_reads).filter(is_concerned) {
                 let next = input.advances.get(input.advances.partition_point(|(_, commit)| commit.when.fact < number));
-                let Some((producer, commit)) = next.filter(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < number)) else {
+                let sent_by = if let Aborted::Batch(batch) = aborted { batch.sent_by } else { number };
+                let Some((producer, commit)) = next.filter(|(_, commit)| commit.read_in.is_some_and(|read_in| read_in < sent_by)) else {
                     continue;
                 };
                 let aborting = if may_be_unrelated { *producer } else { aborting };
