@@ -715,19 +715,6 @@ impl<'a> CauseSearch<'a> {
         self.latest(number, |e| matches!(e.fact, Fact::RecordsRead { .. }) && e.fact.is_about_record(partition, offset) && is_member(e))
     }
 
-    /// The first append of another transaction that kept the record at `offset` unreadable until this advance of the high watermark.
-    fn blocking_transaction(&self, (number, advance): NumberedFact, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
-        let Fact::HighWatermarkAdvanced { from, to, .. } = advance.fact else { return None };
-        let marker =
-            self.latest_of(partition, number, |f| matches!(f, Fact::MarkerAppended { offset, .. } if (from..to).contains(offset)))?;
-        let Fact::MarkerAppended { producer_id: id, .. } = marker.1.fact else { return None };
-        let of_partition = self.before(marker.0).filter(|(_, e)| e.fact.partition() == Some(partition));
-        let open = of_partition.take_while(|(_, e)| !matches!(e.fact, Fact::MarkerAppended { producer_id, .. } if producer_id == id));
-        let is_earlier =
-            |f: &Fact| matches!(f, Fact::Appended { transactional_producer_id: of, last_offset, .. } if *of == id && *last_offset < offset);
-        open.filter(|(_, e)| is_earlier(&e.fact)).last()
-    }
-
     /// The fact that assigned the partition to the consumer.
     fn assignment(&self, number: u64, node: NodeId, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
         self.latest(number, |e| match &e.fact {

@@ -1,5 +1,5 @@
-//! Finds the `reset`, `seek` or deletion that decided a group's position. No message leads from there to a later read, or to a commit that
-//! had to wait for a replica.
+//! Finds the `reset`, `seek`, deletion or open transaction that decided a group's position. No message leads from there to a later read,
+//! or to a commit that had to wait for a replica.
 
 use super::{CauseSearch, NumberedFact};
 use crate::kafka::fact::Fact;
@@ -33,6 +33,29 @@ impl<'a> CauseSearch<'a> {
             _ => false,
         });
         latest.filter(|(_, e)| !matches!(e.fact, Fact::OffsetsCommitted { .. }))
+    }
+
+    /// The first append of another transaction that kept the record at `offset` unreadable until this advance of the high watermark.
+    pub(super) fn blocking_transaction(
+        &self,
+        (number, advance): NumberedFact,
+        partition: &TopicPartition,
+        offset: i64,
+    ) -> Option<NumberedFact<'a>> {
+        let Fact::HighWatermarkAdvanced { from, to, .. } = advance.fact else { return None };
+        // A record that was not replicated before would not have been readable anyway.
+        if offset >= from {
+            return None;
+        }
+        let facts_before = |number| self.before(number).filter(|(_, e)| e.fact.partition() == Some(partition));
+        let first_append = |(number, marker): NumberedFact| {
+            let Fact::MarkerAppended { producer_id: id, offset: at, .. } = marker.fact else { return None };
+            let open =
+                facts_before(number).take_while(|(_, e)| !matches!(e.fact, Fact::MarkerAppended { producer_id, .. } if producer_id == id));
+            let is_earlier = |f: &Fact| matches!(f, Fact::Appended { transactional_producer_id: of, last_offset, .. } if *of == id && *last_offset < offset);
+            (from..to).contains(&at).then(|| open.filter(|(_, e)| is_earlier(&e.fact)).last())?
+        };
+        facts_before(number).find_map(first_append)
     }
 
     /// The id of the `seek` to the offset of this read or commit, unless its consumer has read the partition since then.
