@@ -873,3 +873,10 @@ fn a_topic_keeps_a_value_without_synonyms() {
         assert_eq!(assert_builds(&read_without_errors(&text)).contains(&format!("retention.ms={value}")), is_kept);
     }
 }
+
+#[test]
+fn a_broker_keeps_a_rack_without_synonyms() {
+    // Why: the racks were dropped without a note, so the search tried no failure of a rack.
+    let text = format!("{LAGGING}All configs for broker 1 are:\n  broker.rack=east sensitive=false synonyms={{}}\n");
+    assert!(assert_builds(&read_without_errors(&text)).contains("east"));
+}

@@ -46,7 +46,9 @@ impl PastedCluster {
         };
         let source = synonyms.split(':').next().unwrap_or("");
         let value_from = |source: &str| synonyms.split(", ").find_map(|one| one.strip_prefix(&format!("{source}:{name}=")));
-        let is_set = !matches!(source, "DEFAULT_CONFIG" | "") && value != UNSET;
+        // A broker's entry that was written by hand often has no synonyms.
+        let is_by_hand = source.is_empty() && !value.is_empty() && matches!(section, Section::Broker(_));
+        let is_set = (is_by_hand || !matches!(source, "DEFAULT_CONFIG" | "")) && value != UNSET;
         if let Section::Broker(_) = section {
             self.config_names.insert(name.into());
             self.note_format_version(name, value);
