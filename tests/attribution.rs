@@ -792,3 +792,9 @@ fn an_aborted_output_is_not_taken_for_that_of_an_input_that_was_read_later() {
     );
     assert_verdict(&scenario, "effect-once", (NotTested, Some(Finding::UncertainEffect)));
 }
+
+#[test]
+fn output_that_never_left_a_replaced_producer_is_no_all_clear() {
+    // Why: the leader was dead, so the cluster saw no request of the transaction. The promise was kept although one output was missing.
+    assert_verdict(include_str!("runs/output-never-sent.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+}

@@ -129,6 +129,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         }
         Fact::CommitRequested { id, .. } => producer("asks to commit the transaction of %0", "%0 트랜잭션 커밋 요청", &[Code(id)]),
         Fact::CommitConfirmed { id } => producer("learns that the transaction of %0 is committed", "%0 트랜잭션 커밋 확인", &[Code(id)]),
+        Fact::TransactionsInitialized { id } => producer("initializes the transactions of %0", "%0 트랜잭션 초기화", &[Code(id)]),
         Fact::EpochBumpedSilently { id } => {
             producer("gets a new epoch, which aborts the transaction of %0", "새 에포크를 받아 %0 트랜잭션 중단", &[Code(id)])
         }

@@ -415,8 +415,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|은 이전 트랜잭션이 열려 있는 동안 %1 다음으로 커밋했습니다. 그 입력의 출력이 담긴 트랜잭션이 중단되면 입력은 반영되지 않습니다.",
         ),
         Finding::PossibleOmission => (
-            "After an abort, group %3 committed past %1 without reading it again. Unless the application repeated its work from memory, that input had no effect.",
-            "그룹 %3|은 트랜잭션을 중단한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했습니다. 애플리케이션이 메모리에 있던 입력으로 다시 처리한 것이 아니라면 그 입력은 반영되지 않았습니다.",
+            "After an abort or a change of producer, group %3 committed past %1 without reading it again. Unless the application repeated its work from memory, that input had no effect.",
+            "그룹 %3|은 트랜잭션을 중단하거나 프로듀서를 교체한 뒤 입력을 다시 읽지 않고 %1 다음으로 커밋했습니다. 애플리케이션이 메모리에 있던 입력으로 다시 처리한 것이 아니라면 그 입력은 반영되지 않았습니다.",
         ),
         Finding::PossibleRepeat => (
             "Group %3 committed an output or its key again, near input %1. An input may have taken effect twice. Check that each transaction commits the offset after its last input.",

@@ -148,6 +148,8 @@ pub enum Fact {
     CommitRequested { id: Rc<str>, max_block: Option<Micros> },
     /// A producer learned that its transaction is committed.
     CommitConfirmed { id: Rc<str> },
+    /// An external producer with a transactional id got a producer id or a new epoch (`InitProducerId`).
+    TransactionsInitialized { id: Rc<str> },
     /// An external producer got a new epoch, which aborted its transaction, and its library may not tell the application.
     EpochBumpedSilently { id: Rc<str> },
     /// A simulated consumer was created. `assigned` lists the partitions that it assigns itself.
@@ -590,6 +592,7 @@ impl Fact {
             | Fact::OffsetsConfirmed { id }
             | Fact::CommitRequested { id, .. }
             | Fact::CommitConfirmed { id }
+            | Fact::TransactionsInitialized { id }
             | Fact::EpochBumpedSilently { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
             Fact::ConsumerStarted { .. } | Fact::ProcessKilled | Fact::InternalRecordsCommitted { .. } => (None, FactKind::Detail),
             Fact::BrokerFenced { broker, .. }

@@ -111,6 +111,7 @@ impl Fact {
             | Fact::TransactionBegun { id: _ }
             | Fact::OffsetsConfirmed { id: _ }
             | Fact::CommitConfirmed { id: _ }
+            | Fact::TransactionsInitialized { id: _ }
             | Fact::EpochBumpedSilently { id: _ }
             | Fact::ConsumerStarted { group: _, assigned: _, resets_to_latest: _ }
             | Fact::Subscribed { group: _, topics: _ }

@@ -98,6 +98,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::OffsetsConfirmed { id } => write!(f, "OffsetsConfirmed id={id}"),
         Fact::CommitRequested { id, .. } => write!(f, "CommitRequested id={id}"),
         Fact::CommitConfirmed { id } => write!(f, "CommitConfirmed id={id}"),
+        Fact::TransactionsInitialized { id } => write!(f, "TransactionsInitialized id={id}"),
         Fact::EpochBumpedSilently { id } => write!(f, "EpochBumpedSilently id={id}"),
         Fact::ResetRequested { group, .. } => write!(f, "ResetRequested group={group}"),
         Fact::ReadsForGroup { group, .. } => write!(f, "ReadsForGroup group={group}"),

@@ -26,7 +26,7 @@ use records::{Attempt, Identity, Origin, Records, StoredCopy};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::rc::Rc;
-use transactions::{Decision, ProducerTransaction, TransactionOutcome, Transactions};
+use transactions::{Decision, ProducerTransaction, TransactionOutcome, TransactionalId, Transactions};
 
 #[derive(Clone, Debug, Default)]
 struct TopicAudit {
@@ -50,12 +50,9 @@ pub(super) struct Audit {
     resets_to_latest: SortedMap<NodeId, bool>,
     /// The time of the latest decision to commit a transaction.
     last_commit_at: Micros,
-    /// The number of the fact that began the latest transaction of each transactional id.
-    transaction_starts: SortedMap<Rc<str>, u64>,
-    /// For each transactional id, the number of the fact with which a producer began a transaction that has not ended yet, and the fact
-    /// numbers of earlier ones that ended with their producer. A coordinator that has not heard of a transaction decides nothing.
-    undecided_starts: SortedMap<Rc<str>, u64>,
-    abandoned_transactions: SortedMap<Rc<str>, Vec<Range<u64>>>,
+    transactional_ids: SortedMap<Rc<str>, TransactionalId>,
+    /// The number of the latest fault.
+    last_fault: u64,
     /// The number of the fact of each simulated producer's latest send.
     last_sends: SortedMap<NodeId, u64>,
     decisions: Vec<Decision>,
@@ -108,6 +105,10 @@ impl Audit {
 
     fn partition(&mut self, partition: &TopicPartition) -> &mut PartitionAudit {
         self.topic(partition).partitions.entry(partition.partition).or_default()
+    }
+
+    fn transactional_id(&mut self, id: &Rc<str>) -> &mut TransactionalId {
+        self.transactional_ids.entry(id.clone()).or_default()
     }
 
     fn existing(&self, partition: &TopicPartition) -> Option<&PartitionAudit> {

@@ -3,7 +3,7 @@
 use super::groups::{GroupProgress, UngroupedReads};
 use super::partition::AssumedRecord;
 use super::records::{Attempt, Identity, Origin, StoredCopy};
-use super::transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch};
+use super::transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch, TransactionalId};
 use super::{Audit, PartitionAudit, TopicAudit, simulated_attempt};
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
@@ -145,9 +145,8 @@ impl Audit {
                 self.last_trouble = if *commit { self.last_trouble } else { when.fact };
             }
             Fact::TransactionBegun { id } => {
-                if let Some(began) = self.undecided_starts.insert(id.clone(), when.fact) {
-                    self.abandoned_transactions.entry(id.clone()).or_default().push(began..when.fact);
-                }
+                let of = self.transactional_id(id);
+                of.abandoned.extend(of.begun.replace(when.fact).map(|begun| (begun..when.fact, false)));
                 self.producer_transactions.insert((node, id.clone()), ProducerTransaction::default());
             }
             Fact::CommitRequested { id, .. } => {
@@ -163,7 +162,7 @@ impl Audit {
                 }
             }
             Fact::CommitConfirmed { id } => {
-                self.undecided_starts.remove(id);
+                self.transactional_id(id).begun = None;
                 let transaction = self.producer_transactions.remove(&(node, id.clone()))?;
                 for (partition, offsets) in transaction.acknowledged {
                     self.partition(&partition).transactions.confirmed.add(offsets);
@@ -174,18 +173,29 @@ impl Audit {
                 }
             }
             Fact::EpochBumpedSilently { .. } => self.silent_aborts += 1,
-            Fact::TransactionExtended { id, began: true, .. } => _ = self.transaction_starts.insert(id.clone(), when.fact),
-            Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. } if !self.transaction_starts.contains_key(id) => {}
+            // The previous producer or epoch may have had output that never left the client. After a fault, the successor can have a new id.
+            Fact::TransactionsInitialized { id } => {
+                let is_successor = self.transactional_ids.contains_key(id) || (self.last_fault > 0 && !self.transactional_ids.is_empty());
+                let last_fault = self.last_fault;
+                let of = self.transactional_id(id);
+                if is_successor {
+                    of.abandoned.push((when.fact..when.fact, last_fault <= of.last_decision));
+                }
+            }
+            Fact::TransactionExtended { id, began: true, .. } => self.transactional_id(id).registered = Some(when.fact),
+            Fact::TransactionDecided { id, by: TransactionEndReason::Loaded, .. }
+                if self.transactional_ids.get(id).is_none_or(|of| of.registered.is_none()) => {}
             Fact::TransactionDecided { id, producer_id, commit, .. } => {
                 self.last_commit_at = if *commit { when.at } else { self.last_commit_at };
+                let decided = TransactionalId { last_decision: when.fact, ..TransactionalId::default() };
+                let TransactionalId { registered, abandoned, .. } = std::mem::replace(self.transactional_id(id), decided);
                 // An abandoned transaction counts as aborted. Only this decision shows its producer id.
-                self.undecided_starts.remove(id);
-                for facts in self.abandoned_transactions.remove(id).unwrap_or_default() {
+                for (facts, is_presumed) in abandoned {
                     let index = self.decisions.partition_point(|of| of.facts.end < facts.end);
-                    self.decisions.insert(index, Decision { producer_id: *producer_id, commit: false, facts });
+                    self.decisions.insert(index, Decision { producer_id: *producer_id, commit: false, facts, is_presumed });
                 }
-                let began = self.transaction_starts.remove(id).unwrap_or(when.fact);
-                self.decisions.push(Decision { producer_id: *producer_id, commit: *commit, facts: began..when.fact });
+                let facts = registered.unwrap_or(when.fact)..when.fact;
+                self.decisions.push(Decision { producer_id: *producer_id, commit: *commit, facts, is_presumed: false });
             }
             Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
             Fact::BecameLeader { partition, start_offset, leader_epoch, .. } => {
@@ -292,7 +302,7 @@ impl Audit {
                     of.groups.iter_mut().for_each(|(_, progress)| progress.members.retain(|member| *member != node));
                 }
             }
-            fact if fact.kind() == FactKind::Fault => self.last_trouble = when.fact,
+            fact if fact.kind() == FactKind::Fault => (self.last_trouble, self.last_fault) = (when.fact, when.fact),
             _ => {}
         }
         None

@@ -175,7 +175,7 @@ impl<'a> Pipelines<'a> {
         misdirected_producers: &'a BTreeSet<i64>,
     ) -> Pipelines<'a> {
         let (mut decided, mut offset_commits) = (BTreeMap::<_, BTreeSet<_>>::new(), BTreeMap::<_, BTreeSet<_>>::new());
-        for decision in decisions {
+        for decision in decisions.iter().filter(|decision| !decision.is_presumed) {
             decided.entry(decision.producer_id).or_default().insert(decision.facts.end);
         }
         for commit in inputs.iter().flat_map(|input| &input.progress.transactional_commits) {

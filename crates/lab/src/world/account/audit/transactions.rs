@@ -37,6 +37,20 @@ pub(super) struct Decision {
     pub(super) commit: bool,
     /// The fact numbers from the transaction's start to the decision.
     pub(super) facts: Range<u64>,
+    /// Whether nothing but a new producer suggests that there was a transaction. An orderly restart looks the same.
+    pub(super) is_presumed: bool,
+}
+
+/// The transactions of a transactional id that have no decision yet. All times are fact numbers.
+#[derive(Clone, Debug, Default)]
+pub(super) struct TransactionalId {
+    /// When a producer began the current transaction, and when the coordinator heard of it.
+    pub(super) begun: Option<u64>,
+    pub(super) registered: Option<u64>,
+    /// The transactions that have ended with their producer, each with [`Decision::is_presumed`]. A coordinator that has not heard of one
+    /// decides nothing.
+    pub(super) abandoned: Vec<(Range<u64>, bool)>,
+    pub(super) last_decision: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

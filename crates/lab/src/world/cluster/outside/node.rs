@@ -386,7 +386,7 @@ impl OutsideNode {
         told
     }
 
-    /// Processes a response to the client. Returns a fact if the response carries an assignment or confirms a commit.
+    /// Processes a response to the client. Returns a fact if the response carries an assignment or a producer id, or confirms a commit.
     pub(super) fn on_response(&mut self, now: Micros, request: &Request, response: &Response) -> Option<Fact> {
         match (request, response) {
             (Request::Produce { batches, .. }, Response::Produce(produced)) => self.on_produce_response(now, batches, produced),
@@ -409,10 +409,11 @@ impl OutsideNode {
                 Response::Transaction(TransactionResponse::Producer { error: ErrorCode::None, .. }),
             ) => return Some(Fact::CommitConfirmed { id: id.clone() }),
             (
-                Request::Transaction(TransactionRequest::InitProducerId { id, known: Some(_), .. }),
+                Request::Transaction(TransactionRequest::InitProducerId { id, known, .. }),
                 Response::Transaction(TransactionResponse::Producer { error: ErrorCode::None, .. }),
-            ) if self.library.as_ref().is_some_and(Library::bumps_epoch_silently) => {
-                return Some(Fact::EpochBumpedSilently { id: id.clone() });
+            ) => {
+                let (id, is_silent) = (id.clone(), known.is_some() && self.library.as_ref().is_some_and(Library::bumps_epoch_silently));
+                return Some(if is_silent { Fact::EpochBumpedSilently { id } } else { Fact::TransactionsInitialized { id } });
             }
             // The abort came from a zombie with the same client id, so the transaction of its successor goes on.
             (

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 enum Aborted<'a> {
     /// A batch that was not sent again.
     Batch(&'a TransactionalBatch),
-    /// A transaction that had stored records. The application may not have sent all of its output yet.
+    /// A transaction that had stored records, or that is only presumed. The application may not have sent all of its output yet.
     Transaction,
     /// A transaction whose output was refused, or had not left the client.
     EmptyTransaction,
@@ -26,11 +26,13 @@ impl<'a> Pipelines<'a> {
         let (sizes, aborted) = (&self.sizes, self.batches(TransactionOutcome::Aborted));
         let unrepeated = aborted.clone().filter(|batch| !self.is_sent_again(batch));
         let aborts: Vec<_> = self.decisions.iter().filter(|decision| !decision.commit).collect();
+        let abort_ends = Vec::from_iter(aborts.iter().filter(|abort| !abort.is_presumed).map(|abort| abort.facts.end));
         let mut appends = SortedMap::<i64, BTreeSet<u64>>::new();
         aborted.for_each(|batch| _ = appends.entry(batch.producer_id).or_default().insert(batch.appended.fact));
-        let transactions = aborts.iter().map(|Decision { producer_id, facts, .. }| {
+        let transactions = aborts.iter().map(|Decision { producer_id, facts, is_presumed, .. }| {
             match appends.get(producer_id).and_then(|appends| appends.range(facts.clone()).next()) {
                 Some(_) => (*producer_id, facts.end, Aborted::Transaction),
+                None if *is_presumed => (*producer_id, facts.start, Aborted::Transaction),
                 None => (*producer_id, facts.start, Aborted::EmptyTransaction),
             }
         });
@@ -61,8 +63,7 @@ impl<'a> Pipelines<'a> {
                 let has_lost_key = |batch| self.has_lost_key(input, batch);
                 let is_certain = |batch| !own.has_other_topic && self.is_certainly_omitted(input, *producer, batch);
                 // The aborted transaction may have processed only another partition, which the group then read again.
-                let next_abort =
-                    aborts.get(aborts.partition_point(|abort| abort.facts.end < number) + 1).map_or(u64::MAX, |of| of.facts.end);
+                let next_abort = abort_ends.get(abort_ends.partition_point(|end| *end < number) + 1).copied().unwrap_or(u64::MAX);
                 let others = self.inputs.iter().filter(|other| other.group == input.group && other.partition != input.partition);
                 let reread: Vec<_> = others.filter(|other| other.has_gone_back_in(number..next_abort)).collect();
                 let has_other_gone_back = !reread.is_empty();
