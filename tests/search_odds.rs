@@ -92,3 +92,15 @@ fn a_deferred_config_for_an_unknown_broker_is_awaited_until_it_times_out() {
     let outcome = search(spec(scenario, &[FaultKind::Kill], 1)).outcome();
     assert!(matches!(outcome, SearchOutcome::NotTested(NotTestedReason::Refused(_))), "{outcome:?}");
 }
+
+#[test]
+fn a_restart_includes_the_return_of_the_preferred_leader() {
+    // Why: broker 2 learns late that broker 3 leads again. That lost a record after every restart, but none of 100 runs had got that far.
+    let cluster = |configs: &str| {
+        format!(
+            "cluster brokers=3 {configs}\ntopic t replicas=3,2,1\nproducer p acks=1\nslow 2 3001 latency=100ms\nrate p t 20/s\nwait 2s\n"
+        )
+    };
+    let losses = |configs| restarts(&cluster(configs), 10).outcomes().iter().filter(|run| run.lost_at.is_some()).count();
+    assert_eq!([losses(""), losses("auto.leader.rebalance.enable=false")], [10, 0]);
+}

@@ -324,3 +324,29 @@ fn a_fault_with_a_refused_step_has_not_passed() {
     let (code, said) = run(&folder, &format!("explore,cluster.txt,--catalogue,own{}", without_all_but("")), "sh write app");
     assert!(code == Some(2) && said.contains("Never struck: mine"), "{said}");
 }
+
+#[test]
+fn an_application_that_exits_with_success_after_an_error_is_told_so() {
+    // Why: the finding named a bug that the application did not have, and did not say that it had been gone for the rest of the test.
+    let folder = folder("silent-exit");
+    fs::create_dir(folder.join("own")).unwrap();
+    fs::write(folder.join("own/lost.txt"), "# An ack is lost.\non Produce $topic from=$client nth=$nth lose response\n").unwrap();
+    let app = "sh -c 'sh write app && touch $TMPDIR/done; exit 0'";
+    let test = "for i in $(seq 30); do [ -e $TMPDIR/done ] && exit 0; sleep 0.1; done; exit 1";
+    let options = format!("explore,cluster.txt,--catalogue,own,--jobs,4,--faults,1,--app,{app}{}", without_all_but("lost"));
+    let (_, said) = run(&folder, &options, test);
+    assert!(said.contains("exits with code 0 after an error"), "{said}");
+}
+
+#[test]
+fn a_producer_that_is_fenced_after_its_last_request_has_not_passed() {
+    // Why: an application that ignored PRODUCER_FENCED passed `producer-fenced`, because it had finished before its rival started.
+    let folder = folder("late-rival");
+    fs::write(folder.join("cluster.txt"), "cluster brokers=3\ntopic orders\nproducer first transactional.id=t\nwait 5s\n").unwrap();
+    fs::create_dir(folder.join("own")).unwrap();
+    fs::write(folder.join("own/rival.txt"), "# A rival.\non Produce $topic from=$client nth=$nth producer rival transactional.id=t\n")
+        .unwrap();
+    let (_, said) =
+        run(&folder, &format!("explore,cluster.txt,--catalogue,own,--faults,1{}", without_all_but("rival")), "sh write app; sleep 1");
+    assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("rival")), "{said}");
+}

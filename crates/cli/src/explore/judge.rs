@@ -119,6 +119,9 @@ impl Judge<'_> {
             if let Some(refused) = facts.iter().find(|entry| entry.fact == refusal).filter(|_| has_passed && doubt.is_none()) {
                 return Verdict::NotStruck(format!("The group refused {}, because they share no assignor.", test.world.name(refused.node)));
             }
+            if has_passed && doubt.is_none() && self.was_fenced_unnoticed() {
+                return Verdict::NotStruck("The application began no transaction after it was fenced.".to_owned());
+            }
             if has_passed {
                 // A fault of several steps may do its harm only with the last one, such as the crash of a leader that is cut off.
                 // `expire` only saves time, and is refused for a client without a session.
@@ -176,6 +179,16 @@ impl Judge<'_> {
 
     fn has_after(&self, at: Micros, is_wanted: impl Fn(&TraceEntry) -> bool) -> bool {
         self.facts().iter().any(|entry| entry.at > at && is_wanted(entry))
+    }
+
+    /// Whether the fault was a rival that fenced the application's producer, and no request of the application has failed since.
+    fn was_fenced_unnoticed(&self) -> bool {
+        let is_rival = |entry: &TraceEntry| matches!(entry.fact, Fact::ProducerIdAssigned { epoch: 1.., .. });
+        let has_rival = self.plan.lines.iter().any(|line| line.contains("transactional.id="));
+        let fencing = self.facts().iter().find(|entry| has_rival && is_rival(entry));
+        fencing.is_some_and(|fencing| {
+            !self.has_after(fencing.at - 1, |entry| matches!(entry.fact, Fact::RequestFailed { .. }) && self.is_application(entry.node))
+        })
     }
 
     /// The last time that a fault crashed the process of a client or sent it SIGTERM.
@@ -317,6 +330,7 @@ impl Judge<'_> {
             passed_aborted_input: has(Finding::NoEffect) || has(Finding::PossibleOmission) || has(Finding::SkippedInput),
             aborted: self.facts().iter().any(|entry| matches!(entry.fact, Fact::TransactionDecided { commit: false, .. })),
             was_restarted: self.own_facts().any(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested)),
+            has_finished: self.test.has_app_finished,
             stopped_after_refused_commit: self.has_stopped_consuming(),
             stopped_writing: self.own_facts().rfind(is_write_failure).is_some_and(|failure| !self.has_after(failure.at, is_ack)),
             had_fatal_error: got_error(&fatal),
@@ -374,6 +388,7 @@ impl Judge<'_> {
             (signs.commits_one_too_low, "Each last commit names the last record, and not the offset after it."),
             (signs.stopped_after_refused_commit, "After its commit was refused, the consumer never committed or rejoined."),
             (signs.stopped_writing, "After its last failed request, the application got nothing acknowledged."),
+            (signs.has_finished, "The application exited with code 0, so it was not started again."),
         ];
         hints.extend(observed.into_iter().filter(|(is_seen, _)| *is_seen).map(|(_, hint)| hint.to_owned()));
         hints.extend(self.weakest_acks().map(|acks| format!("The application writes with acks={acks}.")));

@@ -21,6 +21,8 @@ pub(super) struct Signs {
     pub(super) passed_aborted_input: bool,
     pub(super) aborted: bool,
     pub(super) was_restarted: bool,
+    /// The process of `--app` exited with code 0 before the test ended.
+    pub(super) has_finished: bool,
     /// A static member was refused, because its predecessor had not left the group (KIP-848).
     pub(super) had_unreleased_instance_id: bool,
     /// A commit was refused, and the group neither committed nor was assigned partitions afterwards.
@@ -146,6 +148,12 @@ pub(super) const MISTAKES: &[Mistake] = &[
         title: "the producer is not flushed at shutdown",
         fix: "On SIGTERM, stop taking input, flush or close the producer and check the results. Only then commit and exit.",
         fit: |signs| fit(signs.never_stored && signs.was_restarted, false),
+    },
+    Mistake {
+        name: "silent-exit",
+        title: "the application exits with code 0 after an error, so it is not restarted",
+        fix: "Exit with another code after an error. If your supervisor restarts it in any case, add `; exit 1` to a shell command in --app.",
+        fit: |signs| fit(signs.has_finished && (signs.stopped_writing || signs.stopped_after_refused_commit), false),
     },
     Mistake {
         name: "resend",

@@ -63,6 +63,8 @@ struct Shared {
     /// Whether the application must be restarted even if it exits successfully.
     is_app_stopping: bool,
     was_app_restarted: bool,
+    /// Whether the application has exited with code 0 by itself. It is then not restarted.
+    has_app_finished: bool,
     /// The application's latest exit code other than 0.
     app_failure: Option<i32>,
     /// Whether one of the application's processes was seen to connect.
@@ -160,6 +162,10 @@ impl Processes {
         lock(&self.shared).was_app_restarted
     }
 
+    pub(super) fn has_app_finished(&self) -> bool {
+        lock(&self.shared).has_app_finished
+    }
+
     /// Describes an application that took no part in the run. Only Linux shows who owns a connection.
     pub(super) fn failed_app_start(&self) -> Option<String> {
         let shared = lock(&self.shared);
@@ -245,6 +251,7 @@ async fn supervise(mut child: Child, mut command: Command, shared: Arc<Mutex<Sha
         }
         lock(&shared).app = None;
         if !std::mem::take(&mut lock(&shared).is_app_stopping) && has_finished {
+            lock(&shared).has_app_finished = true;
             return;
         }
         tokio::time::sleep(RESTART_DELAY).await;

@@ -36,6 +36,8 @@ pub(crate) struct FinishedTest {
     pub(crate) was_stopped: bool,
     /// Whether the process of `--app` has ended and was started again.
     pub(crate) was_app_restarted: bool,
+    /// Whether that process has exited with code 0 by itself.
+    pub(crate) has_app_finished: bool,
     pub(crate) unreached: BTreeMap<Rc<str>, bool>,
     pub(crate) review: RunReview,
     pub(crate) activity: Activity,
@@ -97,13 +99,14 @@ impl TestCommandRun {
 
     pub(super) fn finish(self, review: RunReview, world: World, recording: String) -> FinishedTest {
         let (was_app_restarted, failed_start) = (self.processes.was_app_restarted(), self.processes.failed_app_start());
+        let has_app_finished = self.processes.has_app_finished();
         let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
         let failure = match status.filter(|_| !was_stopped) {
             Some(status) if status.success() => failed_start,
             Some(status) => Some(format!("The command failed: {status}")),
             None => Some("The command did not finish".to_owned()),
         };
-        FinishedTest { command, failure, was_stopped, was_app_restarted, unreached, review, activity, world, recording }
+        FinishedTest { command, failure, was_stopped, was_app_restarted, has_app_finished, unreached, review, activity, world, recording }
     }
 }
 

@@ -2,21 +2,26 @@
 //! has completed.
 
 use crate::kafka::config::{ConfigError, Configs};
+use crate::kafka::record::is_internal;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::command::{Command, NodeName};
+use crate::world::command::{Command, ElectionType, NO_LEADER, NodeName, PartitionRegistration};
 use std::collections::VecDeque;
 use std::fmt;
 use std::rc::Rc;
 
 /// The default duration of a rack outage.
 pub const DEFAULT_OUTAGE_DURATION: Micros = 120 * SECOND;
+/// How long replicas may take to catch up before the preferred leaders are elected without them.
+const MAX_CATCH_UP_DURATION: Micros = 30 * SECOND;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum RoutineStep {
     Apply(Command),
     /// Waits until no partition is under-replicated.
     AwaitInSync,
+    /// Gives the replicas time to catch up, and then elects the preferred leaders.
+    ElectPreferred,
 }
 
 /// A queue of commands to be applied in order.
@@ -53,6 +58,15 @@ impl Routine {
         kills.chain(returns).collect()
     }
 
+    /// Moves the leaders of the written partitions back to their preferred replicas. The controller would do so within
+    /// `leader.imbalance.check.interval.seconds`, so the routine is empty if `auto.leader.rebalance.enable` is off.
+    pub(crate) fn leader_rebalance(world: &World) -> Routine {
+        let of_zookeeper = world.brokers.values().filter_map(|broker| Some(&broker.zk.as_ref()?.settings.controller));
+        let mut settings = of_zookeeper.chain(world.controllers.values().map(|controller| &controller.settings));
+        let is_enabled = settings.any(|of| of.auto_leader_rebalance_enable);
+        Routine { steps: is_enabled.then_some(RoutineStep::ElectPreferred).into_iter().collect(), waited: 0 }
+    }
+
     /// Appends the steps of `next` to this routine.
     #[must_use]
     pub(crate) fn then(mut self, next: Routine) -> Routine {
@@ -64,7 +78,7 @@ impl Routine {
     pub fn config_error(&self) -> Option<ConfigError> {
         self.steps.iter().find_map(|step| match step {
             RoutineStep::Apply(command) => command.config_error(),
-            RoutineStep::AwaitInSync => None,
+            RoutineStep::AwaitInSync | RoutineStep::ElectPreferred => None,
         })
     }
 
@@ -80,6 +94,12 @@ impl Routine {
                     return Some(Command::Wait { duration });
                 }
                 RoutineStep::AwaitInSync => self.waited = 0,
+                RoutineStep::ElectPreferred if is_under_replicated(world) && self.waited < MAX_CATCH_UP_DURATION => {
+                    self.steps.push_front(RoutineStep::ElectPreferred);
+                    self.waited += SECOND;
+                    return Some(Command::Wait { duration: SECOND });
+                }
+                RoutineStep::ElectPreferred => *self = Routine::from_iter(preferred_elections(world)).then(std::mem::take(self)),
                 RoutineStep::Apply(command) if !is_redundant(world, &command) => return Some(command),
                 RoutineStep::Apply(_) => {}
             }
@@ -125,4 +145,16 @@ fn is_redundant(world: &World, command: &Command) -> bool {
 fn is_under_replicated(world: &World) -> bool {
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.values());
     topics.flat_map(|topic| &topic.partitions).any(|partition| partition.isr.len() < partition.replicas.len())
+}
+
+/// An election for each partition with acknowledged records whose preferred replica is an in-sync follower.
+fn preferred_elections(world: &World) -> impl Iterator<Item = Command> {
+    let is_movable = |of: &Rc<PartitionRegistration>| {
+        of.leader != NO_LEADER && of.replicas.first().is_some_and(|preferred| *preferred != of.leader && of.isr.contains(preferred))
+    };
+    let partitions = world.metadata().into_iter().flat_map(|image| image.topics.keys()).flat_map(|topic| world.partitions(topic));
+    partitions
+        .filter(|partition| !is_internal(&partition.topic) && world.ledger.acknowledged_count(partition) > 0)
+        .filter(move |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(is_movable))
+        .map(|partition| Command::Elect { election: ElectionType::Preferred, partition })
 }

@@ -103,7 +103,12 @@ impl OddsPlan {
                 Routine::rack_outage(world, rack, DEFAULT_OUTAGE_DURATION).then(waits.map(|duration| Command::Wait { duration }).into())
             }
         };
-        self.rate.into_iter().flat_map(|count| stream_commands(self.streams(world), count)).collect::<Routine>().then(event)
+        self.rate
+            .into_iter()
+            .flat_map(|count| stream_commands(self.streams(world), count))
+            .collect::<Routine>()
+            .then(event)
+            .then(Routine::leader_rebalance(world))
     }
 }
 
@@ -353,11 +358,11 @@ impl Trial {
         fork
     }
 
-    /// Chooses when the operator acts next. The nodes of a rack fail in the same instant.
+    /// Chooses when the operator acts next. The nodes of a rack fail in the same instant, and one election follows the other.
     fn schedule_next_command(&mut self) {
-        let is_rack_failing = matches!(self.applied.last(), Some((_, Command::Kill { .. })));
+        let is_immediate = matches!(self.applied.last(), Some((_, Command::Kill { .. } | Command::Elect { .. })));
         let left = if self.applied.is_empty() { self.first_period.end - self.world.now } else { 0 };
-        self.next_at = self.world.now + if is_rack_failing { 0 } else { self.rng.up_to(left.max(MAX_OPERATOR_DELAY)) };
+        self.next_at = self.world.now + if is_immediate { 0 } else { self.rng.up_to(left.max(MAX_OPERATOR_DELAY)) };
     }
 
     /// Runs one simulation step or applies the next command. Returns `false` once the run is over.
