@@ -101,6 +101,7 @@ def check(history):
         "no-aborted-read": finding(uncommitted, read_committed & uncommitted),
     }
     add_harm_of_lost_copies(history, sends, copies, findings)
+    add_harm_after_truncation(history, sends, copies, stored, findings)
     add_harm_before_deletion(history, sends, copies, stored, findings)
     findings["no-aborted-read"].exposed = {value for value in aborted & copies.keys() if marker[value] == "COMMIT"}
     if history.prefetches:
@@ -128,6 +129,16 @@ def add_harm_of_lost_copies(history, sends, copies, findings):
         if (earlier.producer, earlier.partition, earlier.key) == (later.producer, later.partition, later.key):
             if any(value == later.value and offset <= min(offsets[earlier.value], default=-1) for value, offset in lost):
                 findings["key-order"].undecided[earlier.value] = "a lost record was read, and an earlier one had no lower offset"
+
+
+def add_harm_after_truncation(history, sends, copies, stored, findings):
+    """A group that has read lost records can keep its position, pass first copies, and get their duplicates after later records."""
+    number = {value: number for number, value in enumerate(sends)}
+    for reader in {(read.group, read.partition) for read in history.reads if read.value not in copies} - history.moved:
+        values = dict.fromkeys(read.value for read in history.reads if (read.group, read.partition) == reader and read.value in stored)
+        for first, second in combinations(values, 2):
+            if (sends[first].producer, sends[first].key) == (sends[second].producer, sends[second].key) and number[second] < number[first]:
+                findings["key-order"].harmed.add(second)
 
 
 def add_harm_before_deletion(history, sends, copies, stored, findings):
