@@ -214,8 +214,8 @@ fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<Rich> {
         true => say(lang, "Longest time without an ack: %0 (%1%2)", "ack를 받지 못한 가장 긴 시간: %0 (%1%2)", &args),
         false => say(
             lang,
-            "Longest time without a read while records were available: %0 (%1%2)",
-            "읽을 레코드가 있는데도 읽지 못한 가장 긴 시간: %0 (%1%2)",
+            "Longest time without a read while the log had unread records: %0 (%1%2)",
+            "로그에 읽지 않은 레코드가 있는데도 읽지 못한 가장 긴 시간: %0 (%1%2)",
             &args,
         ),
     })
