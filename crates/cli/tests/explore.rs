@@ -342,11 +342,33 @@ fn an_application_that_exits_with_success_after_an_error_is_told_so() {
 fn a_producer_that_is_fenced_after_its_last_request_has_not_passed() {
     // Why: an application that ignored PRODUCER_FENCED passed `producer-fenced`, because it had finished before its rival started.
     let folder = folder("late-rival");
-    fs::write(folder.join("cluster.txt"), "cluster brokers=3\ntopic orders\nproducer first transactional.id=t\nwait 5s\n").unwrap();
+    fs::write(folder.join("cluster.txt"), "cluster brokers=1 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1\ntopic orders\nproducer first transactional.id=t\nwait 5s\n").unwrap();
     fs::create_dir(folder.join("own")).unwrap();
     fs::write(folder.join("own/rival.txt"), "# A rival.\non Produce $topic from=$client nth=$nth producer rival transactional.id=t\n")
         .unwrap();
     let (_, said) =
         run(&folder, &format!("explore,cluster.txt,--catalogue,own,--faults,1{}", without_all_but("rival")), "sh write app; sleep 1");
     assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("rival")), "{said}");
+}
+
+#[test]
+fn partitions_that_nobody_writes_to_have_not_passed() {
+    // Why: a consumer with `latest` passed `partitions-added`, although it had had no record to skip.
+    let folder = folder("idle-partitions");
+    fs::create_dir(folder.join("own")).unwrap();
+    fs::write(folder.join("own/grows.txt"), "# More partitions.\non Produce $topic from=$client nth=$nth partitions $topic 3\n").unwrap();
+    let (_, said) =
+        run(&folder, &format!("explore,cluster.txt,--catalogue,own,--faults,1{}", without_all_but("grows")), "sh write app; sleep 1");
+    assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("grows")), "{said}");
+}
+
+#[test]
+fn a_client_of_the_application_is_not_spared_in_silence() {
+    // Why: its producer had the default client id, so all faults of writes were "not applicable", and the exit code was 0.
+    let folder = folder("spared-producer");
+    let app = "sh -c 'sh write app; sh write seed seed seed seed; touch $TMPDIR/done; sleep 60'";
+    let test = "for i in $(seq 100); do [ -e $TMPDIR/done ] && exit 0; sleep 0.1; done; exit 1";
+    let options = format!("explore,cluster.txt,--client,app,--faults,1,--app,{app}{}", without_all_but("late-ack"));
+    let (code, said) = run(&folder, &options, test);
+    assert!(code == Some(2) && said.contains("add that to --client): the client seed"), "{said}");
 }

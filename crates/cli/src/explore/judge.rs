@@ -8,6 +8,7 @@ use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::{Fact, FactKind, ShareChange};
 use kafka_playground::kafka::fault::RequestFault;
 use kafka_playground::kafka::protocol::Api;
+use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::sim::{EPOCH, Micros, NodeId, SECOND};
 use kafka_playground::text::describe_fact;
 use kafka_playground::text::promise::{describe_evidence, describe_finding, describe_promise};
@@ -119,8 +120,8 @@ impl Judge<'_> {
             if let Some(refused) = facts.iter().find(|entry| entry.fact == refusal).filter(|_| has_passed && doubt.is_none()) {
                 return Verdict::NotStruck(format!("The group refused {}, because they share no assignor.", test.world.name(refused.node)));
             }
-            if has_passed && doubt.is_none() && self.was_fenced_unnoticed() {
-                return Verdict::NotStruck("The application began no transaction after it was fenced.".to_owned());
+            if let Some(reason) = self.missed_effect().filter(|_| has_passed && doubt.is_none()) {
+                return Verdict::NotStruck(reason.to_owned());
             }
             if has_passed {
                 // A fault of several steps may do its harm only with the last one, such as the crash of a leader that is cut off.
@@ -181,13 +182,20 @@ impl Judge<'_> {
         self.facts().iter().any(|entry| entry.at > at && is_wanted(entry))
     }
 
-    /// Whether the fault was a rival that fenced the application's producer, and no request of the application has failed since.
-    fn was_fenced_unnoticed(&self) -> bool {
-        let is_rival = |entry: &TraceEntry| matches!(entry.fact, Fact::ProducerIdAssigned { epoch: 1.., .. });
+    /// Why a fault that was applied has not reached the application, if the cluster can tell.
+    fn missed_effect(&self) -> Option<&'static str> {
         let has_rival = self.plan.lines.iter().any(|line| line.contains("transactional.id="));
-        let fencing = self.facts().iter().find(|entry| has_rival && is_rival(entry));
-        fencing.is_some_and(|fencing| {
-            !self.has_after(fencing.at - 1, |entry| matches!(entry.fact, Fact::RequestFailed { .. }) && self.is_application(entry.node))
+        let is_refusal = |later: &TraceEntry| matches!(later.fact, Fact::RequestFailed { .. }) && self.is_application(later.node);
+        self.facts().iter().find_map(|entry| match &entry.fact {
+            Fact::ProducerIdAssigned { epoch: 1.., .. } if has_rival && !self.has_after(entry.at - 1, is_refusal) => {
+                Some("The application began no transaction after it was fenced.")
+            }
+            Fact::PartitionsAdded { topic, from, .. } => {
+                let is_new = |of: &TopicPartition| of.topic == *topic && of.partition >= *from;
+                let is_write = |later: &TraceEntry| matches!(&later.fact, Fact::Appended { partition, .. } if is_new(partition));
+                (!self.has_after(entry.at, is_write)).then_some("No record was written to a new partition.")
+            }
+            _ => None,
         })
     }
 
@@ -266,7 +274,10 @@ impl Judge<'_> {
         } else if facts.iter().any(is_stalled) || self.has_dead_share_member() {
             Some("the test gave up while the group waited for a member's session timeout")
         } else {
-            facts.iter().any(is_undiscovered).then_some("the test gave up before the consumer had refreshed its metadata")
+            facts
+                .iter()
+                .any(is_undiscovered)
+                .then_some("the test gave up before the consumer had refreshed its metadata; shorten that interval")
         }
     }
 

@@ -39,6 +39,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 /// How many lines of the test's output are shown if it fails without a fault.
 const MAX_OUTPUT_LINES: usize = 20;
 const NAMING_ADVICE: &str = "begin each name with its own word, and make only a number or a UUID random";
+const CLIENT_ADVICE: &str = "it belongs to --app; give it its own client.id, and add that to --client";
 /// Leaving this fault out says that the application is not meant to commit.
 const COMMIT_FAULT: &str = "crash-after-commit";
 const COMMIT_ADVICE: &str =
@@ -138,6 +139,8 @@ impl ExploreArgs {
         if report.obstacle.is_none() {
             writeln!(out, "Without faults, the command passes in {:.1} s.", first_duration.as_secs_f32())?;
             profile.describe().iter().try_for_each(|line| writeln!(out, "  {line}")).and_then(|()| out.flush())?;
+            let spared = profile.spared_clients(&test.app_clients).into_iter();
+            report.results.extend(spared.map(|client| (Plan::named(&format!("the client {client}")), PlanResult::Missed(CLIENT_ADVICE))));
             let plans = self.plans(&recipes, &profile, &mut report).map_err(io::Error::other)?;
             self.explore(plans, began, &mut report, out)?;
         }

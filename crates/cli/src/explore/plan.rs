@@ -154,6 +154,13 @@ impl Profile<'_> {
         clients.into_iter().map(|(client, does)| format!("{client} {}", Vec::from_iter(does.into_iter().map(phrase)).join("; "))).collect()
     }
 
+    /// The clients with these ids that have read or written records, but are not selected.
+    pub(super) fn spared_clients(&self, ids: &BTreeSet<String>) -> BTreeSet<&Rc<str>> {
+        let has_id = |name: &Rc<str>| self.world.outside_clients().any(|(_, of)| of.name == *name && ids.contains(&*of.client_id));
+        let active = self.activity.counts.keys().filter(|(_, name, _)| ["Produce", "RecordsRead", "ShareFetch"].contains(name));
+        active.map(|(client, ..)| client).filter(|client| !is_selected(self.clients, client) && has_id(client)).collect()
+    }
+
     /// The groups in which a selected client has read records, but none has committed. A short test ends before the first automatic commit.
     pub(super) fn groups_without_commit(&self) -> BTreeSet<&Rc<str>> {
         let all = self.occurrences();

@@ -369,7 +369,7 @@ impl LiveCluster {
 
     fn open(&mut self, opened: ConnectionInfo) {
         self.stats.connections += 1;
-        self.test.iter().for_each(|test| test.processes.on_connection(opened.ports));
+        self.test.iter().for_each(|test| test.processes.on_connection(&opened.client, opened.ports));
         let (connection, client, broker) = (opened.number, opened.client.as_str().into(), opened.broker);
         let library =
             opened.library.as_ref().map(|[name, version]| Library { name: name.as_str().into(), version: version.as_str().into() });

@@ -25,6 +25,8 @@ use tokio::task::AbortHandle;
 /// The environment variable that marks all processes of a run, so that those whose parent has exited are still found.
 const RUN_VARIABLE: &str = "PLAYGROUND_RUN";
 const RESTART_DELAY: Duration = Duration::from_millis(200);
+/// Finding the owner of a connection is slow, and a test can open thousands.
+const MAX_OWNER_LOOKUPS: usize = 100;
 /// A process can start another one while it is being killed, so the search is repeated.
 const MAX_KILL_ROUNDS: usize = 50;
 
@@ -67,13 +69,21 @@ struct Shared {
     has_app_finished: bool,
     /// The application's latest exit code other than 0.
     app_failure: Option<i32>,
-    /// Whether one of the application's processes was seen to connect.
-    has_app_connected: bool,
-    /// The number of connections before that which are not known to be the test's. Some may come from the application's container.
+    /// The client ids with which the application's processes were seen to connect.
+    app_clients: BTreeSet<String>,
+    /// The number of connections whose owner has been looked up.
+    owner_lookups: usize,
+    /// The number of those that are not known to be the test's. Some may come from the application's container.
     unexplained_connections: usize,
     is_over: bool,
     /// The first two processes that have connected to the cluster.
     connected: BTreeSet<Pid>,
+}
+
+impl Shared {
+    fn needs_owner_of(&self, client: &str) -> bool {
+        self.app_clients.is_empty() || (!self.app_clients.contains(client) && self.owner_lookups < MAX_OWNER_LOOKUPS)
+    }
 }
 
 fn lock(shared: &Mutex<Shared>) -> MutexGuard<'_, Shared> {
@@ -122,16 +132,17 @@ impl Processes {
     }
 
     /// Notes which process has opened a connection.
-    pub(super) fn on_connection(&self, socket: Socket) {
-        if self.has_app && !lock(&self.shared).has_app_connected {
-            let shared = self.shared.clone();
+    pub(super) fn on_connection(&self, client: &str, socket: Socket) {
+        if self.has_app && lock(&self.shared).needs_owner_of(client) {
+            let (shared, client) = (self.shared.clone(), client.to_owned());
+            lock(&shared).owner_lookups += 1;
             lock(&shared).unexplained_connections += 1;
             self.runtime.spawn_blocking(move || {
                 let (tree, app) = (ProcessTree::read(), lock(&shared).app);
                 let test = lock(&shared).test;
                 let is_owner = |root| !system::owners(&tree.family(root), &[socket]).is_empty();
                 if is_owner(app) {
-                    lock(&shared).has_app_connected = true;
+                    lock(&shared).app_clients.insert(client);
                 } else if is_owner(test) {
                     lock(&shared).unexplained_connections -= 1;
                 }
@@ -162,6 +173,10 @@ impl Processes {
         lock(&self.shared).was_app_restarted
     }
 
+    pub(super) fn app_clients(&self) -> BTreeSet<String> {
+        lock(&self.shared).app_clients.clone()
+    }
+
     pub(super) fn has_app_finished(&self) -> bool {
         lock(&self.shared).has_app_finished
     }
@@ -169,7 +184,7 @@ impl Processes {
     /// Describes an application that took no part in the run. Only Linux shows who owns a connection.
     pub(super) fn failed_app_start(&self) -> Option<String> {
         let shared = lock(&self.shared);
-        if !self.has_app || shared.has_app_connected || !cfg!(target_os = "linux") {
+        if !self.has_app || !shared.app_clients.is_empty() || !cfg!(target_os = "linux") {
             return None;
         }
         match shared.app_failure {

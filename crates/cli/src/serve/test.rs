@@ -6,7 +6,7 @@ use crate::{EXIT_CHECK_FAILED, EXIT_SUCCESS, report};
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::sim::Micros;
 use kafka_playground::world::World;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitStatus;
@@ -38,6 +38,8 @@ pub(crate) struct FinishedTest {
     pub(crate) was_app_restarted: bool,
     /// Whether that process has exited with code 0 by itself.
     pub(crate) has_app_finished: bool,
+    /// The client ids with which that process was seen to connect.
+    pub(crate) app_clients: BTreeSet<String>,
     pub(crate) unreached: BTreeMap<Rc<str>, bool>,
     pub(crate) review: RunReview,
     pub(crate) activity: Activity,
@@ -99,14 +101,26 @@ impl TestCommandRun {
 
     pub(super) fn finish(self, review: RunReview, world: World, recording: String) -> FinishedTest {
         let (was_app_restarted, failed_start) = (self.processes.was_app_restarted(), self.processes.failed_app_start());
-        let has_app_finished = self.processes.has_app_finished();
+        let (has_app_finished, app_clients) = (self.processes.has_app_finished(), self.processes.app_clients());
         let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
         let failure = match status.filter(|_| !was_stopped) {
             Some(status) if status.success() => failed_start,
             Some(status) => Some(format!("The command failed: {status}")),
             None => Some("The command did not finish".to_owned()),
         };
-        FinishedTest { command, failure, was_stopped, was_app_restarted, has_app_finished, unreached, review, activity, world, recording }
+        FinishedTest {
+            command,
+            failure,
+            was_stopped,
+            was_app_restarted,
+            has_app_finished,
+            app_clients,
+            unreached,
+            review,
+            activity,
+            world,
+            recording,
+        }
     }
 }
 
