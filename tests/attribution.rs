@@ -798,3 +798,18 @@ fn output_that_never_left_a_replaced_producer_is_no_all_clear() {
     // Why: the leader was dead, so the cluster saw no request of the transaction. The promise was kept although one output was missing.
     assert_verdict(include_str!("runs/output-never-sent.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
 }
+
+#[test]
+fn output_that_is_committed_without_offsets_is_no_all_clear() {
+    // Why: a shutdown path wrote its last outputs again, and each input was said to take effect once.
+    let keyed = PIPELINE.replace("value=", "key=k value=");
+    let again = |producer: &str, key: &str| {
+        format!(
+            "{keyed} · producer q transactional.id=u · begin {producer} · produce {producer} out key={key} value=again · commit {producer} · wait 1s"
+        )
+    };
+    assert_verdict(&again("p", "k"), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+    assert_verdict(&again("p", "new"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(&again("q", "k"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(&again("q", "new"), "effect-once", (Kept, None));
+}

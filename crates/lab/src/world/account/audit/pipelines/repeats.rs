@@ -1,6 +1,6 @@
 //! Finds the input that a transactional pipeline has, or may have, processed twice.
 
-use super::{Input, Pipelines};
+use super::{Input, Pipelines, digests};
 use crate::kafka::record::Topic;
 use crate::world::account::audit::groups::{GroupProgress, TransactionalCommit};
 use crate::world::account::audit::transactions::{TransactionOutcome, TransactionalBatch};
@@ -71,6 +71,7 @@ impl<'a> Pipelines<'a> {
             let inputs: Vec<_> = self.inputs.iter().filter(|input| input.group == group).collect();
             self.find_repeated_outputs(&inputs, &advancing, findings);
             self.find_uncommitted_rereads(&inputs, findings);
+            self.find_output_without_offsets(&inputs, &without_offsets, findings);
             self.find_separate_commits(&inputs, &first_outputs, &without_offsets, findings);
         }
     }
@@ -172,7 +173,7 @@ impl<'a> Pipelines<'a> {
         let has_advanced = |batch| self.commit_of(batch).map(|commit| advancing.contains(&commit));
         let cause = |first: &'a TransactionalBatch, again: &'a TransactionalBatch| {
             // A punctuator of Kafka Streams also repeats its output without new input, but it keeps doing so.
-            let is_idle = has_advanced(first) == Some(true) && has_advanced(again) == Some(false);
+            let is_idle = has_advanced(first) == Some(true) && has_advanced(again) != Some(true);
             inputs.iter().find(|input| is_idle || input.has_gone_back_in(first.appended.fact..again.appended.fact))
         };
         for (repeats, _) in candidates.into_iter().filter(|(_, are_inputs_distinct)| *are_inputs_distinct) {
@@ -205,6 +206,23 @@ impl<'a> Pipelines<'a> {
             if let Some(again) = outputs.clone().filter(|output| output.fact > *rewind).min_by_key(|output| output.fact) {
                 input.report_uncommitted(findings, Finding::UncertainEffect, again);
             }
+        }
+    }
+
+    /// Finds output that a transaction has committed without offsets, after the group had committed input. It may repeat the work for that
+    /// input. The output of another producer counts if it has the topic of the pipeline's output and the key of an input.
+    fn find_output_without_offsets(&self, inputs: &[&Input], without_offsets: &[&TransactionalBatch], findings: &mut Findings) {
+        let own = self.batches(TransactionOutcome::Committed).filter(|batch| is_output_of(inputs, batch));
+        let topics: BTreeSet<_> = own.map(|batch| &batch.topic).collect();
+        let has_input_key = |batch| digests(batch).any(|digest| inputs.iter().any(|input| input.has_key(digest.key)));
+        let is_output = |batch| is_output_of(inputs, batch) || (topics.contains(&batch.topic) && has_input_key(batch));
+        let suspect = without_offsets.iter().find_map(|batch| {
+            (inputs.iter().all(|input| input.partition.topic != batch.topic) && is_output(batch)).then_some(())?;
+            let commits = inputs.iter().flat_map(|input| input.advances.iter().map(move |(_, commit)| (input, commit)));
+            commits.filter(|(_, commit)| commit.when.fact < batch.appended.fact).max_by_key(|(_, commit)| commit.when.fact)
+        });
+        if let Some((input, commit)) = suspect {
+            input.report(findings, Finding::UncertainEffect, commit.first_input(), commit);
         }
     }
 
