@@ -56,17 +56,19 @@ fn few_retries_are_no_all_clear_for_writes() {
 #[test]
 fn lost_offsets_are_no_all_clear_for_a_pipeline() {
     // Why: the consumer got its input again, but the search's only transaction was over by then.
-    let outcome = |replicas| {
+    let outcome = |replicas, has_traffic| {
         let scenario = format!(
             "cluster brokers=3 offsets.topic.replication.factor={replicas}\ntopic t {SAFE_TOPIC}\ntopic out {SAFE_TOPIC}\nproducer source\n\
             producer p transactional.id=x\nconsumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false\n\
             produce source t value=a\nwait 9s\n"
         );
         let pipeline = ["begin p", "send p out value=A", "after 100ms offsets p c", "after 300ms commit p"];
-        let meanwhile = pipeline.map(|line| Command::parse(line).expect("a command")).into();
+        let meanwhile = pipeline.into_iter().filter(|_| has_traffic).map(|line| Command::parse(line).expect("a command")).collect();
         let (promise, lasts) = (Promise::EffectOnce, vec![FaultDuration::For(15 * SECOND)]);
         search(SearchSpec { promise, lasts, meanwhile, ..spec(&scenario, &[FaultKind::PowerLoss], 1) }).outcome()
     };
-    assert!(matches!(outcome(1), NotTested(NotTestedReason::CoordinatorStateLost { .. })));
-    assert_eq!(outcome(3), Kept);
+    assert!(matches!(outcome(1, true), NotTested(NotTestedReason::CoordinatorStateLost { .. })));
+    assert_eq!(outcome(3, true), Kept);
+    // The default traffic is no pipeline. The result must say so, and not blame a fault.
+    assert_eq!(outcome(3, false), NotTested(NotTestedReason::NoOffsetsInTraffic));
 }

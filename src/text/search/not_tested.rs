@@ -42,6 +42,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             &[Arg::Text(&first_few(producers))],
         ),
         NotTestedReason::NothingRead => plain("no consumer reads the records", "레코드를 읽는 컨슈머가 없음"),
+        NotTestedReason::NoOffsetsInTraffic => say(
+            lang,
+            "the traffic has no pipeline, so give your own with %0 in a transaction",
+            "트래픽에 파이프라인이 없으므로 트랜잭션 안에 %0 명령이 있는 트래픽을 직접 지정해야 함",
+            &[Arg::Code(&"offsets")],
+        ),
         NotTestedReason::Unfinished => {
             plain("the search was stopped before it had tried all cases", "모든 경우를 시험하기 전에 탐색이 멈춤")
         }

@@ -62,6 +62,8 @@ pub enum NotTestedReason {
     },
     /// The promise is about consumers, but none read a record.
     NothingRead,
+    /// The promise is `effect-once`, but the traffic adds no offsets to a transaction. The default traffic never does.
+    NoOffsetsInTraffic,
     /// The search was stopped, or is still running.
     Unfinished,
     /// The report covers only some shards of the search.
@@ -299,7 +301,7 @@ pub struct Evidence {
     /// The `on` and `after` lines of the scenario that have had no effect in any run.
     idle_lines: Vec<String>,
     /// The number of simulated runs with faults that kept the promise.
-    kept_runs: u64,
+    pub(super) kept_runs: u64,
     /// The number of those that neither kept nor broke it, for example because a fault prevented every write.
     pub open_runs: u64,
     /// For a promise about a time, the longest wait in any run that kept it.

@@ -222,6 +222,9 @@ impl SearchReport {
         let is_cut_short = self.random.run < self.planned_random_runs() - optional;
         let reason = reason.or((!self.is_finished() || is_cut_short).then_some(NotTestedReason::Unfinished));
         let reason = reason.or((!self.covers_all_shards()).then_some(NotTestedReason::OtherShards));
+        let has_offsets = self.traffic.iter().any(|command| matches!(command.undeferred(), Command::Offsets { .. }));
+        let lacks_pipeline = self.question.promise == Promise::EffectOnce && !has_offsets && self.evidence.kept_runs == 0;
+        let reason = reason.or((lacks_pipeline && !self.evidence.is_already_broken).then_some(NotTestedReason::NoOffsetsInTraffic));
         reason.or_else(|| self.evidence.fault_gap()).map_or(SearchOutcome::Kept, SearchOutcome::NotTested)
     }
 
