@@ -813,3 +813,11 @@ fn output_that_is_committed_without_offsets_is_no_all_clear() {
     assert_verdict(&again("q", "k"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     assert_verdict(&again("q", "new"), "effect-once", (Kept, None));
 }
+
+#[test]
+fn a_commit_that_follows_both_reads_was_not_ignored() {
+    // Why: the report said that the group had resumed from before its committed offset, although it had none yet.
+    let explained = |recording: &str, cause| assert_says(&run(&format!("{recording}\npromise read-once")), &[cause]);
+    explained(include_str!("runs/assign-side-by-side.txt"), "The offset was not committed");
+    explained(include_str!("runs/assign-from-start.txt"), "The offset was committed");
+}

@@ -75,6 +75,8 @@ pub(super) struct ReaderProgress {
     read_count: u64,
     /// The fact of the first read.
     pub(super) first: Option<FactAt>,
+    /// For a consumer whose group is not known yet, the committed offset of each group at that time.
+    commits_before: SortedMap<Rc<str>, i64>,
     /// The consumer and the time of the latest read that returned new records.
     furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
@@ -450,6 +452,9 @@ impl ClientAccounting {
             ranges.iter().for_each(|range| reader.records.add(*range));
             reader.next = reader.next.max(advanced_to).or(Some(first.min(of.end)));
             (reader.last, reader.connection) = (Some((node, at)), connection);
+            if reader.first.is_none() && !has_group {
+                reader.commits_before = of.committed.clone();
+            }
             reader.first.get_or_insert(FactAt { at, fact });
             reader.read_count += records;
             reader.furthest = if repeated.len() < records { reader.last } else { before };

@@ -141,6 +141,7 @@ impl ClientAccounting {
         let repeated = reader.add_read(offsets.ranges());
         if let (Some(first), Some(last), Some((previous_reader, previous_read_at))) = (repeated.lowest(), repeated.last(), reader.furthest)
         {
+            let was_committed = own.commits_before.get(group).is_some_and(|committed| first.offset < *committed);
             // The consumer whose group is found out later may have read first.
             let (known, own) = ((previous_read_at, previous_reader), (at, node));
             let ((previous_read_at, previous_reader), (at, later_reader)) = if at < previous_read_at { (own, known) } else { (known, own) };
@@ -153,7 +154,7 @@ impl ClientAccounting {
                 reader: later_reader,
                 at,
                 is_owner: true,
-                was_committed: first.offset < reader.committed,
+                was_committed,
                 fact,
             };
             let was_delivered = !self.outside.contains(&previous_reader) || reader.was_delivered(first.offset);
