@@ -821,3 +821,11 @@ fn a_commit_that_follows_both_reads_was_not_ignored() {
     explained(include_str!("runs/assign-side-by-side.txt"), "The offset was not committed");
     explained(include_str!("runs/assign-from-start.txt"), "The offset was committed");
 }
+
+#[test]
+fn outputs_that_one_transaction_repeats_after_going_back_fail_the_run() {
+    // Why: only a first copy from before the seek counted, so the run passed with two duplicates.
+    let recording = include_str!("runs/buffer-kept-after-abort.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+    assert!(!run(recording).review().has_passed());
+}

@@ -68,31 +68,31 @@ pub fn describe_reread(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<s
     if again.was_committed {
         return say(
             lang,
-            "%0 read %1 at %2, and %3 read it again at %4. The offset was committed, but the group resumed from an earlier one.",
-            "%0|이 %2에 읽은 %1|을 %3|이 %4에 다시 읽었습니다. 오프셋은 커밋되었지만 그룹이 그보다 앞에서 다시 시작했습니다.",
+            "%0 had read %1 by %2, and %3 read it again at %4. The offset was committed, but the group resumed from an earlier one.",
+            "%0|이 %2까지 읽은 %1|을 %3|이 %4에 다시 읽었습니다. 오프셋은 커밋되었지만 그룹이 그보다 앞에서 다시 시작했습니다.",
             &args,
         );
     }
     if again.previous_reader == again.reader {
         return say(
             lang,
-            "%0 read %1 at %2 and again at %4. No commit had covered that read.",
-            "%0|이 %2에 읽은 %1|을 %4에 다시 읽었습니다. 그 위치까지 커밋된 적이 없습니다.",
+            "%0 had read %1 by %2, and read it again at %4. No commit had covered that read.",
+            "%0|이 %2까지 읽은 %1|을 %4에 다시 읽었습니다. 그 위치까지 커밋된 적이 없습니다.",
             &args,
         );
     }
     if !again.is_owner {
         return say(
             lang,
-            "%0 read %1 at %2, and %3 read it again at %4, not knowing yet that it had lost the partition.",
-            "%0|이 %2에 읽은 %1|을 %3|이 %4에 다시 읽었습니다. %3|은 파티션을 잃은 것을 아직 몰랐습니다.",
+            "%0 had read %1 by %2, and %3 read it again at %4, not knowing yet that it had lost the partition.",
+            "%0|이 %2까지 읽은 %1|을 %3|이 %4에 다시 읽었습니다. %3|은 파티션을 잃은 것을 아직 몰랐습니다.",
             &args,
         );
     }
     say(
         lang,
-        "%0 read %1 at %2, and %3 read it again at %4. The offset was not committed before %3 took over.",
-        "%0|이 %2에 읽은 %1|을 %3|이 %4에 다시 읽었습니다. %3|이 넘겨받기 전에 오프셋이 커밋되지 않았습니다.",
+        "%0 had read %1 by %2, and %3 read it again at %4. The offset was not committed before %3 took over.",
+        "%0|이 %2까지 읽은 %1|을 %3|이 %4에 다시 읽었습니다. %3|이 넘겨받기 전에 오프셋이 커밋되지 않았습니다.",
         &args,
     )
 }

@@ -174,7 +174,11 @@ impl<'a> Pipelines<'a> {
         let cause = |first: &'a TransactionalBatch, again: &'a TransactionalBatch| {
             // A punctuator of Kafka Streams also repeats its output without new input, but it keeps doing so.
             let is_idle = has_advanced(first) == Some(true) && has_advanced(again) != Some(true);
-            inputs.iter().find(|input| is_idle || input.has_gone_back_in(first.appended.fact..again.appended.fact))
+            // An application that keeps its buffer when it goes back writes both copies afterwards, in one transaction.
+            let is_together = self.commit_of(first).is_some_and(|commit| Some(commit) == self.commit_of(again));
+            let previous_commit = advancing.range(..first.appended.fact).next_back().copied().unwrap_or(0);
+            let since = if is_together { previous_commit } else { first.appended.fact };
+            inputs.iter().find(|input| is_idle || input.has_gone_back_in(since..again.appended.fact))
         };
         for (repeats, _) in candidates.into_iter().filter(|(_, are_inputs_distinct)| *are_inputs_distinct) {
             // The group also goes back over what it had only fetched ahead, and then each input still has one output.
