@@ -816,10 +816,10 @@ fn output_that_is_committed_without_offsets_is_no_all_clear() {
 
 #[test]
 fn a_commit_that_follows_both_reads_was_not_ignored() {
-    // Why: the report said that the group had resumed from before its committed offset, although it had none yet.
-    let explained = |recording: &str, cause| assert_says(&run(&format!("{recording}\npromise read-once")), &[cause]);
-    explained(include_str!("runs/assign-side-by-side.txt"), "The offset was not committed");
-    explained(include_str!("runs/assign-from-start.txt"), "The offset was committed");
+    // Why: the report said that the group had resumed from before its committed offset, although it had none yet. The standby had not
+    // even polled the records that it was said to have read.
+    assert_verdict(include_str!("runs/assign-standby.txt"), "read-once", (NotTested, Some(Finding::FetchedAgain)));
+    assert_says(&run(&format!("{}\npromise read-once", include_str!("runs/assign-from-start.txt"))), &["The offset was committed"]);
 }
 
 #[test]
@@ -828,4 +828,10 @@ fn outputs_that_one_transaction_repeats_after_going_back_fail_the_run() {
     let recording = include_str!("runs/buffer-kept-after-abort.txt");
     assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
     assert!(!run(recording).review().has_passed());
+}
+
+#[test]
+fn a_pause_before_the_first_commit_counts_for_the_group() {
+    // Why: until then, the consumer seemed to have no group and to be free to pause. Records that waited 11 s were read "within 0 µs".
+    assert_verdict(include_str!("runs/assign-pauses-before-commit.txt"), "read-within 6s", (Broken, Some(Finding::ReadDelay)));
 }

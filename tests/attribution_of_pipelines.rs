@@ -223,3 +223,12 @@ fn a_run_without_transactions_has_no_doubt_about_a_pipeline() {
     assert_verdict(include_str!("runs/peek-without-transactions.txt"), "effect-once", (NotTested, None));
     assert_verdict(include_str!("runs/peek-without-transactions.txt"), "read-once", (NotTested, Some(Finding::UnattributedReads)));
 }
+
+#[test]
+fn a_monitor_is_not_taken_for_the_consumer_of_a_pipeline() {
+    // Why: its seek counted as the pipeline's skip, and its reads hid the pipeline's bugs. Only the real consumer had fetched the offsets.
+    let broken = |recording| Vec::from_iter(run(recording).review().verdicts.iter().filter(|of| of.outcome == Broken).map(|of| of.finding));
+    assert_eq!(broken(include_str!("runs/monitor-seeks.txt")), []);
+    assert_eq!(broken(include_str!("runs/monitor-and-repeat.txt")), [Some(Finding::EffectTwice)]);
+    assert!(!run(include_str!("runs/monitor-and-no-seek.txt")).review().has_passed());
+}

@@ -575,7 +575,7 @@ fn a_former_owner_reads_again_what_its_successor_has_committed() {
     let zombie =
         "consumer c2 topics=orders group=g · wait 8s · freeze c1 · produce p1 orders value=v count=3 · wait 55s · thaw c1 · wait 10s";
     assert_eq!(assert_verdict(&format!("{GROUP} · {zombie}"), "read-once", (Broken, Some(Finding::ReadTwice))), 3);
-    assert_says(&run(&format!("{GROUP} · {zombie} · promise read-once")), &["c2 read orders-0@", "not knowing yet"]);
+    assert_says(&run(&format!("{GROUP} · {zombie} · promise read-once")), &["c2 had read orders-0@", "not knowing yet"]);
 }
 
 #[test]

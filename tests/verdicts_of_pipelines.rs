@@ -322,7 +322,7 @@ fn a_new_input_may_explain_all_outputs_after_a_reset() {
 #[test]
 fn a_single_transaction_with_a_surplus_gets_no_all_clear_after_a_reread() {
     // Why: two of four inputs took effect twice, but there was no other transaction to compare the six outputs with.
-    assert_verdict(include_str!("runs/buffer-kept-at-rebalance.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(include_str!("runs/buffer-kept-at-rebalance.txt"), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
 }
 
 #[test]

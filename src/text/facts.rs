@@ -133,6 +133,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::EpochBumpedSilently { id } => {
             producer("gets a new epoch, which aborts the transaction of %0", "새 에포크를 받아 %0 트랜잭션 중단", &[Code(id)])
         }
+        Fact::OffsetsLookedUp { group } => consumer("fetches the offsets of group %0", "%0 그룹의 오프셋 조회", &[Code(group)]),
         Fact::ReadsForGroup { group, .. } => consumer("keeps its offsets in group %0", "오프셋을 %0 그룹에 보관", &[Code(group)]),
         Fact::ResetRequested { group, .. } => {
             consumer("asks to reset the offsets of group %0", "그룹 %0 오프셋 재설정 요청", &[Code(group)])

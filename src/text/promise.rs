@@ -439,8 +439,8 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "%2 동안 메타데이터에 %1의 리더가 없거나, 선출된 리더가 역할을 시작하지 않았습니다. 이전 리더를 알고 있던 클라이언트만 응답을 받을 수 있었습니다.",
         ),
         Finding::HiddenWait => (
-            "%1 had no leader for %2. The cluster can't see records that waited inside an external client meanwhile.",
-            "%1에 %2 동안 리더가 없었습니다. 그동안 외부 클라이언트 안에서 기다린 레코드는 클러스터가 볼 수 없습니다.",
+            "%1 had no leader that clients could reach for %2. The cluster can't see records that waited inside an external client meanwhile.",
+            "%1에 %2 동안 클라이언트가 닿을 수 있는 리더가 없었습니다. 그동안 외부 클라이언트 안에서 기다린 레코드는 클러스터가 볼 수 없습니다.",
         ),
     }
 }

@@ -154,6 +154,8 @@ pub enum Fact {
     EpochBumpedSilently { id: Rc<str> },
     /// A simulated consumer was created. `assigned` lists the partitions that it assigns itself.
     ConsumerStarted { group: Option<Rc<str>>, assigned: Vec<TopicPartition>, resets_to_latest: bool },
+    /// An external client has fetched the committed offsets of a group for the first time, other than as a member.
+    OffsetsLookedUp { group: Rc<str> },
     /// A consumer that assigns its partitions itself keeps their offsets in a group.
     ReadsForGroup { group: Rc<str>, partitions: Vec<TopicPartition> },
     /// An operator, or a client that does not read these partitions, asked to set a group's offsets.
@@ -594,7 +596,9 @@ impl Fact {
             | Fact::CommitConfirmed { id }
             | Fact::TransactionsInitialized { id }
             | Fact::EpochBumpedSilently { id } => (Some(FactSubject::Transaction(id)), FactKind::Detail),
-            Fact::ConsumerStarted { .. } | Fact::ProcessKilled | Fact::InternalRecordsCommitted { .. } => (None, FactKind::Detail),
+            Fact::ConsumerStarted { .. } | Fact::OffsetsLookedUp { .. } | Fact::ProcessKilled | Fact::InternalRecordsCommitted { .. } => {
+                (None, FactKind::Detail)
+            }
             Fact::BrokerFenced { broker, .. }
             | Fact::BrokerUnfenced { broker }
             | Fact::SessionEnded { broker, .. }

@@ -115,6 +115,7 @@ impl Fact {
             | Fact::EpochBumpedSilently { id: _ }
             | Fact::ConsumerStarted { group: _, assigned: _, resets_to_latest: _ }
             | Fact::Subscribed { group: _, topics: _ }
+            | Fact::OffsetsLookedUp { group: _ }
             | Fact::ReadsForGroup { group: _, partitions: _ }
             | Fact::ResetRequested { group: _, offsets: _ }
             | Fact::TransactionFailed { id: _, error: _, fatal: _ }

@@ -101,6 +101,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::TransactionsInitialized { id } => write!(f, "TransactionsInitialized id={id}"),
         Fact::EpochBumpedSilently { id } => write!(f, "EpochBumpedSilently id={id}"),
         Fact::ResetRequested { group, .. } => write!(f, "ResetRequested group={group}"),
+        Fact::OffsetsLookedUp { group } => write!(f, "OffsetsLookedUp group={group}"),
         Fact::ReadsForGroup { group, .. } => write!(f, "ReadsForGroup group={group}"),
         Fact::Subscribed { group, topics } => write!(f, "Subscribed group={group} topics={}", topics.join(",")),
         Fact::ConsumerStarted { .. } => f.write_str("ConsumerStarted"),

@@ -51,6 +51,8 @@ pub(super) struct Audit {
     /// The time of the latest decision to commit a transaction.
     last_commit_at: Micros,
     transactional_ids: SortedMap<Rc<str>, TransactionalId>,
+    /// The groups whose offsets each external client has fetched, other than as a member.
+    lookups: SortedMap<NodeId, BTreeSet<Rc<str>>>,
     /// The number of the latest fault.
     last_fault: u64,
     /// The number of the fact of each simulated producer's latest send.
@@ -185,8 +187,10 @@ impl Audit {
         let began = self.decisions.iter().rfind(|of| of.producer_id == producer_id).map_or(u64::MAX, |of| of.facts.start);
         let of = self.topics.get_mut(&partition.topic)?.partitions.get_mut(&partition.partition)?;
         let unexplained = of.groups.get(group).unwrap_or(&GroupProgress::default()).unexplained_offsets(*offset, began)?;
-        let mut candidates = of.reads_without_group.iter().filter(|(node, _)| external.contains(node));
-        let node = *candidates.rfind(|(_, reads)| !reads.records.within(unexplained.clone()).is_empty())?.0;
+        let candidates = of.reads_without_group.iter().filter(|(node, _)| external.contains(node));
+        let candidates = candidates.filter(|(_, reads)| !reads.records.within(unexplained.clone()).is_empty()).map(|(node, _)| *node);
+        // A consumer that has fetched this group's offsets is the most likely one, and one that has fetched those of others the least.
+        let node = candidates.max_by_key(|node| self.lookups.get(node).map_or(1, |groups| 2 * u8::from(groups.contains(group))))?;
         of.groups.entry(group.clone()).or_default().presume_member(node);
         Some(node)
     }

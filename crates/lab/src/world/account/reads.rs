@@ -77,6 +77,8 @@ pub(super) struct ReaderProgress {
     pub(super) first: Option<FactAt>,
     /// For a consumer whose group is not known yet, the committed offset of each group at that time.
     commits_before: SortedMap<Rc<str>, i64>,
+    /// The longest time for which such a consumer has not fetched a waiting record, and its offset. It counts once a group is known.
+    longest_pause: Option<(Range<Micros>, i64)>,
     /// The consumer and the time of the latest read that returned new records.
     furthest: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
@@ -587,6 +589,8 @@ impl ClientAccounting {
             // The commit of the records below `read_to` can arrive after the reset.
             reader.is_resuming = if reset { to < reader.committed.max(reader.read_to) } else { reader.is_resuming };
             if starts_anew && reader.was_caught_up {
+                let pause = reader.waits_since.filter(|_| reader.next == Some(to)).map(|since| (since..at, to));
+                reader.longest_pause = reader.longest_pause.take().into_iter().chain(pause).max_by_key(|(time, _)| time.end - time.start);
                 (reader.since, reader.waits_since) = (at, None);
             }
             reader.next = if reset { Some(to) } else { reader.next.max(Some(to)) };

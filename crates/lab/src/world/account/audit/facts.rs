@@ -221,6 +221,7 @@ impl Audit {
                     self.partition(partition).on_committed_read(&[], *from..*to, when);
                 }
             }
+            Fact::OffsetsLookedUp { group } => _ = self.lookups.entry(node).or_default().insert(group.clone()),
             Fact::ListedOffsetFetched { partition, offset } => self.partition(partition).on_lookup(node, *offset),
             Fact::PositionReset { partition, offset } => {
                 if self.resets_to_latest.get(&node) == Some(&true) {

@@ -103,7 +103,7 @@ impl Audit {
                     .iter()
                     .filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member && !progress.is_share_group);
                 for (group, progress) in groups {
-                    let has_unattributed_reads = !fates.unattributed_reads(group, progress, summary).is_empty();
+                    let has_unattributed_reads = fates.may_have_unknown_worker(group, progress, summary);
                     let lost_reads = progress.read.intersection(&fates.losses.gone);
                     let (partition, abandoned) = (fates.partition.clone(), fates.abandoned_records(progress, summary));
                     inputs.push(Input::new(partition, group, progress, has_unattributed_reads, lost_reads, abandoned, records.clone()));

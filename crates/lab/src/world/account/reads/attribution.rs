@@ -135,6 +135,9 @@ impl ClientAccounting {
             let case = WorstCase::of_wait(partition, offset, &client, stored.at.max(reader.since)..at, Some(fact));
             self.tallies.findings.add_wait(Finding::ReadDelay, case);
         }
+        if let Some((pause, offset)) = own.longest_pause.clone() {
+            self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, &client, pause, None));
+        }
         if let Some(since) = reader.waits_since.take().filter(|since| *since < at) {
             self.tallies.add_stall(&client, true, ClientWait::new(Some(partition), since, at));
         }
@@ -157,7 +160,9 @@ impl ClientAccounting {
                 was_committed,
                 fact,
             };
-            let was_delivered = !self.outside.contains(&previous_reader) || reader.was_delivered(first.offset);
+            // A commit that came after both reads does not show that both consumers handed the records to the application.
+            let is_commit_late = !was_committed && first.offset < reader.committed;
+            let was_delivered = !self.outside.contains(&previous_reader) || (reader.was_delivered(first.offset) && !is_commit_late);
             self.tallies.add_reread(&client, again, repeated.len(), was_delivered);
         }
         (reader.last, reader.furthest) = (own.last, own.furthest.or(reader.furthest));

@@ -565,15 +565,15 @@ impl OutsideNode {
                 let is_own_group = self.group.as_ref() == Some(group);
                 let is_from_member =
                     is_own_group && !self.members.is_empty() && offsets.iter().all(|(partition, _)| self.has_member_for(partition));
-                if !is_from_member && self.looked_up_groups.len() < MAX_LOOKED_UP_GROUPS {
-                    self.looked_up_groups.insert(group.clone());
-                }
+                let is_new =
+                    !is_from_member && self.looked_up_groups.len() < MAX_LOOKED_UP_GROUPS && self.looked_up_groups.insert(group.clone());
                 // The consumer may now begin anew from these offsets. That is no seek, even if it had read beyond them.
                 for (partition, committed) in offsets.iter().filter(|_| is_own_group) {
                     if let (Some(read), Ok(committed)) = (self.reads.get_mut(partition), committed) {
                         read.furthest = read.furthest.min(committed.as_ref().map_or(0, |committed| committed.offset) - 1);
                     }
                 }
+                return is_new.then(|| Fact::OffsetsLookedUp { group: group.clone() });
             }
             // The group has removed this member. If the client rejoins, it gets a new member id.
             (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })

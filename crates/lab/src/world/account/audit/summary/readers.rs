@@ -279,6 +279,15 @@ impl Fates<'_> {
         self.not_compacted(summary.world, records.intersection(&self.stored).without(&self.open))
     }
 
+    /// Whether a consumer with an unknown group may have done some of a pipeline's work. If the pipeline's own consumers fetch the group's
+    /// offsets, one that does not is taken for a monitor.
+    pub(super) fn may_have_unknown_worker(&self, group: &str, progress: &GroupProgress, summary: &Summary) -> bool {
+        let needs_lookup = progress.members.iter().chain(&progress.all_members).any(|member| has_looked_up(*member, group, summary));
+        self.possible_members(group, progress, summary).into_iter().any(|(node, reads)| {
+            (!needs_lookup || has_looked_up(*node, group, summary)) && !reads.records.intersection(&progress.read).is_empty()
+        })
+    }
+
     /// The external consumers whose group is unknown and may be this one: the group uses `assign`, or they have fetched its offsets.
     fn possible_members(&self, group: &str, progress: &GroupProgress, summary: &Summary) -> Vec<(&NodeId, &UngroupedReads)> {
         let may_belong = |node| has_looked_up(node, group, summary) || (progress.is_manual && summary.is_external(node));
@@ -302,7 +311,7 @@ impl Fates<'_> {
     }
 
     /// The records that both a group and one of its possible members have read.
-    pub(super) fn unattributed_reads(&self, group: &Rc<str>, progress: &GroupProgress, summary: &Summary) -> RecordSet {
+    fn unattributed_reads(&self, group: &Rc<str>, progress: &GroupProgress, summary: &Summary) -> RecordSet {
         let mut records = RecordSet::default();
         for (_, reads) in self.possible_members(group, progress, summary) {
             records.add_all(&reads.records.intersection(&progress.read));
