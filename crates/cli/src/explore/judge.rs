@@ -188,7 +188,7 @@ impl Judge<'_> {
         let is_refusal = |later: &TraceEntry| matches!(later.fact, Fact::RequestFailed { .. }) && self.is_application(later.node);
         self.facts().iter().find_map(|entry| match &entry.fact {
             Fact::ProducerIdAssigned { epoch: 1.., .. } if has_rival && !self.has_after(entry.at - 1, is_refusal) => {
-                Some("The application began no transaction after it was fenced.")
+                Some("No request of the application failed after it was fenced.")
             }
             Fact::PartitionsAdded { topic, from, .. } => {
                 let is_new = |of: &TopicPartition| of.topic == *topic && of.partition >= *from;

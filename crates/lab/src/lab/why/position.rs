@@ -43,7 +43,7 @@ impl<'a> CauseSearch<'a> {
         offset: i64,
     ) -> Option<NumberedFact<'a>> {
         let Fact::HighWatermarkAdvanced { from, to, .. } = advance.fact else { return None };
-        // A record that was not replicated before would not have been readable anyway.
+        // A record that this advance makes readable has waited for replication, and not for a transaction.
         if offset >= from {
             return None;
         }

@@ -386,7 +386,7 @@ impl OutsideNode {
         told
     }
 
-    /// Processes a response to the client. Returns a fact if the response carries an assignment or a producer id, or confirms a commit.
+    /// Processes a response to the client. Returns a fact if the response has an assignment, a producer id or offsets, or confirms a commit.
     pub(super) fn on_response(&mut self, now: Micros, request: &Request, response: &Response) -> Option<Fact> {
         match (request, response) {
             (Request::Produce { batches, .. }, Response::Produce(produced)) => self.on_produce_response(now, batches, produced),
