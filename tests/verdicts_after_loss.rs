@@ -219,3 +219,16 @@ fn a_second_unclean_election_is_named_as_the_cause_of_a_loss() {
         |step: &CauseStep| matches!(&step.what, CauseKind::Fact(of) if matches!(of.fact, Fact::LeaderElected { to: 2, unclean: true, .. }));
     assert!(cause_chain(&lab, &WhyTarget::Record(partition, position)).iter().any(is_cause));
 }
+
+#[test]
+fn a_record_that_a_reader_passes_after_a_loss_and_gets_later_is_out_of_order() {
+    // Why: the consumer kept its position and got b, and a only after its restart. That was excused as if it had sought over a.
+    let consumer = "consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false";
+    let scenario = format!(
+        "cluster brokers=1 profile=3.9-zk offsets.topic.replication.factor=1 · topic t replicas=1 \
+        · producer p acks=1 enable.idempotence=false · produce p t value=lost · {consumer} · wait 10s · cut 1 c · wait 1s · lose-disk 1 \
+        · wait 20s · start 1 · wait 20s · produce p t key=k value=a · produce p t key=k value=b · heal · wait 5s · close c"
+    );
+    assert_verdict(&scenario, "key-order", (Kept, None));
+    assert_verdict(&format!("{scenario} · {consumer} · wait 60s"), "key-order", (Broken, Some(Finding::OutOfOrder)));
+}

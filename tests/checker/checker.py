@@ -41,6 +41,7 @@ class History:
     starts: dict = field(default_factory=dict)  # (group, partition): its first position.
     possible_rereads: dict = field(default_factory=dict)  # Value: why a group may have got it again, although `reads` has it once.
     moved: set = field(default_factory=set)  # Each (group, partition) whose position a seek or a reset has changed.
+    share_groups: set = field(default_factory=set)  # Kafka promises them no order (KIP-932).
     prefetches: bool = False  # Whether a consumer can fetch records that the application never gets.
 
 
@@ -134,7 +135,8 @@ def add_harm_of_lost_copies(history, sends, copies, findings):
 def add_harm_after_truncation(history, sends, copies, stored, findings):
     """A group that has read lost records can keep its position, pass first copies, and get their duplicates after later records."""
     number = {value: number for number, value in enumerate(sends)}
-    for reader in {(read.group, read.partition) for read in history.reads if read.value not in copies} - history.moved:
+    lost_reads = (read for read in history.reads if read.value not in copies and read.group not in history.share_groups)
+    for reader in {(read.group, read.partition) for read in lost_reads} - history.moved:
         values = dict.fromkeys(read.value for read in history.reads if (read.group, read.partition) == reader and read.value in stored)
         for first, second in combinations(values, 2):
             if (sends[first].producer, sends[first].key) == (sends[second].producer, sends[second].key) and number[second] < number[first]:

@@ -202,6 +202,7 @@ def history_of(commands):
         elif verb in ("consumer", "share"):
             if verb == "share":
                 settings |= share_settings
+                history.share_groups.add(settings["group"])
                 history.possible_rereads[None] = "`read` shows a share consumer's record only once"
             group, read_committed = consumers[client] = settings["group"], settings["isolation.level"] == "read_committed"
             for partition in partitions:  # Each group starts while the cluster is calm.

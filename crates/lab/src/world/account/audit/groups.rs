@@ -70,13 +70,15 @@ impl ReadOrder {
         }
     }
 
-    /// Each record's place in this order. A record that the reader had passed, and for which it has gone back, has its place in the log.
-    pub(super) fn ranks(&self, jumps: &Jumps) -> BTreeMap<OffsetAndEpoch, i32> {
+    /// Each record's place in this order. A record that the reader had chosen to pass, and for which it has gone back, has its place in the
+    /// log. A reader that continues after `lost` records has not chosen to pass those that replace them.
+    pub(super) fn ranks(&self, jumps: &Jumps, lost: &RecordSet) -> BTreeMap<OffsetAndEpoch, i32> {
         let mut ranks = BTreeMap::new();
         for (index, &OffsetRange { epoch, from, to }) in self.0.iter().enumerate() {
             // Overwritten records have a negative epoch, which says nothing about their place in the log.
             let is_later = |other: &OffsetRange| from < other.from && (epoch == other.epoch || (0..other.epoch).contains(&epoch));
-            let first_later = self.0[..index].iter().position(is_later);
+            let follows_loss = |later: &usize| self.0[..*later].last().is_some_and(|before| lost.overlaps(*before));
+            let first_later = self.0[..index].iter().position(is_later).filter(|later| !follows_loss(later));
             for offset in from..to {
                 let passed_by = first_later.filter(|_| offset < self.0[0].from || jumps.latest_over(offset).is_some());
                 // The even ranks lie between the ranges.

@@ -299,7 +299,7 @@ impl TopicAudit {
                 let is_seen = |copy: &StoredCopy| copy.partition == *index && (counts(copy) || has_read(copy));
                 let as_seen = self.records.reorderings(&|copy| is_seen(copy).then_some(copy.position.epoch), &is_acknowledged, &[]);
                 // A former leader that returns can have other copies, and can serve older records after newer ones.
-                let ranks = order.ranks(jumps);
+                let ranks = order.ranks(jumps, &of.losses.gone);
                 let rank = |copy: &StoredCopy| ranks.get(&copy.position).copied().filter(|_| copy.partition == *index && was_read(copy));
                 let as_read = as_seen.into_iter().chain(self.records.reorderings(&rank, &|_| false, &[*index]));
                 reorderings.extend(as_read.filter(|found| has_read(&found.copy) && known.insert((*index, found.copy.position))));
