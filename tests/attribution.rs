@@ -835,3 +835,9 @@ fn a_pause_before_the_first_commit_counts_for_the_group() {
     // Why: until then, the consumer seemed to have no group and to be free to pause. Records that waited 11 s were read "within 0 µs".
     assert_verdict(include_str!("runs/assign-pauses-before-commit.txt"), "read-within 6s", (Broken, Some(Finding::ReadDelay)));
 }
+
+#[test]
+fn a_seek_that_commits_its_offset_is_no_lost_commit() {
+    // Why: KafkaJS seeks by committing the offset and fetching it back, so the group seemed to resume from before its commit.
+    assert_verdict(include_str!("runs/kafkajs-seeks-back.txt"), "read-once", (Kept, None));
+}

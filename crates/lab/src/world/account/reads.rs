@@ -65,6 +65,8 @@ pub(super) struct ReaderProgress {
     requested_reset: Option<i64>,
     /// Whether the reader has not read since it was given its position. A lost commit can make that position lower than `committed`.
     is_resuming: bool,
+    /// The lower offset that the group has committed since its latest assignment. KafkaJS does that in `seek()`, and then continues there.
+    moved_back_to: Option<i64>,
     /// The highest committed offset that the group has not resumed from.
     ignored_commit: i64,
     crashes: Crashes,
@@ -243,6 +245,8 @@ impl ClientAccounting {
             } else if is_reset || is_reset_by_member {
                 // KafkaJS commits -2 for the start of the log.
                 self.reset_group(at, group, partition, (*offset).max(0));
+            } else if !is_transactional && !reader.is_resuming && Some(*offset) < before {
+                reader.moved_back_to = Some((*offset).max(0));
             }
         }
     }
@@ -554,6 +558,7 @@ impl ClientAccounting {
         // An external consumer without a group chooses when to read a partition, so its wait begins anew.
         let starts_anew = reset && self.is_unassigned_external(&ReportedClient::Consumer(node));
         let started_at = self.starting.get(&node).copied().unwrap_or(at);
+        let is_member = group.as_ref().is_some_and(|group| self.is_member_of(node, group));
         for client in readers(node, group.as_ref()) {
             self.partitions
                 .entry(partition.clone())
@@ -586,8 +591,11 @@ impl ClientAccounting {
             if !starts_anew {
                 reader.jump_to(from);
             }
-            // The commit of the records below `read_to` can arrive after the reset.
-            reader.is_resuming = if reset { to < reader.committed.max(reader.read_to) } else { reader.is_resuming };
+            if reset {
+                let is_seek = reader.moved_back_to.take() == Some(to) && is_member;
+                // The commit of the records below `read_to` can arrive after the reset.
+                reader.is_resuming = !is_seek && to < reader.committed.max(reader.read_to);
+            }
             if starts_anew && reader.was_caught_up {
                 let pause = reader.waits_since.filter(|_| reader.next == Some(to)).map(|since| (since..at, to));
                 reader.longest_pause = reader.longest_pause.take().into_iter().chain(pause).max_by_key(|(time, _)| time.end - time.start);
@@ -679,7 +687,7 @@ impl ClientAccounting {
             let reader =
                 readers.entry(client.clone()).or_insert_with(|| ReaderProgress { unsubscribed_at_offset, ..ReaderProgress::new(since) });
             (reader.is_done, reader.is_given_up, reader.is_resuming) = (false, false, true);
-            reader.released_at = None;
+            (reader.released_at, reader.moved_back_to) = (None, None);
             reader.was_reassigned = *reader.assigned_at.get_or_insert(at) < at;
             reader.awaited_since.get_or_insert(started_at);
             reader.crashes.on_assigned();
