@@ -108,3 +108,12 @@ fn a_late_read_is_blamed_on_the_transaction_that_blocked_it() {
         · begin x · produce x t value=open · produce p t value=late · wait 20s · abort x · wait 5s";
     assert_causes(scenario, &["produce x t value=open"], &[]);
 }
+
+#[test]
+fn a_transaction_is_not_blamed_for_a_record_that_waited_for_replication() {
+    // Why: its marker became readable together with the record, so it seemed to have blocked it.
+    let scenario = "cluster brokers=3 · topic t replicas=1,2 · producer p acks=1 enable.idempotence=false · producer x transactional.id=x \
+        · promise read-within 5s · consumer c topics=t group=g auto.offset.reset=earliest isolation.level=read_committed · wait 8s \
+        · begin x · produce x t value=open · fail 2 t-0 · produce p t value=late · abort x · wait 60s";
+    assert_causes(scenario, &["fail 2 t-0"], &["produce x t value=open"]);
+}

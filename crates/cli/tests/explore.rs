@@ -66,6 +66,16 @@ fn without_all_but(fault: &str) -> String {
     others.map(|name| format!(",--without,{name}")).collect()
 }
 
+/// Explores one fault of the folder's own catalogue, with an application that writes one record.
+#[track_caller]
+fn assert_never_struck(folder: &Path, fault: &str, reason: &str) {
+    let options = format!("explore,cluster.txt,--catalogue,own,--faults,1,--json,results.json{}", without_all_but(fault));
+    let (_, said) = run(folder, &options, "sh write app; sleep 1");
+    assert!(said.lines().any(|line| line.contains("Never struck") && line.contains(fault)), "{said}");
+    let results = fs::read_to_string(folder.join("results.json")).unwrap();
+    assert!(results.contains(reason), "{results}");
+}
+
 fn is_running(folder: &Path, pid_file: &str) -> bool {
     let pid = fs::read_to_string(folder.join(pid_file)).unwrap();
     fs::read_to_string(format!("/proc/{}/stat", pid.trim())).is_ok_and(|stat| !stat.contains(") Z "))
@@ -346,9 +356,7 @@ fn a_producer_that_is_fenced_after_its_last_request_has_not_passed() {
     fs::create_dir(folder.join("own")).unwrap();
     fs::write(folder.join("own/rival.txt"), "# A rival.\non Produce $topic from=$client nth=$nth producer rival transactional.id=t\n")
         .unwrap();
-    let (_, said) =
-        run(&folder, &format!("explore,cluster.txt,--catalogue,own,--faults,1{}", without_all_but("rival")), "sh write app; sleep 1");
-    assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("rival")), "{said}");
+    assert_never_struck(&folder, "rival", "No request of the application failed after it was fenced.");
 }
 
 #[test]
@@ -357,9 +365,7 @@ fn partitions_that_nobody_writes_to_have_not_passed() {
     let folder = folder("idle-partitions");
     fs::create_dir(folder.join("own")).unwrap();
     fs::write(folder.join("own/grows.txt"), "# More partitions.\non Produce $topic from=$client nth=$nth partitions $topic 3\n").unwrap();
-    let (_, said) =
-        run(&folder, &format!("explore,cluster.txt,--catalogue,own,--faults,1{}", without_all_but("grows")), "sh write app; sleep 1");
-    assert!(said.lines().any(|line| line.contains("Never struck") && line.contains("grows")), "{said}");
+    assert_never_struck(&folder, "grows", "No record was written to a new partition.");
 }
 
 #[test]
