@@ -146,8 +146,9 @@ impl ClientAccounting {
         {
             let was_committed = own.commits_before.get(group).is_some_and(|committed| first.offset < *committed);
             // The consumer whose group is found out later may have read first.
-            let (known, own) = ((previous_read_at, previous_reader), (at, node));
-            let ((previous_read_at, previous_reader), (at, later_reader)) = if at < previous_read_at { (own, known) } else { (known, own) };
+            let (known, own_end) = ((previous_read_at, previous_reader), own.furthest.map_or(at, |(_, end)| end));
+            let ((previous_read_at, previous_reader), (at, later_reader)) =
+                if at < previous_read_at { ((own_end.min(previous_read_at), node), known) } else { (known, (at, node)) };
             let again = Reread {
                 partition: partition.clone(),
                 first: first.offset,
