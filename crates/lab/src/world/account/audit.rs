@@ -190,9 +190,15 @@ impl Audit {
         let candidates = of.reads_without_group.iter().filter(|(node, _)| external.contains(node));
         let candidates = candidates.filter(|(_, reads)| !reads.records.within(unexplained.clone()).is_empty()).map(|(node, _)| *node);
         // A consumer that has fetched this group's offsets is the most likely one, and one that has fetched those of others the least.
-        let node = candidates.max_by_key(|node| self.lookups.get(node).map_or(1, |groups| 2 * u8::from(groups.contains(group))))?;
+        let has_fetched_group = |node: &NodeId| self.lookups.get(node).is_some_and(|groups| groups.contains(group));
+        let node = candidates.max_by_key(|node| (has_fetched_group(node), !self.lookups.contains_key(node)))?;
         of.groups.entry(group.clone()).or_default().presume_member(node);
         Some(node)
+    }
+
+    /// Whether an external client has fetched a group's committed offsets, other than as a member.
+    pub(super) fn has_looked_up(&self, node: NodeId, group: &str) -> bool {
+        self.lookups.get(&node).is_some_and(|groups| groups.contains(group))
     }
 
     /// Lets a consumer that assigns its partitions itself read them for a group.

@@ -396,6 +396,10 @@ impl Summary<'_> {
         self.account.subscriptions.wants(group, partition)
     }
 
+    pub(super) fn has_looked_up(&self, node: NodeId, group: &str) -> bool {
+        self.account.audit.has_looked_up(node, group)
+    }
+
     pub(super) fn is_external(&self, node: NodeId) -> bool {
         self.account.outside.contains(&node)
     }

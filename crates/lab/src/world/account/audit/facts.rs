@@ -3,7 +3,7 @@
 use super::groups::{GroupProgress, UngroupedReads};
 use super::partition::AssumedRecord;
 use super::records::{Attempt, Identity, Origin, StoredCopy};
-use super::transactions::{Decision, Marker, ProducerTransaction, TransactionalBatch, TransactionalId};
+use super::transactions::{AbandonedTransaction, Decision, Marker, ProducerTransaction, TransactionalBatch, TransactionalId};
 use super::{Audit, PartitionAudit, TopicAudit, simulated_attempt};
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
@@ -146,7 +146,8 @@ impl Audit {
             }
             Fact::TransactionBegun { id } => {
                 let of = self.transactional_id(id);
-                of.abandoned.extend(of.begun.replace(when.fact).map(|begun| (begun..when.fact, false)));
+                of.abandoned
+                    .extend(of.begun.replace(when.fact).map(|begun| AbandonedTransaction { facts: begun..when.fact, is_presumed: false }));
                 self.producer_transactions.insert((node, id.clone()), ProducerTransaction::default());
             }
             Fact::CommitRequested { id, .. } => {
@@ -179,7 +180,7 @@ impl Audit {
                 let last_fault = self.last_fault;
                 let of = self.transactional_id(id);
                 if is_successor {
-                    of.abandoned.push((when.fact..when.fact, last_fault <= of.last_decision));
+                    of.abandoned.push(AbandonedTransaction { facts: when.fact..when.fact, is_presumed: last_fault <= of.last_decision });
                 }
             }
             Fact::TransactionExtended { id, began: true, .. } => self.transactional_id(id).registered = Some(when.fact),
@@ -190,7 +191,7 @@ impl Audit {
                 let decided = TransactionalId { last_decision: when.fact, ..TransactionalId::default() };
                 let TransactionalId { registered, abandoned, .. } = std::mem::replace(self.transactional_id(id), decided);
                 // An abandoned transaction counts as aborted. Only this decision shows its producer id.
-                for (facts, is_presumed) in abandoned {
+                for AbandonedTransaction { facts, is_presumed } in abandoned {
                     let index = self.decisions.partition_point(|of| of.facts.end < facts.end);
                     self.decisions.insert(index, Decision { producer_id: *producer_id, commit: false, facts, is_presumed });
                 }

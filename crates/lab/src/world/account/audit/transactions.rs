@@ -47,10 +47,16 @@ pub(super) struct TransactionalId {
     /// When a producer began the current transaction, and when the coordinator heard of it.
     pub(super) begun: Option<u64>,
     pub(super) registered: Option<u64>,
-    /// The transactions that have ended with their producer, each with [`Decision::is_presumed`]. A coordinator that has not heard of one
-    /// decides nothing.
-    pub(super) abandoned: Vec<(Range<u64>, bool)>,
+    /// The transactions that have ended with their producer. A coordinator that has not heard of one decides nothing.
+    pub(super) abandoned: Vec<AbandonedTransaction>,
     pub(super) last_decision: u64,
+}
+
+/// The parts of a [`Decision`] that are known before the producer id is.
+#[derive(Clone, Debug)]
+pub(super) struct AbandonedTransaction {
+    pub(super) facts: Range<u64>,
+    pub(super) is_presumed: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -53,8 +53,8 @@ pub struct OutsideNode {
     pub reads: SortedMap<TopicPartition, OutsideRead>,
     /// The group that the client consumes for.
     pub group: Option<Rc<str>>,
-    /// The groups whose committed offsets the client has fetched, other than as a member. A consumer with `assign` may have read for them.
-    pub(crate) looked_up_groups: BTreeSet<Rc<str>>,
+    /// The groups for which [`Fact::OffsetsLookedUp`] has been reported, so that it is reported only once.
+    looked_up_groups: BTreeSet<Rc<str>>,
     /// The assigned partitions of each group member that uses this client id. There can be several members, because several programs can
     /// use the same client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,

@@ -282,15 +282,15 @@ impl Fates<'_> {
     /// Whether a consumer with an unknown group may have done some of a pipeline's work. If the pipeline's own consumers fetch the group's
     /// offsets, one that does not is taken for a monitor.
     pub(super) fn may_have_unknown_worker(&self, group: &str, progress: &GroupProgress, summary: &Summary) -> bool {
-        let needs_lookup = progress.members.iter().chain(&progress.all_members).any(|member| has_looked_up(*member, group, summary));
+        let needs_lookup = progress.members.iter().chain(&progress.all_members).any(|member| summary.has_looked_up(*member, group));
         self.possible_members(group, progress, summary).into_iter().any(|(node, reads)| {
-            (!needs_lookup || has_looked_up(*node, group, summary)) && !reads.records.intersection(&progress.read).is_empty()
+            (!needs_lookup || summary.has_looked_up(*node, group)) && !reads.records.intersection(&progress.read).is_empty()
         })
     }
 
     /// The external consumers whose group is unknown and may be this one: the group uses `assign`, or they have fetched its offsets.
     fn possible_members(&self, group: &str, progress: &GroupProgress, summary: &Summary) -> Vec<(&NodeId, &UngroupedReads)> {
-        let may_belong = |node| has_looked_up(node, group, summary) || (progress.is_manual && summary.is_external(node));
+        let may_belong = |node| summary.has_looked_up(node, group) || (progress.is_manual && summary.is_external(node));
         self.audit.reads_without_group.iter().filter(|(node, _)| may_belong(**node)).collect()
     }
 
@@ -301,7 +301,7 @@ impl Fates<'_> {
             let fetched = self.expected_among(&fetched, summary);
             let case = fetched.last().map(|last| WorstCase::of_record(&self.partition, last.offset, None, summary.now));
             let case = case.map(|case| WorstCase { client: Some(ReportedClient::Group(group.clone())), ..case });
-            if has_looked_up(*node, group, summary) {
+            if summary.has_looked_up(*node, group) {
                 summary.tallies.findings.add(Finding::PossiblyDropped, fetched.len(), case.clone());
             }
             if !progress.transactional_commits.is_empty() {
@@ -339,7 +339,7 @@ impl Fates<'_> {
         };
         let members = progress.presumed_reads.iter().map(|(node, records)| (*node, records));
         let others = self.audit.reads_without_group.iter().map(|(node, reads)| (Some(*node), &reads.records));
-        let tied = members.chain(others).filter(|(node, _)| node.is_none_or(|node| has_looked_up(node, group, summary)));
+        let tied = members.chain(others).filter(|(node, _)| node.is_none_or(|node| summary.has_looked_up(node, group)));
         let known: RecordSet = tied.flat_map(|(_, records)| records.ranges()).collect();
         if known.is_empty() { known } else { progress.read.within(0..commit.offsets.end).without(&known) }
     }
@@ -352,7 +352,7 @@ impl Fates<'_> {
         for (node, reads) in self.audit.reads_without_group.iter().filter(|(node, _)| summary.is_external(**node)) {
             let Some(first) = reads.records.intersection(skipped).lowest() else { continue };
             let fills_gap = !progress.read.within(0..first.offset).without(&reads.records).is_empty();
-            if progress.is_manual || fills_gap || has_looked_up(*node, group, summary) {
+            if progress.is_manual || fills_gap || summary.has_looked_up(*node, group) {
                 records.add_all(&reads.records);
             } else {
                 progress.jumps.0.iter().for_each(|(offsets, when)| records.add_all(&reads.before(when.fact).within(offsets.clone())));
@@ -364,9 +364,4 @@ impl Fates<'_> {
 
 fn has_external_member(progress: &GroupProgress, summary: &Summary) -> bool {
     progress.members.iter().chain(&progress.all_members).any(|member| summary.is_external(*member))
-}
-
-/// Whether an external consumer has fetched the committed offsets of this group.
-fn has_looked_up(node: NodeId, group: &str, summary: &Summary) -> bool {
-    summary.world.outside_client(node).is_some_and(|of| of.looked_up_groups.contains(group))
 }
