@@ -2,7 +2,6 @@
 //! has completed.
 
 use crate::kafka::config::{ConfigError, Configs};
-use crate::kafka::record::is_internal;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::{Command, ElectionType, NO_LEADER, NodeName, PartitionRegistration};
@@ -152,9 +151,10 @@ fn preferred_elections(world: &World) -> impl Iterator<Item = Command> {
     let is_movable = |of: &Rc<PartitionRegistration>| {
         of.leader != NO_LEADER && of.replicas.first().is_some_and(|preferred| *preferred != of.leader && of.isr.contains(preferred))
     };
-    let partitions = world.metadata().into_iter().flat_map(|image| image.topics.keys()).flat_map(|topic| world.partitions(topic));
-    partitions
-        .filter(|partition| !is_internal(&partition.topic) && world.ledger.acknowledged_count(partition) > 0)
+    world
+        .user_topics()
+        .flat_map(|topic| world.partitions(topic))
+        .filter(|partition| world.ledger.acknowledged_count(partition) > 0)
         .filter(move |partition| world.metadata().and_then(|image| image.partition(partition)).is_some_and(is_movable))
         .map(|partition| Command::Elect { election: ElectionType::Preferred, partition })
 }

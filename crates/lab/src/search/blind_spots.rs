@@ -4,7 +4,7 @@
 use super::evidence::NotTestedReason;
 use super::partitions::{MAX_RECORD_OVERHEAD, replicas_of};
 use super::scope::Scope;
-use super::traffic::{TRANSACTION_INTERVAL, is_repeatable, send_of, user_topics, writes};
+use super::traffic::{TRANSACTION_INTERVAL, is_repeatable, send_of, writes};
 use super::unclean_race;
 use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::clients::producer::TransactionStatus;
@@ -123,7 +123,7 @@ fn stale_metadata(world: &World, is_wrong: fn(i32, i32) -> bool) -> Option<NotTe
     world.producers().filter(|(node, _)| world.is_up(**node)).find_map(|(_, of)| {
         let known = |topic| of.client.metadata().partition_count(topic);
         let topic =
-            user_topics(world).find(|topic| known(topic).is_some_and(|known| is_wrong(known, world.partitions(topic).len() as i32)))?;
+            world.user_topics().find(|topic| known(topic).is_some_and(|known| is_wrong(known, world.partitions(topic).len() as i32)))?;
         Some(NotTestedReason::StaleMetadata { producer: of.name.to_string(), topic: topic.to_string() })
     })
 }
@@ -146,7 +146,7 @@ fn pending_rebalance(scope: &Scope) -> Option<NotTestedReason> {
 fn moved_keys(world: &World, earlier: &ClientAccounting) -> Option<NotTestedReason> {
     let sends = || world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node));
     let has_keys = |topic: &&Topic| sends().any(|sent| sent.partition.topic == **topic && sent.key.is_some());
-    let topic = user_topics(world).filter(|topic| earlier.has_unread_from_before_growth(world, topic)).find(has_keys)?;
+    let topic = world.user_topics().filter(|topic| earlier.has_unread_from_before_growth(world, topic)).find(has_keys)?;
     Some(NotTestedReason::KeysMoved { topic: topic.to_string() })
 }
 

@@ -2,7 +2,6 @@
 //! the next.
 
 use super::fault::FaultDuration;
-use super::partitions::user_topics;
 use crate::kafka::clients::consumer::{ConsumerConfig, OffsetReset};
 use crate::kafka::metadata::ConfigResource;
 use crate::sim::{MILLISECOND, Micros, SECOND};
@@ -56,7 +55,7 @@ fn delivery_timeouts(world: &World) -> impl Iterator<Item = Micros> {
         if config.delivery_timeout <= MAX_TIMEOUT {
             return vec![config.delivery_timeout];
         }
-        let logs = world.brokers.values().flat_map(|broker| user_topics(world).map(|topic| world.log_config(broker, topic)));
+        let logs = world.brokers.values().flat_map(|broker| world.user_topics().map(|topic| world.log_config(broker, topic)));
         let ages = logs.map(|log| log.timestamp_before_max_ms.saturating_mul(MILLISECOND));
         let retries = config.client.retry_backoff_max.saturating_mul(config.retries.into());
         ages.chain([retries]).filter(|limit| (config.client.request_timeout..=MAX_TIMEOUT).contains(limit)).collect()

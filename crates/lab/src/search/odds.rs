@@ -4,7 +4,7 @@
 use super::SearchError;
 use super::evidence::{Evidence, NotTestedReason, idle_lines, refused_line};
 use super::report::Shard;
-use super::traffic::{stream_commands, streaming_producers, streams, user_topics};
+use super::traffic::{stream_commands, streaming_producers, streams};
 use crate::kafka::fact::Fact;
 use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::lab::runner;
@@ -309,7 +309,7 @@ fn stream_period(base: &World) -> Micros {
 }
 
 fn acknowledged_count(world: &World) -> u64 {
-    user_topics(world).flat_map(|topic| world.partitions(topic)).map(|partition| world.ledger.acknowledged_count(&partition)).sum()
+    world.user_topics().flat_map(|topic| world.partitions(topic)).map(|partition| world.ledger.acknowledged_count(&partition)).sum()
 }
 
 /// The state of a bisection that finds the instant at which a record's loss became inevitable.

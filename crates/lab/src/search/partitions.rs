@@ -10,7 +10,7 @@ use crate::kafka::fault::partition_matches_name;
 use crate::kafka::log::Log;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
-use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition, is_internal};
+use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition};
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::cluster::RateStream;
@@ -245,7 +245,7 @@ impl<'a> Classifier<'a> {
         };
         let limits = |topic| (topic, brokers.values().map(|broker| limits(world.log_config(broker, topic))).collect());
         Classifier {
-            limits: user_topics(world).map(limits).collect(),
+            limits: world.user_topics().map(limits).collect(),
             unreached_age,
             unreached_size,
             world,
@@ -532,11 +532,6 @@ fn share_state_partition(world: &World, group: &Rc<str>, partition: &TopicPartit
 fn has_share_start(world: &World, group: &str, partition: &TopicPartition) -> bool {
     let mut states = world.brokers.values().flat_map(|broker| broker.share.coordinator.states(group));
     states.any(|(key, state)| key.partition == *partition && state.start_offset >= 0)
-}
-
-/// Iterates over the non-internal topics.
-pub fn user_topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
-    world.metadata().into_iter().flat_map(|image| image.topics.keys()).filter(|topic| !is_internal(topic))
 }
 
 /// The partitions of the internal topics that hold the state of the clients' transactions and, if `with_groups` is set, of their groups.

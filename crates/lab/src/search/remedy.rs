@@ -2,7 +2,7 @@
 
 use super::fault::FaultKind;
 use super::hash::hash;
-use super::partitions::{controller_role, user_topics};
+use super::partitions::controller_role;
 use super::schedule::Schedule;
 use super::scope::Scope;
 use crate::kafka::config;
@@ -63,7 +63,7 @@ impl Remedy {
             .into_iter()
             .flat_map(|image| image.topics.keys())
             .filter(move |topic| has_no_cap && ***topic == *OFFSETS_TOPIC);
-        user_topics(world).chain(offsets).filter(move |topic| min_isr.is_some() && replication_factor(world, topic) < min_isr)
+        world.user_topics().chain(offsets).filter(move |topic| min_isr.is_some() && replication_factor(world, topic) < min_isr)
     }
 
     /// Whether `command` has one of the settings.
@@ -78,8 +78,8 @@ impl Remedy {
 /// every command that accepts it.
 pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: Option<&Rc<str>>, has_skip: bool) -> Vec<Remedy> {
     let (world, promise) = (&scope.world_with_later_topics(), &scope.promise);
-    let harmed = harmed.filter(|harmed| user_topics(world).any(|topic| topic == *harmed));
-    let harmed: Vec<&Rc<str>> = user_topics(world).filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
+    let harmed = harmed.filter(|harmed| world.user_topics().any(|topic| topic == *harmed));
+    let harmed: Vec<&Rc<str>> = world.user_topics().filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
     let is_too_slow = promise.time_limit().is_some() && !has_skip;
     let settings = if is_too_slow { faster_settings(world, promise, found) } else { safer_settings(&script, world, scope, found, &harmed) };
@@ -119,7 +119,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
 /// Writes out the defaults that depend on the number of brokers. Otherwise a remedy that adds brokers would silently change them. A topic
 /// that a producer has created has no line of its own, so it needs the brokers' minimum ISR for a remedy to change.
 fn with_explicit_defaults(mut script: Script, world: &World) -> Script {
-    let min_isr = user_topics(world).any(|topic| !is_declared(&script, topic)).then_some((MIN_ISR, "1"));
+    let min_isr = world.user_topics().any(|topic| !is_declared(&script, topic)).then_some((MIN_ISR, "1"));
     for step in &mut script.steps {
         let Command::Cluster(cluster) = &mut step.command else { continue };
         for (name, value) in cluster.size_defaults().into_iter().chain(min_isr) {
@@ -157,10 +157,10 @@ fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedul
     let min_isr = harmed.iter().copied().filter(can_ask_for_more).map(|topic| world.min_insync_replicas(topic) + 1).min();
     let flush_messages = |topic| world.metadata().and_then(|image| image.topic_config(topic, "flush.messages"));
     // A topic's own value overrides that of the brokers.
-    let overrides_flush = user_topics(world).filter_map(flush_messages).any(|count| count != "1");
+    let overrides_flush = world.user_topics().filter_map(flush_messages).any(|count| count != "1");
     let flush_everywhere = format!("log.flush.interval.messages=1{}", if overrides_flush { " flush.messages=1" } else { "" });
     // A topic that a producer has created has the brokers' defaults.
-    let created: Vec<&Rc<str>> = user_topics(world).filter(|topic| !is_declared(script, topic)).collect();
+    let created: Vec<&Rc<str>> = world.user_topics().filter(|topic| !is_declared(script, topic)).collect();
     let has_few_replicas = |world, topic: &Rc<str>| replication_factor(world, topic).is_some_and(|count| count < USUAL_REPLICATION_FACTOR);
     let is_recreated =
         |command: &Command| matches!(command.undeferred(), Command::Delete { topic } if has_few_replicas(&scope.trial.world, topic));
@@ -182,7 +182,7 @@ fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedul
     settings.extend(open(vec![
         (is_about_writes && producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
-        (user_topics(world).any(|topic| flush_messages(topic) != Some("1")), "flush.messages=1".into()),
+        (world.user_topics().any(|topic| flush_messages(topic) != Some("1")), "flush.messages=1".into()),
         (!created.is_empty() || may_have_lost_coordinator_log, flush_everywhere),
         (has_small_default, with_enough_brokers(script, world, "default.replication.factor", USUAL_REPLICATION_FACTOR)),
         (consumer_lacks("auto.offset.reset", "earliest"), "auto.offset.reset=earliest".into()),
@@ -420,7 +420,7 @@ fn with_replicas_everywhere(script: &Script, world: &World) -> Option<Remedy> {
     if internal.is_empty() {
         return None;
     }
-    if user_topics(world).all(|topic| replication_factor(world, topic) >= Some(count)) {
+    if world.user_topics().all(|topic| replication_factor(world, topic) >= Some(count)) {
         let created = internal_topics_with_few_replicas(world).filter(|(topic, _)| !is_declared(script, topic));
         return (created.count() > 1).then(|| with_settings(&with_all_brokers_from_the_start(script), internal));
     }
@@ -451,7 +451,7 @@ fn with_replicas(script: &Script, world: &World, count: usize, is_chosen: impl F
     };
     // A topic that a producer has created gets its replicas from the brokers' default.
     let is_created = |topic: &Rc<str>| is_chosen(topic) && !is_declared(script, topic) && replication_factor(world, topic) < Some(count);
-    let default = user_topics(world).any(is_created).then(|| format!("default.replication.factor={count}"));
+    let default = world.user_topics().any(is_created).then(|| format!("default.replication.factor={count}"));
     let scenario = rewrite(script, |command| {
         let mut command = default.iter().fold(command, |command, default| apply_settings(command, default));
         // The existing replicas stay where they are. With a higher replication factor, the controller would place all of them anew.

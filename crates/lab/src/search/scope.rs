@@ -2,7 +2,7 @@
 
 use super::fault::{self, CandidateFault, FaultDuration, FaultKind, NodeClass, NodeSelector};
 use super::lead_times::{LeadTime, REACTION_TIME, lead_times};
-use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions, user_topics};
+use super::partitions::{Classifier, brokers_of, controller_role, coordinator_partitions};
 use super::report::{LeftOut, SearchSpec};
 use super::run::SearchRun;
 use super::timeout_races::TimeoutRaces;
@@ -64,8 +64,8 @@ impl Scope {
         let placement = Placement::Automatic { partitions: -1, replication_factor: -1 };
         let with_defaults = |topic: &Rc<str>| Command::Topic { topic: topic.clone(), placement: placement.clone(), configs: Vec::new() };
         let mut world = self.base.world.clone();
-        for command in declared.chain(user_topics(&self.trial.world).map(with_defaults)) {
-            if command.declared_topic().is_some_and(|topic| user_topics(&world).all(|other| other != topic))
+        for command in declared.chain(self.trial.world.user_topics().map(with_defaults)) {
+            if command.declared_topic().is_some_and(|topic| world.user_topics().all(|other| other != topic))
                 && let Ok(id) = world.apply(&command)
             {
                 while world.is_pending(id) && world.step() {}
@@ -332,7 +332,7 @@ fn followed_partitions(classifier: &Classifier, base: &World, trial: &SearchRun,
         chosen.clear();
     }
     chosen.extend(traffic::writes(meanwhile).into_iter().flat_map(|(_, partitions)| partitions));
-    let all = || user_topics(world).flat_map(|topic| world.partitions(topic));
+    let all = || world.user_topics().flat_map(|topic| world.partitions(topic));
     // Producers can differ in their settings, so each needs one partition of every class that it writes to.
     for (node, _) in world.producers() {
         let is_written =

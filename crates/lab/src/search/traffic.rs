@@ -1,7 +1,6 @@
 //! Chooses the records that clients write during a search. Without writes, "no loss found" would mean little.
 
 use super::hash::hash;
-pub use super::partitions::user_topics;
 use super::partitions::{Classifier, PartitionClass};
 use super::run::SearchRun;
 use crate::kafka::record::TopicPartition;
@@ -140,7 +139,7 @@ pub fn streaming_producers(world: &World, is_at_risk: impl Fn(&[i32]) -> bool) -
     let running = world.producers().filter(|(node, producer)| can_stream(node, producer) && known.insert(producer.client.config().acks));
     let with_topic = |(node, producer): (&NodeId, &ProducerNode)| {
         let latest = world.ledger.recent_sends(*node).next_back().map(|sent| &sent.partition.topic);
-        Some((producer.name.clone(), latest.or_else(|| user_topics(world).min_by_key(rank))?.clone()))
+        Some((producer.name.clone(), latest.or_else(|| world.user_topics().min_by_key(rank))?.clone()))
     };
     running.filter_map(with_topic).collect()
 }
@@ -335,7 +334,7 @@ fn target_classes(
         let mut classes = BTreeMap::new();
         let latest = latest.filter(|partition| is_wanted(&partition.topic) && !needs_common_partitions).cloned();
         for partition in
-            latest.into_iter().chain(user_topics(world).filter(|topic| is_wanted(topic)).flat_map(|topic| world.partitions(topic)))
+            latest.into_iter().chain(world.user_topics().filter(|topic| is_wanted(topic)).flat_map(|topic| world.partitions(topic)))
         {
             if let Some(class) = classifier.class_for(producer, &partition, promise) {
                 classes.entry(class).or_insert(partition);
@@ -345,9 +344,10 @@ fn target_classes(
     };
     let has_written =
         |producer, topic: &Rc<str>| world.partitions(topic).iter().any(|one| world.ledger.latest_record_of(one, producer).is_some());
-    let own: Vec<&Rc<str>> = match user_topics(world).find(|name| topic == Some(name)) {
+    let own: Vec<&Rc<str>> = match world.user_topics().find(|name| topic == Some(name)) {
         Some(topic) => vec![topic],
-        None => user_topics(world)
+        None => world
+            .user_topics()
             .filter(|topic| has_written(producer, topic) || latest.is_some_and(|latest| latest.topic == **topic))
             .collect(),
     };
@@ -395,7 +395,7 @@ pub fn has_something_to_lose(world: &World) -> bool {
 pub fn idle_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
     let streams = world.producers().filter_map(|(_, producer)| Some(&producer.rate.as_ref()?.send));
     let sends: Vec<&SendSpec> = meanwhile.iter().filter_map(send_of).map(|(_, send)| send).chain(streams).collect();
-    user_topics(world).filter(|topic| sends.iter().all(|send| send.topic != **topic)).map(ToString::to_string).collect()
+    world.user_topics().filter(|topic| sends.iter().all(|send| send.topic != **topic)).map(ToString::to_string).collect()
 }
 
 /// The producer and the records of a command that sends records, now or later.

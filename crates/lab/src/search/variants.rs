@@ -7,7 +7,7 @@ use super::power_loss::PartialLoss;
 use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::scope::Scope;
-use super::traffic::{LateWrite, after, is_repeatable, own_key, repeated, send_of, transactional_producers, user_topics};
+use super::traffic::{LateWrite, after, is_repeatable, own_key, repeated, send_of, transactional_producers};
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -112,7 +112,7 @@ fn is_near_timeout(world: &World, wait: Micros) -> bool {
     let mut configs = world.producers().map(|(_, producer)| producer.client.config());
     configs.any(|config| is_near(config.delivery_timeout) || (!retries_safely(config) && is_near(config.client.request_timeout)))
         || world.brokers.values().any(|broker| {
-            user_topics(world).any(|topic| is_near(world.log_config(broker, topic).timestamp_before_max_ms.saturating_mul(MILLISECOND)))
+            world.user_topics().any(|topic| is_near(world.log_config(broker, topic).timestamp_before_max_ms.saturating_mul(MILLISECOND)))
         })
 }
 
@@ -303,7 +303,7 @@ fn goes_to_failed_leader(scope: &Scope, injection: &Injection, command: &Command
 fn to_other_leader(scope: &Scope, injection: &Injection, command: &Command) -> Option<Command> {
     let (world, (producer, send)) = (&scope.base.world, send_of(command)?);
     let metadata = world.producer(world.client(producer)?)?.client.metadata();
-    let topics = [&send.topic].into_iter().chain(user_topics(world).filter(|topic| metadata.partition_count(topic).is_some()));
+    let topics = [&send.topic].into_iter().chain(world.user_topics().filter(|topic| metadata.partition_count(topic).is_some()));
     let is_spared = |partition: &TopicPartition| world.leader(partition).is_some_and(|id| !injection.fault.nodes.contains(&NodeId(id)));
     let TopicPartition { topic, partition } = topics.flat_map(|topic| world.partitions(topic)).find(is_spared)?;
     let key = (send.key.is_some() || world.is_compacted(&topic)).then(|| own_key(partition));

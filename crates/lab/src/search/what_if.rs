@@ -4,7 +4,7 @@
 use super::durations;
 use super::evidence::{RefusedLine, refused_line, risky_writes};
 use super::run::causes_election_race;
-use super::traffic::{after, has_stream, stream_commands, streaming_producers, user_topics};
+use super::traffic::{after, has_stream, stream_commands, streaming_producers};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{TopicPartition, is_internal};
@@ -230,7 +230,7 @@ fn find_timing_risk(base: &World, world: &World, failure: BrokerFailure, failed:
     // A new controller can fence the surviving brokers together with the failed ones, and then elect any of them.
     let has_lost_quorum = !keeps_quorum(base, failed);
     let image = world.metadata()?;
-    let topics = user_topics(world).chain(image.topics.keys().filter(|topic| is_internal(topic)));
+    let topics = world.user_topics().chain(image.topics.keys().filter(|topic| is_internal(topic)));
     topics.flat_map(|topic| world.partitions(topic)).find(|partition| {
         let Some(state) = image.partition(partition) else { return false };
         // The ledger does not follow the records of the coordinators.
@@ -272,7 +272,7 @@ impl Fork {
             let is_exposed = state.is_some_and(|state| !state.isr.is_empty() && state.isr.iter().all(|id| nodes.contains(id)));
             destroys_data && is_exposed && base.ledger.acknowledged_count(partition) == 0
         };
-        let untested = user_topics(base).flat_map(|topic| base.partitions(topic)).filter(is_untested).collect();
+        let untested = base.user_topics().flat_map(|topic| base.partitions(topic)).filter(is_untested).collect();
         let initial_trouble = Trouble::count(base, true);
         let has_election_race = failure.mode == FailureMode::DiskLoss
             && failure.duration.is_some()
@@ -365,7 +365,7 @@ impl Fork {
     }
 
     fn offline_longer_than(&self, limit: Micros) -> Vec<TopicPartition> {
-        let partitions = user_topics(&self.world).flat_map(|topic| self.world.partitions(topic));
+        let partitions = self.world.user_topics().flat_map(|topic| self.world.partitions(topic));
         partitions.filter(|partition| self.account.longest_outage(partition, self.world.now) > limit).collect()
     }
 

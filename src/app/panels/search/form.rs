@@ -6,7 +6,7 @@ use crate::app::ui::{FormFields, Ui, rich};
 use kafka_playground::search::fault::{FaultKind, NodeClass};
 use kafka_playground::search::job::{MAX_ESTIMATED_FAULTS, SearchCostEstimate};
 use kafka_playground::search::parse_promise;
-use kafka_playground::search::traffic::{has_something_to_lose, user_topics, writes};
+use kafka_playground::search::traffic::{has_something_to_lose, writes};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Word;
 use kafka_playground::text::promise::describe_promise as sentence;
@@ -50,7 +50,7 @@ impl FormView {
             is_estimate_exact: false,
             missing_client: missing_client(world, asked),
             nodes: nodes.into_iter().filter(|node| world.is_up(*node)).map(ring).collect(),
-            topics: user_topics(world).cloned().collect(),
+            topics: world.user_topics().cloned().collect(),
         }
     }
 }

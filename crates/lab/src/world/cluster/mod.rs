@@ -31,7 +31,7 @@ use crate::kafka::log::Log;
 use crate::kafka::metadata::MetadataImage;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::protocol::{Request, Response};
-use crate::kafka::record::{OFFSETS_TOPIC, TopicPartition};
+use crate::kafka::record::{OFFSETS_TOPIC, TopicPartition, is_internal};
 use crate::kafka::share::partition::SharePartition;
 use crate::kafka::timer::Timer;
 use crate::kafka::zookeeper::ZooKeeper;
@@ -347,6 +347,11 @@ impl Cluster {
 
     pub fn is_paused(&self, node: NodeId) -> bool {
         self.paused.contains(&node)
+    }
+
+    /// All topics except Kafka's internal ones.
+    pub fn user_topics(&self) -> impl Iterator<Item = &Rc<str>> {
+        self.metadata().into_iter().flat_map(|image| image.topics.keys()).filter(|topic| !is_internal(topic))
     }
 
     /// All partitions of a topic; none if it doesn't exist.
