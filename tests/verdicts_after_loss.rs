@@ -232,3 +232,15 @@ fn a_record_that_a_reader_passes_after_a_loss_and_gets_later_is_out_of_order() {
     assert_verdict(&scenario, "key-order", (Kept, None));
     assert_verdict(&format!("{scenario} · {consumer} · wait 60s"), "key-order", (Broken, Some(Finding::OutOfOrder)));
 }
+
+#[test]
+fn a_reset_back_after_a_loss_is_no_reordering() {
+    // Why: the operator's reset past a record was taken for a position that the consumer had kept after the loss.
+    let consumer = "consumer c topics=t group=g auto.offset.reset=earliest · wait 10s · close c · wait 1s";
+    let scenario = format!(
+        "cluster brokers=1 · topic t replicas=1 · producer p acks=1 enable.idempotence=false · produce p t value=x · {consumer} \
+        · produce p t value=y · produce p t key=k value=a · produce p t key=k value=b · reset g t-0@3 · {consumer} · reset g t-0@2 \
+        · {consumer} · power-loss 1 keep=t-0:0 · start 1 · wait 30s · produce p t key=k value=c count=2"
+    );
+    assert_verdict(&scenario, "key-order", (Kept, None));
+}

@@ -77,10 +77,12 @@ impl ReadOrder {
         for (index, &OffsetRange { epoch, from, to }) in self.0.iter().enumerate() {
             // Overwritten records have a negative epoch, which says nothing about their place in the log.
             let is_later = |other: &OffsetRange| from < other.from && (epoch == other.epoch || (0..other.epoch).contains(&epoch));
-            let follows_loss = |later: &usize| self.0[..*later].last().is_some_and(|before| lost.overlaps(*before));
-            let first_later = self.0[..index].iter().position(is_later).filter(|later| !follows_loss(later));
+            let first_later = self.0[..index].iter().position(is_later);
+            let lost_before = first_later.and_then(|later| self.0[..later].last()).filter(|before| lost.overlaps(**before));
+            let chosen_from = lost_before.map_or(0, |before| before.to);
             for offset in from..to {
-                let passed_by = first_later.filter(|_| offset < self.0[0].from || jumps.latest_over(offset).is_some());
+                let was_passed = offset < self.0[0].from || jumps.latest_over(offset).is_some();
+                let passed_by = first_later.filter(|_| was_passed && offset >= chosen_from);
                 // The even ranks lie between the ranges.
                 ranks.insert(OffsetAndEpoch { epoch, offset }, passed_by.map_or(2 * index + 1, |later| 2 * later) as i32);
             }
