@@ -153,6 +153,15 @@ fn only_an_application_is_killed_and_never_the_test() {
 }
 
 #[test]
+fn the_workers_of_an_application_crash_with_it() {
+    // Why: an application that commits before its child process has done the work passed, because the orphan finished that work.
+    let (folder, kill) = (folder("workers"), "on Produce from=app delay response 1s\non Produce from=app after 300ms kill app");
+    let app = "sh -c '(sleep 2; echo worker finished) & exec sh write app'";
+    let said = serve(&folder, kill, "", &format!("sh write $(yes seed | head -20); {app}; echo exit $?; sleep 3"));
+    assert!(said.contains("exit 137") && !said.lines().any(|line| line == "worker finished"), "{said}");
+}
+
+#[test]
 fn a_named_application_is_restarted() {
     // Why: the test command did not start the application, so the server must restart it.
     let folder = folder("restart");

@@ -210,7 +210,9 @@ impl Processes {
             let own = tree.family([*pid]);
             Some(*pid) != shared.test && shared.connected.iter().any(|other| !own.contains(other))
         };
-        system::owners(&tree.family(shared.test), sockets).into_iter().filter(is_application).collect()
+        let owners = system::owners(&tree.family(shared.test), sockets).into_iter().filter(is_application);
+        // Workers crash with the application, as they do in a container. After SIGTERM, it is up to the application to end them.
+        if signal == Signal::Terminate { owners.collect() } else { tree.family(owners) }
     }
 
     /// Kills the test, the application, and every process that they have started.
