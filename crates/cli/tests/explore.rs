@@ -162,6 +162,23 @@ fn the_workers_of_an_application_crash_with_it() {
 }
 
 #[test]
+fn the_next_test_file_is_not_taken_for_a_restart() {
+    // Why: `npm test` runs each file in a process of its own. One was killed, and the correct application in it got a finding.
+    let folder = folder("test-files");
+    fs::create_dir(folder.join("own")).unwrap();
+    let trigger = "on Produce $topic from=$client nth=$nth";
+    fs::write(folder.join("own/crash.txt"), format!("# A crash.\n{trigger} delay response 1s\n{trigger} after 300ms kill $client\n"))
+        .unwrap();
+    let options = format!("explore,cluster.txt,--client,app,--catalogue,own,--faults,1,--jobs,4,--fail-fast{}", without_all_but("crash"));
+    let write = "sh write app $(yes seed | head -10)";
+    let explore = |next| run(&folder, &options, &format!("sh write $(yes seed | head -10); {write}; code=$?; {next}; exit $code")).1;
+    let said = explore(format!("{write} app"));
+    assert!(said.contains("may have been the test itself") && !said.contains("Finding 1"), "{said}");
+    let said = explore(write.to_owned());
+    assert!(said.contains("Finding 1"), "{said}");
+}
+
+#[test]
 fn a_named_application_is_restarted() {
     // Why: the test command did not start the application, so the server must restart it.
     let folder = folder("restart");

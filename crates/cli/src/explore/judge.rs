@@ -138,6 +138,10 @@ impl Judge<'_> {
                 let reason = "the application did not connect again after it was ended; if nothing restarts it, see --app";
                 return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
+            if test.may_have_ended_test {
+                let reason = "the process that was ended was not started again, and may have been the test itself; see --app";
+                return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
+            }
             if let Some(reason) = (!of_spared.is_empty()).then_some("the fault harmed the test's own clients").or(self.excuse()) {
                 return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }

@@ -2,7 +2,8 @@
 //!
 //! Programs come only from the command line. A fault reaches a process only if that process owns a connection of the client, and either
 //! belongs to the `--app` or was started by the test. A wrapper such as `mvn` also starts the test itself as a child, so the only process
-//! that has connected so far counts as the test.
+//! that has connected so far counts as the test. A runner with a process for each test file shows only afterwards: what connects next is
+//! another program, and not the same one again.
 
 mod system;
 
@@ -78,6 +79,10 @@ struct Shared {
     is_over: bool,
     /// The first two processes that have connected to the cluster.
     connected: BTreeSet<Pid>,
+    /// The command line of a process that a fault has ended and that may have been a test, until a process with that line connects.
+    ended_command: Option<Vec<u8>>,
+    /// Whether a process with another command line has connected since then.
+    has_other_program_connected: bool,
 }
 
 impl Shared {
@@ -148,6 +153,17 @@ impl Processes {
                 }
             });
         }
+        if lock(&self.shared).ended_command.is_some() && lock(&self.shared).owner_lookups < MAX_OWNER_LOOKUPS {
+            let shared = self.shared.clone();
+            lock(&shared).owner_lookups += 1;
+            self.runtime.spawn_blocking(move || {
+                let test = lock(&shared).test;
+                for command in system::owners(&ProcessTree::read().family(test), &[socket]).into_iter().filter_map(system::command_line) {
+                    let mut shared = lock(&shared);
+                    shared.has_other_program_connected |= shared.ended_command.take_if(|ended| *ended == command).is_none();
+                }
+            });
+        }
         if lock(&self.shared).connected.len() < 2 {
             let shared = self.shared.clone();
             self.runtime.spawn_blocking(move || {
@@ -171,6 +187,12 @@ impl Processes {
 
     pub(super) fn was_app_restarted(&self) -> bool {
         lock(&self.shared).was_app_restarted
+    }
+
+    /// Whether a fault has ended a process that was then followed by other programs only, as one test file is by the next.
+    pub(super) fn may_have_ended_test(&self) -> bool {
+        let shared = lock(&self.shared);
+        shared.ended_command.is_some() && shared.has_other_program_connected
     }
 
     pub(super) fn app_clients(&self) -> BTreeSet<String> {
@@ -210,9 +232,13 @@ impl Processes {
             let own = tree.family([*pid]);
             Some(*pid) != shared.test && shared.connected.iter().any(|other| !own.contains(other))
         };
-        let owners = system::owners(&tree.family(shared.test), sockets).into_iter().filter(is_application);
+        let owners = BTreeSet::from_iter(system::owners(&tree.family(shared.test), sockets).into_iter().filter(is_application));
+        let is_started_by_client = |pid: &&Pid| tree.family(shared.connected.difference(&owners).copied()).contains(pid);
+        if let Some(pid) = owners.iter().find(|pid| signal != Signal::Pause && !is_started_by_client(pid)) {
+            (shared.ended_command, shared.has_other_program_connected) = (system::command_line(*pid), false);
+        }
         // Workers crash with the application, as they do in a container. After SIGTERM, it is up to the application to end them.
-        if signal == Signal::Terminate { owners.collect() } else { tree.family(owners) }
+        if signal == Signal::Terminate { owners } else { tree.family(owners) }
     }
 
     /// Kills the test, the application, and every process that they have started.

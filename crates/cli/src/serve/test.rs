@@ -36,6 +36,8 @@ pub(crate) struct FinishedTest {
     pub(crate) was_stopped: bool,
     /// Whether the process of `--app` has ended and was started again.
     pub(crate) was_app_restarted: bool,
+    /// Whether a process that a fault has ended may have been a part of the test, and not the application.
+    pub(crate) may_have_ended_test: bool,
     /// Whether that process has exited with code 0 by itself.
     pub(crate) has_app_finished: bool,
     /// The client ids with which that process was seen to connect.
@@ -100,6 +102,7 @@ impl TestCommandRun {
     }
 
     pub(super) fn finish(self, review: RunReview, world: World, recording: String) -> FinishedTest {
+        let may_have_ended_test = self.processes.may_have_ended_test();
         let (was_app_restarted, failed_start) = (self.processes.was_app_restarted(), self.processes.failed_app_start());
         let (has_app_finished, app_clients) = (self.processes.has_app_finished(), self.processes.app_clients());
         let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
@@ -113,6 +116,7 @@ impl TestCommandRun {
             failure,
             was_stopped,
             was_app_restarted,
+            may_have_ended_test,
             has_app_finished,
             app_clients,
             unreached,

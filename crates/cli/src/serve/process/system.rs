@@ -94,3 +94,8 @@ pub(super) fn owners(candidates: &BTreeSet<Pid>, sockets: &[Socket]) -> BTreeSet
     };
     candidates.iter().copied().filter(is_owner).collect()
 }
+
+/// The program and arguments of a running process.
+pub(super) fn command_line(pid: Pid) -> Option<Vec<u8>> {
+    fs::read(format!("/proc/{pid}/cmdline")).ok().filter(|line| !line.is_empty())
+}
