@@ -485,3 +485,15 @@ fn a_new_follower_is_not_charged_with_what_its_broker_cost_before() {
     let is_cost = |of: &AckWaits| of.situation == Situation::FollowerDown && (5 * SECOND..15 * SECOND).contains(&(of.with - of.without));
     assert!(waits.iter().any(is_cost), "{waits:?}");
 }
+
+#[test]
+fn a_follower_that_blocks_the_producer_anyway_does_not_hide_the_cost_for_another() {
+    // Why: broker 2 is the only controller, so the cost read "70 s instead of 60 s". For broker 3, it is 60 s instead of 8 s.
+    let scenario = "cluster brokers=3 racks=a,a,b combined=2\ntopic t replicas=1,2,3 min.insync.replicas=2\n\
+                    producer p delivery.timeout.ms=35000\nstop 3\nafter 10s start 3\nwait 1s\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) }));
+    let waits = &remedy(&all, "min.insync.replicas=3").waits;
+    let follower_down = waits.iter().find(|of| of.situation == Situation::FollowerDown).expect("a measurement");
+    assert!(follower_down.without < 10 * SECOND && follower_down.with > 30 * SECOND && follower_down.more_failed > 20, "{waits:?}");
+}

@@ -73,7 +73,7 @@ impl AckWaits {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Observation {
     situation: Situation,
-    /// The broker that was down in the run with the longest wait.
+    /// The node that the first fault struck.
     down: Option<NodeId>,
     longest_wait: Micros,
     is_ongoing: bool,
@@ -92,7 +92,7 @@ impl Observation {
 /// The observations of one producer that writes to one partition.
 #[derive(Clone, Debug)]
 pub(super) struct Measurement {
-    /// One for each situation that can occur.
+    /// One for each situation that can occur, and in [`Situation::FollowerDown`], one for each follower.
     situations: Vec<Observation>,
     /// If the partition has no follower, one for the outage of each other broker. A remedy may put a follower there.
     bystanders: Vec<Observation>,
@@ -181,8 +181,10 @@ fn measure_writer(base: &SearchRun, traffic: &[Command], found: &Schedule, produ
             }
         };
         let delays = if situation == Situation::NoFault || base.world.brokers.len() >= LARGE_CLUSTER_BROKERS { &[0][..] } else { &DELAYS };
-        let runs = runs.iter().flat_map(|faults| delays.iter().map(move |delay| (faults.clone(), *delay)));
-        runs.filter_map(|(faults, delay)| observe(base, situation, faults, delay)).reduce(Observation::worst)
+        let worst = |faults: &Vec<Injection>| {
+            delays.iter().filter_map(|delay| observe(base, situation, faults.clone(), *delay)).reduce(Observation::worst)
+        };
+        Some(Vec::from_iter(runs.iter().filter_map(worst))).filter(|observations| !observations.is_empty())
     };
     let settled = settled(base, traffic, producer, send);
     let wait = |situation| {
@@ -194,29 +196,39 @@ fn measure_writer(base: &SearchRun, traffic: &[Command], found: &Schedule, produ
     let is_needed = replicas(start, send, false).is_empty() && start.world.brokers.len() < LARGE_CLUSTER_BROKERS;
     let others = start.world.brokers.keys().filter(|id| is_needed && !replicas(start, send, true).contains(id));
     let bystander = |id: &i32| observe(start, Situation::FollowerDown, outage(start, *id)?, 0);
-    Measurement { situations: Situation::ALL.into_iter().filter_map(wait).collect(), bystanders: others.filter_map(bystander).collect() }
+    Measurement {
+        situations: Situation::ALL.into_iter().filter_map(wait).flatten().collect(),
+        bystanders: others.filter_map(bystander).collect(),
+    }
 }
 
-/// Pairs the measurements without a remedy and with it, and keeps for each situation the wait that grew most. Without the remedy, a
-/// partition may have no follower that could fail, so that situation is compared with the outage of the same broker, or else with no fault.
+impl Measurement {
+    /// The observation that `other`, which was made with a remedy, is compared with. It is that of the same broker, because a follower whose
+    /// outage blocks the producer anyway would hide the cost for the others. A remedy can add a follower. That one is compared with the
+    /// mildest of the old ones, and if there was none, with the outage of the same broker or with no fault.
+    fn counterpart(&self, other: &Observation) -> Option<&Observation> {
+        let alike = || self.situations.iter().chain(&self.bystanders).filter(|of| of.situation == other.situation);
+        let mildest = || self.situations.iter().filter(|of| of.situation == other.situation).min_by_key(|of| of.longest_wait);
+        alike().find(|of| of.down == other.down).or_else(mildest).or(self.situations.first())
+    }
+}
+
+/// Pairs the measurements without a remedy and with it, and keeps for each situation the wait that grew most.
 pub(super) fn compare(without: &[Measurement], with: &[Measurement]) -> Vec<AckWaits> {
-    let pair = |situation, (without, with): (&Measurement, &Measurement)| {
-        let find = |measurement: &Measurement| measurement.situations.iter().find(|of| of.situation == situation).copied();
-        let with = find(with)?;
-        let bystander = without.bystanders.iter().find(|of| of.situation == situation && of.down == with.down);
-        let without = find(without).or(bystander.or(without.situations.first()).copied());
-        let (wait, failed, duplicated) = without.map_or((0, 0, 0), |of| (of.longest_wait, of.failed, of.duplicated));
-        Some(AckWaits {
-            situation,
+    let pair = |without: &Measurement, with: &Observation| {
+        let (wait, failed, duplicated) = without.counterpart(with).map_or((0, 0, 0), |of| (of.longest_wait, of.failed, of.duplicated));
+        AckWaits {
+            situation: with.situation,
             without: wait,
             with: with.longest_wait,
             is_ongoing: with.is_ongoing,
             more_failed: with.failed.saturating_sub(failed),
             more_duplicated: with.duplicated.saturating_sub(duplicated),
-        })
+        }
     };
+    let all = Vec::from_iter(without.iter().zip(with).flat_map(|(without, with)| with.situations.iter().map(|of| pair(without, of))));
     let worst = |situation| {
-        let pairs = || without.iter().zip(with).filter_map(|both| pair(situation, both));
+        let pairs = || all.iter().copied().filter(|of| of.situation == situation);
         let (more_failed, more_duplicated) = (pairs().map(|of| of.more_failed).max()?, pairs().map(|of| of.more_duplicated).max()?);
         Some(AckWaits { more_failed, more_duplicated, ..pairs().max_by_key(|of| of.with - of.without)? })
     };
