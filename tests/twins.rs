@@ -498,3 +498,14 @@ fn a_fault_does_not_wait_for_a_slower_client() {
     let metrics = twin(&lab, "isolate p instead of slow p 1 latency=1ms").compare(&lab).metrics;
     assert_eq!(metrics.map(|of| of.acknowledged), [2, 1]);
 }
+
+#[test]
+fn a_difference_shows_what_differs() {
+    // Why: the sentence about a stable group does not name its assignor, so both sides of the first difference read the same.
+    let [a, b] = ["Range", "RoundRobin"].map(|name| {
+        let assignor = format!("partition.assignment.strategy=org.apache.kafka.clients.consumer.{name}Assignor");
+        run_scenario(&format!("cluster brokers=1\ntopic t\nconsumer c topics=t group=g {assignor}\nwait 10s\n"))
+    });
+    let caption = say::difference_caption(Lang::En, [&a, &b], &Comparison::of_finished([&a, &b]).differences[0]).0.text();
+    assert!(caption.contains("protocol=range") && caption.contains("protocol=roundrobin"), "{caption}");
+}

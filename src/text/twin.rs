@@ -13,6 +13,7 @@ use crate::lab::twin::TwinStopReason;
 use crate::lab::why::{CauseKind, WhyTarget, cause_chain};
 use crate::lab::{Lab, RecordedCommand};
 use crate::sim::{EPOCH, Micros};
+use crate::world::canon::format_fact;
 use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
@@ -176,10 +177,20 @@ pub fn difference_caption(lang: Lang, runs: [&Lab; 2], difference: &RunDifferenc
         let (en, ko) = ("With %0, a leader doesn't wait for its followers.", "%0이면 리더가 팔로워를 기다리지 않습니다.");
         return (headline, if acks.is_empty() { Rich::default() } else { say(lang, en, ko, &[Arg::Code(&acks)]) });
     }
+    let (there, other) = (side.other(), side_letter(side.other()));
     let headline = match instead {
+        // The sentence of a fact leaves out some of its fields, such as the assignor of a group.
+        Some(instead) if said(*side, entry) == said(there, instead) => {
+            let (own, others) = (format_fact(run.world(), &entry.fact), format_fact(runs[there as usize].world(), &instead.fact));
+            let args = [here, Arg::Code(&own), Arg::Text(&other), Arg::Code(&others)];
+            said(*side, entry).append(say(
+                lang,
+                ". The details differ: %1 in %0, and %3 in %2",
+                ". 세부 내용이 다릅니다. %0: %1, %2: %3",
+                &args,
+            ))
+        }
         Some(instead) => {
-            let there = side.other();
-            let other = side_letter(there);
             let first = say(lang, "In %0, ", "%0: ", &[here]).append(said(*side, entry));
             first.append(say(lang, "; in %0, ", ". %0: ", &[Arg::Text(&other)])).append(said(there, instead))
         }
