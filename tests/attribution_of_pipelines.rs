@@ -232,3 +232,11 @@ fn a_monitor_is_not_taken_for_the_consumer_of_a_pipeline() {
     assert_eq!(broken(include_str!("runs/monitor-and-repeat.txt")), [Some(Finding::EffectTwice)]);
     assert!(!run(include_str!("runs/monitor-and-no-seek.txt")).review().has_passed());
 }
+
+#[test]
+fn a_refused_output_that_never_comes_again_fails_the_run() {
+    // Why: only stored outputs were compared by key, so the run passed without the output of one input.
+    let recording = include_str!("runs/refused-output-not-repeated.txt");
+    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+    assert!(!run(recording).review().has_passed());
+}

@@ -191,7 +191,7 @@ fn aborted_output_that_never_returns_to_its_topic_is_no_all_clear() {
     assert_verdict(include_str!("runs/abort-beside-other-pipeline.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
     assert_verdict(include_str!("runs/abort-retried-in-one-topic.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
     assert_verdict(include_str!("runs/abort-after-early-commit.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
-    assert_verdict(include_str!("runs/abort-after-refused-output.txt"), "effect-once", (NotTested, Some(Finding::UncertainEffect)));
+    assert_verdict(include_str!("runs/abort-after-refused-output.txt"), "effect-once", (NotTested, Some(Finding::PossibleOmission)));
 }
 
 #[test]

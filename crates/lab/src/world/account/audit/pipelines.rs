@@ -7,6 +7,7 @@ mod repeats;
 mod sizes;
 
 use super::groups::{GroupProgress, TransactionalCommit};
+use super::records::RefusedRecord;
 use super::transactions::{Decision, TransactionOutcome, TransactionalBatch};
 use crate::kafka::record::{RecordDigest, TopicPartition};
 use crate::world::account::finding::{Finding, Findings, WorstCase};
@@ -109,6 +110,7 @@ pub(super) struct Pipelines<'a> {
     inputs: &'a [Input<'a>],
     /// Every transactional batch.
     outputs: &'a [(&'a TransactionalBatch, TransactionOutcome)],
+    refused: &'a [RefusedRecord],
     decisions: &'a [Decision],
     /// The fact numbers of each producer's decisions, and of its commits of offsets.
     decided: BTreeMap<i64, BTreeSet<u64>>,
@@ -171,6 +173,7 @@ impl<'a> Pipelines<'a> {
     pub(super) fn new(
         inputs: &'a [Input<'a>],
         outputs: &'a [(&'a TransactionalBatch, TransactionOutcome)],
+        refused: &'a [RefusedRecord],
         decisions: &'a [Decision],
         misdirected_producers: &'a BTreeSet<i64>,
     ) -> Pipelines<'a> {
@@ -185,7 +188,7 @@ impl<'a> Pipelines<'a> {
         committed.sort_by_cached_key(|batch| batch.appended.fact);
         let (by_content, by_key) = (Copies::new(&committed, |digest| digest.content), Copies::new(&committed, |digest| digest.key));
         let sizes = TransactionSizes::new(inputs, outputs);
-        Pipelines { inputs, outputs, decisions, decided, offset_commits, misdirected_producers, by_content, by_key, sizes }
+        Pipelines { inputs, outputs, refused, decisions, decided, offset_commits, misdirected_producers, by_content, by_key, sizes }
     }
 
     /// Adds the findings about input that has not taken effect exactly once.

@@ -130,6 +130,16 @@ pub(super) struct Unacknowledged {
     pub(super) is_unrequested: bool,
 }
 
+/// A record that an external client has sent in a transaction that it did not commit, and that no log has held.
+#[derive(Clone, Copy)]
+pub(super) struct RefusedRecord {
+    pub(super) producer_id: i64,
+    /// The digest of its key.
+    pub(super) key: u64,
+    /// The number of the fact of its first attempt.
+    pub(super) sent_in: u64,
+}
+
 /// A copy that follows a later record with the same key.
 pub(super) struct Reordering {
     pub(super) copy: StoredCopy,
@@ -498,6 +508,14 @@ impl Records {
             let attempt = Attempt { wants_ack: record.latest.wants_ack || has_failed, ..record.first };
             let is_unrequested = record.first.is_transactional && self.unrequested.contains_key(identity);
             (has_failed || self.unacknowledged.contains(identity)).then_some(Unacknowledged { attempt, is_stored, is_unrequested })
+        })
+    }
+
+    pub(super) fn refused_in_transactions(&self) -> impl Iterator<Item = RefusedRecord> {
+        let records = self.unrequested.keys().filter_map(|identity| self.records.get(identity));
+        records.filter(|record| record.copies.is_empty()).filter_map(|TrackedRecord { key, first, .. }| match first.origin {
+            Origin::ProducerId(producer_id) => Some(RefusedRecord { producer_id, key: *key, sent_in: first.when.fact }),
+            Origin::Simulated | Origin::Connection(_) => None,
         })
     }
 }

@@ -56,7 +56,7 @@ impl Audit {
     pub(in crate::world::account) fn summarize(&self, summary: &mut Summary) {
         summary.tallies.findings.add(Finding::SilentAbort, self.silent_aborts, None);
         let existing = self.topics.iter().map(|(name, topic)| (name, None, topic));
-        let (mut inputs, mut lost_outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut inputs, mut lost_outputs, mut losses, mut refused) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for (name, deleted_at, topic) in self.deleted.iter().map(|(name, at, topic)| (name, Some(*at), topic)).chain(existing) {
             let fates = topic.partitions.iter().map(|(index, audit)| (*index, Fates::new(summary, name, *index, audit, deleted_at)));
             let mut fates: SortedMap<i32, Fates> = fates.collect();
@@ -80,6 +80,7 @@ impl Audit {
                 of.revived.add_all(&of.unrequested.intersection(&of.stored).without(&of.open).without(&of.open_at_deletion));
             }
             topic.summarize_records(name, &fates, summary);
+            refused.extend(topic.records.refused_in_transactions());
             let counts = |copy: &StoredCopy| is_stored(copy, &fates);
             for attempt in topic.records.missing_from_commits(&counts) {
                 let case = WorstCase::of_record(&TopicPartition::new(name, attempt.partition), -1, Some(attempt.when), summary.now);
@@ -137,7 +138,7 @@ impl Audit {
             }
             let unassigned = losses.iter().flat_map(|(_, audit, ..)| audit.groups.values()).filter(|progress| !progress.was_assigned);
             let misdirected = unassigned.flat_map(|progress| &progress.transactional_commits).map(|commit| commit.producer_id).collect();
-            Pipelines::new(&inputs, &outputs, &self.decisions, &misdirected).summarize(&mut summary.tallies.findings);
+            Pipelines::new(&inputs, &outputs, &refused, &self.decisions, &misdirected).summarize(&mut summary.tallies.findings);
         }
     }
 

@@ -13,6 +13,8 @@ use std::collections::BTreeSet;
 enum Aborted<'a> {
     /// A batch that was not sent again.
     Batch(&'a TransactionalBatch),
+    /// A record that no log has held, and whose key no committed output has. This is the digest of that key.
+    RefusedKey(u64),
     /// A transaction that had stored records, or that is only presumed. The application may not have sent all of its output yet.
     Transaction,
     /// A transaction whose output was refused, or had not left the client.
@@ -42,12 +44,15 @@ impl<'a> Pipelines<'a> {
         };
         let open = self.batches(TransactionOutcome::Open).filter(|batch| is_open(batch) && !self.is_sent_again(batch));
         let batches = unrepeated.chain(open).map(|of| (of.producer_id, of.appended.fact, Aborted::Batch(of)));
+        let refused = self.refused.iter().filter(|of| !self.by_key.0.contains_key(&of.key));
+        let refused = refused.map(|of| (of.producer_id, of.sent_in, Aborted::RefusedKey(of.key)));
         let mut reported = BTreeSet::new();
-        for (aborting, number, aborted) in batches.chain(transactions) {
+        for (aborting, number, aborted) in batches.chain(refused).chain(transactions) {
             // Another producer may take over the input. If the aborting one has never committed, any input can be its own.
             let may_be_unrelated = !self.offset_commits.contains_key(&aborting);
             let is_concerned = |input: &&Input| match aborted {
                 Aborted::Batch(batch) if may_be_unrelated => !self.is_source(input.group, batch),
+                Aborted::RefusedKey(key) => input.producers.contains(&aborting) && input.has_key(key),
                 _ => may_be_unrelated || input.producers.contains(&aborting),
             };
             for input in self.inputs.iter().filter(|input| !input.has_unattributed_reads).filter(is_concerned) {
@@ -77,7 +82,7 @@ impl<'a> Pipelines<'a> {
                     }
                     Aborted::Batch(batch) if lacks_output && !may_be_unrelated && is_certain(batch) => Finding::NoEffect,
                     Aborted::Batch(batch) if !may_lack_output && !has_lost_key(batch) => Finding::UncertainEffect,
-                    Aborted::Batch(_) => Finding::PossibleOmission,
+                    Aborted::Batch(_) | Aborted::RefusedKey(_) => Finding::PossibleOmission,
                     Aborted::Transaction | Aborted::EmptyTransaction if sizes.has_usual_output(*producer, commit, aborting) => continue,
                     Aborted::EmptyTransaction if lacks_output && !may_be_unrelated && !has_other_gone_back => Finding::PossibleOmission,
                     Aborted::Transaction | Aborted::EmptyTransaction => Finding::UncertainEffect,
