@@ -236,7 +236,10 @@ fn a_monitor_is_not_taken_for_the_consumer_of_a_pipeline() {
 #[test]
 fn a_refused_output_that_never_comes_again_fails_the_run() {
     // Why: only stored outputs were compared by key, so the run passed without the output of one input.
-    let recording = include_str!("runs/refused-output-not-repeated.txt");
-    assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
-    assert!(!run(recording).review().has_passed());
+    // An input that was written in a transaction has the same key, and must not be taken for that output.
+    for recording in [include_str!("runs/refused-output-not-repeated.txt"), include_str!("runs/refused-output-of-transactional-input.txt")]
+    {
+        assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleOmission)));
+        assert!(!run(recording).review().has_passed());
+    }
 }

@@ -146,6 +146,14 @@ impl<'a> Copies<'a> {
         })
     }
 
+    /// Like [`Self::replaces`], for the key of a record that no log has held.
+    fn replaces_refused(&self, refused: &RefusedRecord) -> bool {
+        self.0.get(&refused.key).into_iter().flatten().any(|copy| {
+            let is_own = copy.producer_id == refused.producer_id || copy.sender == Some(refused.sender);
+            copy.topic == refused.topic || (is_own && copy.appended.fact > refused.sent_in)
+        })
+    }
+
     /// Whether a later committed output in the same topic has this digest.
     fn restores(&self, digest: u64, aborted: &TransactionalBatch) -> bool {
         let mut later = self.0.get(&digest).into_iter().flatten().rev().take_while(|copy| copy.appended.fact > aborted.appended.fact);

@@ -3,7 +3,7 @@
 //! A simulated producer's record has an id. An external client's record is identified by its key and value. If a client repeats a content
 //! although nothing has gone wrong, it writes equal records on purpose, and a second copy no longer proves a duplicate.
 
-use crate::kafka::record::{RecordDigest, RecordId};
+use crate::kafka::record::{RecordDigest, RecordId, Topic};
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::account::history::FactAt;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
@@ -131,8 +131,9 @@ pub(super) struct Unacknowledged {
 }
 
 /// A record that an external client has sent in a transaction that it did not commit, and that no log has held.
-#[derive(Clone, Copy)]
 pub(super) struct RefusedRecord {
+    pub(super) topic: Topic,
+    pub(super) sender: NodeId,
     pub(super) producer_id: i64,
     /// The digest of its key.
     pub(super) key: u64,
@@ -511,10 +512,12 @@ impl Records {
         })
     }
 
-    pub(super) fn refused_in_transactions(&self) -> impl Iterator<Item = RefusedRecord> {
+    pub(super) fn refused_in_transactions(&self, topic: &Topic) -> impl Iterator<Item = RefusedRecord> {
         let records = self.unrequested.keys().filter_map(|identity| self.records.get(identity));
         records.filter(|record| record.copies.is_empty()).filter_map(|TrackedRecord { key, first, .. }| match first.origin {
-            Origin::ProducerId(producer_id) => Some(RefusedRecord { producer_id, key: *key, sent_in: first.when.fact }),
+            Origin::ProducerId(producer_id) => {
+                Some(RefusedRecord { topic: topic.clone(), sender: first.sender, producer_id, key: *key, sent_in: first.when.fact })
+            }
             Origin::Simulated | Origin::Connection(_) => None,
         })
     }

@@ -44,7 +44,7 @@ impl<'a> Pipelines<'a> {
         };
         let open = self.batches(TransactionOutcome::Open).filter(|batch| is_open(batch) && !self.is_sent_again(batch));
         let batches = unrepeated.chain(open).map(|of| (of.producer_id, of.appended.fact, Aborted::Batch(of)));
-        let refused = self.refused.iter().filter(|of| !self.by_key.0.contains_key(&of.key));
+        let refused = self.refused.iter().filter(|of| !self.by_key.replaces_refused(of));
         let refused = refused.map(|of| (of.producer_id, of.sent_in, Aborted::RefusedKey(of.key)));
         let mut reported = BTreeSet::new();
         for (aborting, number, aborted) in batches.chain(refused).chain(transactions) {
