@@ -243,3 +243,17 @@ fn a_refused_output_that_never_comes_again_fails_the_run() {
         assert!(!run(recording).review().has_passed());
     }
 }
+
+#[test]
+fn repeated_output_fails_the_run_if_the_group_went_back_before_both_copies() {
+    // Why: only a step back between the two copies counted, but an application can first finish the records that it has polled.
+    for recording in [include_str!("runs/repeat-of-polled-batch.txt"), include_str!("runs/repeat-of-polled-batches.txt")] {
+        assert_verdict(recording, "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+    }
+}
+
+#[test]
+fn an_empty_input_partition_does_not_hide_repeated_output() {
+    // Why: the repeat was attributed to the first partition, which had no record to report.
+    assert_verdict(include_str!("runs/repeat-beside-empty-partition.txt"), "effect-once", (NotTested, Some(Finding::PossibleRepeat)));
+}

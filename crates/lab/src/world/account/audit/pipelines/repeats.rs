@@ -174,11 +174,14 @@ impl<'a> Pipelines<'a> {
         let cause = |first: &'a TransactionalBatch, again: &'a TransactionalBatch| {
             // A punctuator of Kafka Streams also repeats its output without new input, but it keeps doing so.
             let is_idle = has_advanced(first) == Some(true) && has_advanced(again) != Some(true);
-            // An application that keeps its buffer when it goes back writes both copies afterwards, in one transaction.
-            let is_together = self.commit_of(first).is_some_and(|commit| Some(commit) == self.commit_of(again));
+            let gone_back_since = |since| inputs.iter().find(|input| input.has_gone_back_in(since..again.appended.fact));
+            // An application that keeps its buffer when it goes back writes both copies afterwards. If the buffer lasts for several
+            // transactions, the second copy is a surplus in its own.
             let previous_commit = advancing.range(..first.appended.fact).next_back().copied().unwrap_or(0);
-            let since = if is_together { previous_commit } else { first.appended.fact };
-            inputs.iter().find(|input| is_idle || input.has_gone_back_in(since..again.appended.fact))
+            let is_surplus = || self.commit_of(first) != self.commit_of(again) && self.is_in_surplus(inputs, again);
+            gone_back_since(previous_commit)
+                .or_else(|| gone_back_since(0).filter(|_| is_surplus()))
+                .or_else(|| inputs.iter().find(|input| is_idle && !input.advances.is_empty()))
         };
         for (repeats, _) in candidates.into_iter().filter(|(_, are_inputs_distinct)| *are_inputs_distinct) {
             // The group also goes back over what it had only fetched ahead, and then each input still has one output.
@@ -197,6 +200,13 @@ impl<'a> Pipelines<'a> {
                 None => input.report_uncommitted(findings, finding, repeated),
             };
         }
+    }
+
+    /// Whether the transaction of a batch has more outputs than its new input explains.
+    fn is_in_surplus(&self, inputs: &[&Input], batch: &TransactionalBatch) -> bool {
+        let own = self.commit_of(batch);
+        let mut commits = inputs.iter().flat_map(|input| input.advances.iter().map(move |(_, commit)| (input, commit)));
+        commits.any(|(input, commit)| Some(commit.when.fact) == own && self.sizes.exceeds_new_input(input, commit, 0))
     }
 
     /// Finds the partitions that a group has read again and has not committed since, although it committed output after each reading.
