@@ -9,6 +9,7 @@ use kafka_playground::sim::EPOCH;
 use kafka_playground::text::report::{describe_note, describe_unapplied, format_cause_step, verdict_lines};
 use kafka_playground::text::{self, Lang};
 use kafka_playground::world::World;
+use kafka_playground::world::account::Finding;
 use kafka_playground::world::command::Promise;
 use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
@@ -39,7 +40,8 @@ pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
 /// Prints the lost records of a finished run with their causes.
 pub(crate) fn print_lost_records(lab: &Lab, review: &RunReview, out: &mut impl Write) -> io::Result<()> {
     // Group adjacent records: they were usually lost together, and their causal chains differ only in the time of the write.
-    for together in review.report.lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
+    let groups = review.report.lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset);
+    for (index, together) in groups.enumerate() {
         let [(partition, first), ..] = together else { continue };
         let last = together.last().map_or(first.offset, |(_, last)| last.offset);
         let at = lost_at(lab, partition, *first).map(|at| format!(" ({})", text::format_clock(at - EPOCH))).unwrap_or_default();
@@ -47,7 +49,10 @@ pub(crate) fn print_lost_records(lab: &Lab, review: &RunReview, out: &mut impl W
             1 => writeln!(out, "{partition}@{last} was acknowledged and lost{at}:")?,
             count => writeln!(out, "{partition}@{}–{last}: {count} records were acknowledged and lost{at}. The first one:", first.offset)?,
         }
-        for step in cause_chain(lab, &WhyTarget::Record(partition.clone(), *first)) {
+        // The first loss gets the causes that the report shows. They take repeated runs to find, which is too slow for every loss.
+        let is_reported = index == 0 && review.first_timed_violation().is_some_and(|verdict| verdict.finding == Some(Finding::Lost));
+        let steps = if is_reported { review.causes(lab) } else { cause_chain(lab, &WhyTarget::Record(partition.clone(), *first)) };
+        for step in steps {
             writeln!(out, "  {}", format_cause_step(Lang::En, lab.world(), &step))?;
         }
     }

@@ -32,6 +32,16 @@ fn lost_and_report_agree() {
 }
 
 #[test]
+fn lost_names_the_faults_that_the_report_names() {
+    // Why: it left out the stop of the second replica, without which nothing is lost.
+    let scenario = "cluster brokers=3 profile=3.9-kraft\ntopic t replicas=1,2\nproducer p1\nproduce p1 t value=a\nwait 5s\nstop 2\nwait 5s\n\
+                    power-loss 1\nstart 1\nwait 30s\nstart 2\nwait 40s\n";
+    for (_, said) in ["lost", "report"].map(|subcommand| run(subcommand, scenario)) {
+        assert!(said.contains("You stop 2") && said.contains("You power-loss 1"), "{said}");
+    }
+}
+
+#[test]
 fn a_long_link_goes_to_a_file() {
     // Why: thousands of characters would push the verdict off the screen.
     let writes = String::from_iter((1..300_u64).map(|number| format!("produce p1 t value={:x}\n", number.pow(7))));
