@@ -117,3 +117,11 @@ fn a_transaction_is_not_blamed_for_a_record_that_waited_for_replication() {
         · begin x · produce x t value=open · fail 2 t-0 · produce p t value=late · abort x · wait 60s";
     assert_causes(scenario, &["fail 2 t-0"], &["produce x t value=open"]);
 }
+
+#[test]
+fn an_early_ack_is_not_blamed_for_the_loss_of_the_only_replica() {
+    // Why: the partition has no leader afterwards, so the record did not count as lost in this sentence.
+    let scenario =
+        "cluster brokers=3 · topic t replicas=1 · producer p acks=1 · produce p t value=a · wait 5s · lose-disk 1 · start 1 · wait 40s";
+    assert_causes(scenario, &["lose-disk 1"], &["does not wait for followers"]);
+}

@@ -90,7 +90,7 @@ fn extra_context(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> 
             if moment.acks.as_deref() == Some("1") =>
         {
             // The early ack does not explain the loss of a record that every replica in the ISR had.
-            let fate = world.ledger.fate(partition, OffsetAndEpoch { epoch: *leader_epoch, offset: *offset });
+            let fate = world.fate(partition, OffsetAndEpoch { epoch: *leader_epoch, offset: *offset });
             (!(fate.lost && fate.committed))
                 .then(|| say(lang, ": acks=1 does not wait for followers", ": acks=1은 팔로워를 기다리지 않음", &[]))
         }
