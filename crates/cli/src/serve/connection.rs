@@ -5,6 +5,7 @@ use super::release::api_name;
 use super::security::{Login, LoginReply, MAX_LOGIN_FRAME_BYTES, Security};
 use kafka_wire::{ApiKey, Bytes, Error, Request, RequestHeader, Response};
 use std::collections::VecDeque;
+use std::mem;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,8 +26,10 @@ const FAILED_LOGIN_DELAY: Duration = Duration::from_millis(100);
 const READ_BUFFER_BYTES: usize = 4 << 10;
 /// The maximum number of unanswered requests per connection.
 const MAX_IN_FLIGHT_REQUESTS: u32 = 16;
-/// The maximum number of requests per connection that are read ahead while they wait for a permit.
-const MAX_QUEUED_QUERIES: usize = 64;
+/// How much of a connection is read ahead while its requests wait for a permit.
+const MAX_QUEUED_BYTES: usize = 32 << 20;
+/// A queued request counts with at least this size, because it is larger in memory than on the wire.
+const MIN_QUEUED_REQUEST_BYTES: usize = 512;
 /// At most 1 MiB is preallocated for a frame, because its length is untrusted. The buffer grows as more bytes arrive.
 const MAX_PREALLOCATED_BYTES: usize = 1 << 20;
 
@@ -51,7 +54,8 @@ pub(crate) struct ConnectionInfo {
 
 /// A permit for one in-flight request on a connection. The permit is held from forwarding the request until its response is written.
 pub(crate) struct RequestPermit {
-    permit: OwnedSemaphorePermit,
+    /// `None` if the client has gone, so that no response will be written.
+    permit: Option<OwnedSemaphorePermit>,
     /// The reply to a step of a login, which replaces the broker's response. The simulation gets an empty request for such a step, so
     /// that it never sees a password, and a broker that is paused or cut off does not reply.
     login_reply: Option<Box<LoginReply>>,
@@ -82,11 +86,13 @@ pub(super) async fn serve(socket: TcpStream, broker: i32, security: Security, in
     let (Ok(peer), Ok(own)) = (socket.peer_addr(), socket.local_addr()) else { return };
     _ = socket.set_nodelay(true);
     let ending = CloseGuard { number: NEXT_CONNECTION_ID.fetch_add(1, Ordering::Relaxed), inputs };
-    let requests = RequestReader { peer, own, broker, login: security.new_login(), ending };
+    let (response_sender, responses) = unbounded_channel();
+    let (login, response_sender) = (security.new_login(), Some(response_sender));
+    let requests = RequestReader { peer, own, broker, login, queued: VecDeque::new(), response_sender, ending };
     let ended = match &security.tls {
-        None => requests.exchange(socket.into_split()).await,
+        None => requests.exchange(socket.into_split(), responses).await,
         Some(tls) => match timeout(IDLE_TIMEOUT, tls.accept(socket)).await {
-            Ok(Ok(stream)) => requests.exchange(tokio::io::split(stream)).await,
+            Ok(Ok(stream)) => requests.exchange(tokio::io::split(stream), responses).await,
             // A health check connects and leaves.
             Ok(Err(error)) if error.kind() == std::io::ErrorKind::UnexpectedEof => Ok(()),
             Ok(Err(error)) => Err(format!("the TLS handshake failed: {error}")),
@@ -115,76 +121,97 @@ async fn write(mut to: impl AsyncWrite + Unpin, mut answered: UnboundedReceiver<
     Ok(())
 }
 
+/// A request that has been read, and waits for a permit.
+struct QueuedRequest {
+    header: RequestHeader,
+    request: Request,
+    login_reply: Option<LoginReply>,
+    bytes: usize,
+}
+
 struct RequestReader {
     peer: SocketAddr,
     own: SocketAddr,
     broker: i32,
     login: Option<Login>,
+    queued: VecDeque<QueuedRequest>,
+    /// It is passed to the simulation thread with the first request.
+    response_sender: Option<UnboundedSender<OutgoingResponse>>,
     ending: CloseGuard,
 }
 
 impl RequestReader {
     /// Reads requests and writes responses until the connection ends.
-    async fn exchange(self, (from, to): (impl AsyncRead + Unpin, impl AsyncWrite + Unpin)) -> Result<(), String> {
-        let (answers, answered) = unbounded_channel();
-        tokio::select! {
-            ended = self.forward_requests(BufReader::with_capacity(READ_BUFFER_BYTES, from), answers) => ended,
-            ended = write(to, answered) => ended,
+    async fn exchange(
+        mut self,
+        (from, to): (impl AsyncRead + Unpin, impl AsyncWrite + Unpin),
+        responses: UnboundedReceiver<OutgoingResponse>,
+    ) -> Result<(), String> {
+        let ended = tokio::select! {
+            ended = self.forward_requests(BufReader::with_capacity(READ_BUFFER_BYTES, from)) => ended,
+            ended = write(to, responses) => ended,
+        };
+        // A request that changes something is still served, as in Kafka. The report then also knows that it got no response.
+        for queued in mem::take(&mut self.queued).into_iter().filter(|queued| !is_query(&queued.request)) {
+            self.forward(queued, None);
         }
+        ended
     }
 
     /// Forwards requests to the simulation thread until the client closes the connection, times out, or sends an invalid request.
-    async fn forward_requests(
-        mut self,
-        mut from: impl AsyncBufRead + Unpin,
-        answers: UnboundedSender<OutgoingResponse>,
-    ) -> Result<(), String> {
+    async fn forward_requests(&mut self, mut from: impl AsyncBufRead + Unpin) -> Result<(), String> {
         let places = Arc::new(Semaphore::new(MAX_IN_FLIGHT_REQUESTS as usize));
-        let (mut answers, mut is_refused) = (Some(answers), false);
-        let mut queued = VecDeque::<(RequestHeader, Request, Option<LoginReply>)>::new();
+        let (mut queued_bytes, mut is_refused) = (0, false);
         loop {
             let mut permit = None;
-            if let Some((_, request, _)) = queued.front() {
+            if let Some(QueuedRequest { request, .. }) = self.queued.front() {
                 // Fetch responses are large, so a fetch takes all permits: it waits until all earlier responses have been written.
                 let count = if matches!(request, Request::Fetch(_) | Request::ShareFetch(_)) { MAX_IN_FLIGHT_REQUESTS } else { 1 };
-                // A client can exit while its fetch is waiting, and records that arrive later must not count as read. To see the end of the
-                // stream, the requests behind that fetch are read ahead. One that changes something is still served, as in Kafka.
-                let reads_ahead = queued.len() < MAX_QUEUED_QUERIES && queued.iter().all(|(_, request, _)| is_query(request));
+                // A client can close the connection while its requests are waiting, and later responses must not count as acks or reads.
+                // The end of the stream is seen only by reading ahead.
                 tokio::select! {
                     biased;
                     acquired = places.clone().acquire_many_owned(count) => permit = acquired.ok(),
-                    _ = from.fill_buf(), if reads_ahead => {}
+                    _ = from.fill_buf(), if queued_bytes < MAX_QUEUED_BYTES => {}
                 }
             }
-            let Some((permit, (header, request, login_reply))) = permit.and_then(|permit| Some((permit, queued.pop_front()?))) else {
-                let max_bytes = if self.login.as_ref().is_none_or(Login::is_complete) { MAX_FRAME_BYTES } else { MAX_LOGIN_FRAME_BYTES };
-                let frame = timeout(IDLE_TIMEOUT, read_frame(&mut from, max_bytes)).await;
-                let Some(frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
-                // After a failed login, the connection stays open only until the client has been told.
-                if !is_refused {
-                    let (header, request, login_reply) = self.parse(frame)?;
-                    is_refused = login_reply.as_ref().is_some_and(|reply| reply.failure.is_some());
-                    queued.push_back((header, request, login_reply));
-                }
+            if let Some((permit, queued)) = permit.and_then(|permit| Some((permit, self.queued.pop_front()?))) {
+                queued_bytes -= queued.bytes;
+                self.forward(queued, Some(permit));
                 continue;
-            };
-            let connection = self.ending.number;
-            if let Some(answers) = answers.take() {
-                let (client, library) = (client_name(&header, &request), library(&request));
-                let opened = ConnectionInfo {
-                    number: connection,
-                    broker: self.broker,
-                    client,
-                    library,
-                    host: self.own.ip(),
-                    ports: (self.peer.port(), self.own.port()),
-                    response_sender: answers,
-                };
-                self.send_input(ServerInput::Open(opened));
             }
-            let place = RequestPermit { permit, login_reply: login_reply.map(Box::new) };
-            self.send_input(ServerInput::Request { connection, header, request: request.into(), place, since: Instant::now() });
+            let max_bytes = if self.login.as_ref().is_none_or(Login::is_complete) { MAX_FRAME_BYTES } else { MAX_LOGIN_FRAME_BYTES };
+            let frame = timeout(IDLE_TIMEOUT, read_frame(&mut from, max_bytes)).await;
+            let Some(frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
+            // After a failed login, the connection stays open only until the client has been told.
+            if !is_refused {
+                let bytes = frame.len().max(MIN_QUEUED_REQUEST_BYTES);
+                let (header, request, login_reply) = self.parse(frame)?;
+                is_refused = login_reply.as_ref().is_some_and(|reply| reply.failure.is_some());
+                queued_bytes += bytes;
+                self.queued.push_back(QueuedRequest { header, request, login_reply, bytes });
+            }
         }
+    }
+
+    /// Passes a request to the simulation thread. The first one opens the connection there.
+    fn forward(&mut self, QueuedRequest { header, request, login_reply, .. }: QueuedRequest, permit: Option<OwnedSemaphorePermit>) {
+        let connection = self.ending.number;
+        if let Some(response_sender) = self.response_sender.take() {
+            let (client, library) = (client_name(&header, &request), library(&request));
+            let (broker, host, ports) = (self.broker, self.own.ip(), (self.peer.port(), self.own.port()));
+            self.send_input(ServerInput::Open(ConnectionInfo {
+                number: connection,
+                broker,
+                client,
+                library,
+                host,
+                ports,
+                response_sender,
+            }));
+        }
+        let place = RequestPermit { permit, login_reply: login_reply.map(Box::new) };
+        self.send_input(ServerInput::Request { connection, header, request: request.into(), place, since: Instant::now() });
     }
 
     /// Decodes a frame. If it is a step of the login, also returns the reply.

@@ -170,3 +170,20 @@ fn a_request_that_arrives_after_the_test_is_judged_too() {
     });
     assert!(run.code == Some(1) && run.said.contains("BROKEN"), "{}", run.said);
 }
+
+#[test]
+fn acks_for_a_client_that_has_gone_do_not_count() {
+    // Why: with more than 16 requests in flight, the server did not read on, missed the closed socket, and kept `write-within`.
+    let scenario = "cluster brokers=1\ntopic orders replicas=1\npromise write-within 10s\non Produce orders delay response 3s\n";
+    let run = test("gone", scenario, |address| {
+        let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
+        let mut socket = TcpStream::connect(address).expect("the broker is up");
+        let header = RequestHeader { api: ApiKey::Produce, version: *ApiKey::Produce.versions().end(), correlation_id: 1, client_id: None };
+        for number in 0..100 {
+            let request = Request::from(produce(topic_id, batch(&format!("{number:010000}"))));
+            socket.write_all(&request.encode(&header)).expect("the connection stays open");
+        }
+        sleep(Duration::from_millis(300));
+    });
+    assert!(run.code == Some(1) && run.said.contains("100 records failed"), "{}", run.said);
+}
