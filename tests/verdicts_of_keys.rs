@@ -152,3 +152,9 @@ fn an_old_value_that_was_read_last_stays_out_of_order_if_the_log_loses_it() {
     );
     assert_verdict(&scenario, "key-order", (Broken, Some(Finding::OutOfOrder)));
 }
+
+#[test]
+fn a_chunk_that_is_sent_again_in_its_order_does_not_break_the_order() {
+    // Why: its acknowledged record counted as a new one that had overtaken the refused record, although the log reads 0, 1, 2.
+    assert_verdict(include_str!("runs/chunk-resent-after-loss.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
+}

@@ -60,6 +60,8 @@ struct TrackedRecord {
     key: u64,
     /// The record's place in the order of sending. A retry keeps it.
     sequence: u64,
+    /// Its place before the application sent it again.
+    original_sequence: u64,
     /// The first attempt with this sequence, and the latest attempt.
     first: Attempt,
     latest: Attempt,
@@ -215,6 +217,7 @@ impl Records {
         let record = TrackedRecord {
             key,
             sequence,
+            original_sequence: sequence,
             first: send,
             latest: send,
             acknowledged_at: None,
@@ -549,6 +552,9 @@ impl TrackedRecord {
         let shares_origin = [self.first, self.latest].iter().any(|own| [other.first.origin, other.latest.origin].contains(&own.origin));
         if self.has_changed_producer {
             OrderEvidence::ChangedProducer
+        } else if other.original_sequence < self.original_sequence {
+            // An application may send a whole chunk again in its old order, with the records that were acknowledged.
+            OrderEvidence::SeenFirst
         } else if shares_origin && self.first.max_timestamp_ms <= other.first.max_timestamp_ms {
             OrderEvidence::Certain
         } else if copy.appended.at - self.first.when.at < SLOW_ACK_DURATION {
