@@ -125,3 +125,16 @@ fn an_early_ack_is_not_blamed_for_the_loss_of_the_only_replica() {
         "cluster brokers=3 · topic t replicas=1 · producer p acks=1 · produce p t value=a · wait 5s · lose-disk 1 · start 1 · wait 40s";
     assert_causes(scenario, &["lose-disk 1"], &["does not wait for followers"]);
 }
+
+#[test]
+fn the_send_of_the_lost_record_is_named() {
+    // Why: the latest send was named, although its record was safe in another partition.
+    let scenario = |partition| {
+        format!(
+            "cluster brokers=3 · topic o replicas=1/2 · producer p · wait 1s · send p o partition=1 key=bob value=a \
+             · send p o partition={partition} key=alice value=b · wait 1s · lose-disk 2 · start 2 · wait 20s"
+        )
+    };
+    assert_causes(&scenario(0), &["key bob"], &["key alice"]);
+    assert_causes(&scenario(1), &["key bob"], &[]);
+}

@@ -15,7 +15,7 @@ use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::timer::Timer;
 use crate::sim::{Micros, NodeId, Origin};
 use crate::world::World;
-use crate::world::command::{Command, Outside};
+use crate::world::command::{Command, Outside, SendSpec};
 use crate::world::trace::{TraceCause, TraceEntry};
 pub use question::WhyTarget;
 pub use record::lost_at;
@@ -543,9 +543,16 @@ impl<'a> CauseSearch<'a> {
 
     /// The id of the command that sent a record. This is needed if the send had to wait for metadata.
     fn sending_command(&self, entry: &TraceEntry) -> Option<u64> {
+        let Fact::RecordSent { partition, key, sent_at, .. } = &entry.fact else { return None };
         let name = self.lab.world().name(entry.node);
-        let is_it = |command: &Command| sender(command) == Some(&name);
-        let sent = self.lab.commands().iter().rfind(|recorded| recorded.when.at <= entry.at && is_it(&recorded.command))?;
+        // Several sends can wait for the same metadata. A stream takes turns with its keys.
+        let fits = |send: &SendSpec| send.topic == partition.topic && send.partition.is_none_or(|index| index == partition.partition);
+        let is_it = |command: &Command| match command {
+            Command::Send { producer, send } | Command::Produce { producer, send } => *producer == name && fits(send) && send.key == *key,
+            Command::Rate { producer, send, .. } => *producer == name && fits(send),
+            _ => false,
+        };
+        let sent = self.lab.commands().iter().rfind(|recorded| recorded.when.at <= *sent_at && is_it(recorded.command.undeferred()))?;
         Some(sent.id.0)
     }
 

@@ -7,7 +7,7 @@ use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
 use crate::sim::{Micros, NodeId};
 use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::TraceEntry;
+use crate::world::trace::{TraceCause, TraceEntry};
 
 /// The time at which an acknowledged record was lost. Usually this is the time at which a leader without the record took over. For a record
 /// that a deposed leader appended, it is the time of the append.
@@ -70,6 +70,8 @@ impl<'a> CauseSearch<'a> {
         let (offset, until) = (position.offset, position.overwritten_at().unwrap_or(Micros::MAX));
         let id = records.get((offset - base_offset) as usize).copied();
         let mut asked = vec![(appended, entry)];
+        // The append leads back to the last record of its batch, which another command may have sent.
+        asked.extend(id.and_then(|id| self.sent(appended, id)).filter(|(_, send)| send.cause != TraceCause::Stream));
         asked.extend(self.latest(self.facts.next_number(), |e| match (id, &e.fact) {
             (Some(id), fact) => is_outcome(fact, id),
             (None, Fact::BatchAcknowledged { leader_epoch, .. }) => {
