@@ -1,6 +1,6 @@
 //! Tests the verdicts on readers that start late, go back, or are killed.
 
-use crate::verdicts::{assert_verdict, run};
+use crate::verdicts::{assert_says, assert_verdict, run};
 use kafka_playground::kafka::fact::{Fact, ShareChange};
 use kafka_playground::lab::runner;
 use kafka_playground::world::account::Finding;
@@ -638,4 +638,16 @@ fn a_trigger_finds_the_acknowledgements_in_a_share_fetch() {
     let facts = runner::run(scenario).facts;
     let struck = facts.iter().position(|entry| matches!(entry.fact, Fact::FaultInjected { .. })).expect("the fault strikes");
     assert!(facts[..struck].iter().any(|entry| matches!(entry.fact, Fact::RecordsRead { .. })));
+}
+
+#[test]
+fn new_records_are_on_their_way_only_to_a_consumer_that_can_read() {
+    // Why: the records of the last second were left out in silence, also for a consumer that had been stuck for a minute.
+    let start = "cluster brokers=3 · topic o replicas=1,2,3 · producer p · promise read-all \
+        · consumer c topics=o group=g auto.offset.reset=earliest process=1s max.poll.records=1 · produce p o value=a · wait 10s";
+    for fault in ["isolate c", "pause c", "poll c off"] {
+        let scenario = format!("{start} · {fault} · wait 20s · produce p o value=b count=50");
+        assert_eq!(assert_verdict(&scenario, "read-all", (NotTested, Some(Finding::Unread))), 50, "{fault}");
+    }
+    assert_says(&run(&format!("{start} · produce p o value=b count=50")), &["All promises kept", "unread records from the last second"]);
 }

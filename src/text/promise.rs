@@ -65,18 +65,22 @@ pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(Nod
         let (en, ko) = finding_template(Finding::MissingWithoutAck, false, false);
         sentences.push(say(lang, en, ko, &[Arg::Text(&verdict.missing_without_ack)]));
     }
-    if verdict.uncommitted_reads > 0 {
+    if verdict.unchecked > 0 {
         let (en, ko) = match verdict.promise {
             Promise::EffectOnce => (
                 "Not checked: %0 record|s that a pipeline read and no transaction committed.",
                 "파이프라인이 읽었지만 어느 트랜잭션도 커밋하지 않은 레코드 %0개는 검사하지 않았습니다.",
+            ),
+            Promise::ReadAll => (
+                "Not checked: %0 unread record|s from the last second.",
+                "마지막 1초에 저장되어 아직 읽지 않은 레코드 %0개는 검사하지 않았습니다.",
             ),
             _ => (
                 "Not checked: %0 record|s that consumers read from open or aborted transactions.",
                 "열려 있거나 중단된 트랜잭션에서 읽은 레코드 %0개는 검사하지 않았습니다.",
             ),
         };
-        sentences.push(say(lang, en, ko, &[Arg::Text(&verdict.uncommitted_reads)]));
+        sentences.push(say(lang, en, ko, &[Arg::Text(&verdict.unchecked)]));
     }
     Rich::join_sentences(sentences)
 }

@@ -35,9 +35,9 @@ pub struct PromiseVerdict {
     pub again: Option<Reread>,
     /// For [`Promise::NothingLost`], the number of records that were sent with acks=0 and are not stored.
     pub missing_without_ack: u64,
-    /// The number of records that were read but are not covered. For [`Promise::NothingReadLost`], their transaction was never committed.
-    /// For a kept [`Promise::EffectOnce`], no transaction has committed their offsets.
-    pub uncommitted_reads: u64,
+    /// The number of records that the verdict does not cover. For [`Promise::NothingReadLost`], their transaction was never committed.
+    /// For a kept [`Promise::EffectOnce`], no transaction has committed their offsets. For a kept [`Promise::ReadAll`], they are too new.
+    pub unchecked: u64,
     /// For [`Promise::Answer`], the output of `describe` at the end of the run.
     pub answer: Vec<String>,
 }
@@ -91,9 +91,10 @@ impl Promise {
             worst: shown.map_or_else(longest_wait, |finding| findings.worst(finding)).cloned(),
             again: report.largest_reread.clone().filter(|_| finding == Some(Finding::ReadTwice)),
             missing_without_ack: if *self == Promise::NothingLost { findings.count(Finding::MissingWithoutAck) } else { 0 },
-            uncommitted_reads: match self {
+            unchecked: match self {
                 Promise::NothingReadLost => report.coverage.uncommitted_reads,
                 Promise::EffectOnce if outcome == Outcome::Kept => report.coverage.uncommitted_inputs,
+                Promise::ReadAll if outcome == Outcome::Kept => report.coverage.in_flight_to_groups,
                 _ => 0,
             },
             answer: Vec::new(),

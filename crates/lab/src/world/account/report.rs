@@ -178,6 +178,8 @@ pub struct Coverage {
     pub transactional_inputs: u64,
     /// The records that a pipeline has read beyond those.
     pub uncommitted_inputs: u64,
+    /// The records that were stored in the last second and that a running group has yet to read, once for each group.
+    pub in_flight_to_groups: u64,
     /// Whether an external client connected, and whether one wrote.
     pub has_external_clients: bool,
     pub has_external_writes: bool,

@@ -2,6 +2,7 @@
 
 use super::{Fates, IN_FLIGHT_DURATION};
 use crate::sim::{Micros, NodeId};
+use crate::world::World;
 use crate::world::account::audit::groups::{GroupProgress, Jumps, UngroupedReads};
 use crate::world::account::audit::prefetch::Interruption;
 use crate::world::account::finding::{Finding, WorstCase};
@@ -190,9 +191,11 @@ impl Fates<'_> {
         behind.add_all(&from_start(&self.open).intersection(&self.stored).without(&read).within(0..position));
         let behind = behind.within(0..summary.wanted_until(group, partition, self.deleted_at).unwrap_or(i64::MAX));
         let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
-        let is_reading = progress.is_share_group || progress.members.last().is_some_and(|owner| world.is_up(*owner));
+        let is_reading = progress.is_share_group || progress.members.last().is_some_and(|owner| can_read(world, *owner));
         let is_in_flight = is_reading && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
-        if !behind.is_empty() && !is_in_flight {
+        if is_in_flight {
+            summary.coverage.in_flight_to_groups += behind.len();
+        } else if !behind.is_empty() {
             summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
         }
         // Only a fetch that was answered before the removal can still deliver these records.
@@ -364,4 +367,9 @@ impl Fates<'_> {
 
 fn has_external_member(progress: &GroupProgress, summary: &Summary) -> bool {
     progress.members.iter().chain(&progress.all_members).any(|member| summary.is_external(*member))
+}
+
+/// Whether new records can be on their way to a consumer.
+fn can_read(world: &World, node: NodeId) -> bool {
+    world.is_running(node.0) && !world.is_isolated(node) && world.consumer(node).is_none_or(|consumer| consumer.client.is_polling())
 }
