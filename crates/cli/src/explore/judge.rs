@@ -155,7 +155,7 @@ impl Judge<'_> {
             failure: test.failure.clone(),
             broken: broken.iter().map(describe).collect(),
             doubt,
-            timeline: self.timeline(),
+            timeline: self.timeline(broken.iter().find_map(|verdict| Some(&verdict.worst.as_ref()?.partition))),
             hints: self.hints(&signs, &broken),
             mistakes: diagnose(&signs, &self.plan.exposes),
             idle_lines: self.plan.lines.iter().filter(is_idle).cloned().collect(),
@@ -412,11 +412,15 @@ impl Judge<'_> {
     }
 
     /// The fault, and the first of each thing that the application did next.
-    fn timeline(&self) -> Vec<String> {
+    fn timeline(&self, harmed: Option<&TopicPartition>) -> Vec<String> {
         let (world, facts) = (&self.test.world, self.facts());
+        // One fault can move many leaders, and only one election is shown.
+        let elected =
+            harmed.filter(|of| facts.iter().any(|e| matches!(&e.fact, Fact::LeaderElected { partition, .. } if partition == *of)));
         let is_shown = |entry: &&TraceEntry| match &entry.fact {
+            Fact::LeaderElected { partition, .. } => elected.is_none_or(|elected| elected == partition),
             Fact::Killed => !self.is_application(entry.node),
-            Fact::ProcessKilled | Fact::PartitionsAdded { .. } | Fact::OffsetsCommitted { .. } | Fact::LeaderElected { .. } => true,
+            Fact::ProcessKilled | Fact::PartitionsAdded { .. } | Fact::OffsetsCommitted { .. } => true,
             Fact::TransactionDecided { .. } | Fact::MemberJoined { .. } | Fact::ShutdownStarted { .. } | Fact::RecordsRemoved { .. } => {
                 true
             }
