@@ -841,3 +841,9 @@ fn a_seek_that_commits_its_offset_is_no_lost_commit() {
     // Why: KafkaJS seeks by committing the offset and fetching it back, so the group seemed to resume from before its commit.
     assert_verdict(include_str!("runs/kafkajs-seeks-back.txt"), "read-once", (Kept, None));
 }
+
+#[test]
+fn the_commit_that_follows_an_offset_out_of_range_is_no_seek() {
+    // Why: KafkaJS went back to the start of a truncated log, and delivered three committed records again. That counted as deliberate.
+    assert_eq!(assert_verdict(include_str!("runs/kafkajs-out-of-range.txt"), "read-once", (Broken, Some(Finding::ReadTwice))), 3);
+}

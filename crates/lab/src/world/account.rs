@@ -401,6 +401,10 @@ impl ClientAccounting {
         self.count_fault(when, entry);
         match &entry.fact {
             // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.
+            Fact::RequestFailed { partition: Some(partition), error: Some(error @ ErrorCode::OffsetOutOfRange), .. } => {
+                self.count_error(node, error.name());
+                self.on_out_of_range(node, partition);
+            }
             Fact::RequestFailed { error: Some(error), .. } if *error != ErrorCode::NetworkException => self.count_error(node, error.name()),
             Fact::Connected => {
                 self.outside.insert(node);

@@ -251,6 +251,14 @@ impl ClientAccounting {
         }
     }
 
+    /// Handles an owner whose position is out of range. KafkaJS then commits its `auto.offset.reset` position, which is no seek.
+    pub(super) fn on_out_of_range(&mut self, node: NodeId, partition: &TopicPartition) {
+        let readers = self.partitions.get_mut(partition).into_iter().flat_map(|of| of.readers.iter_mut());
+        for (_, reader) in readers.filter(|(_, reader)| reader.owner == Some(node) && self.outside.contains(&node)) {
+            (reader.is_resuming, reader.moved_back_to) = (true, None);
+        }
+    }
+
     /// Handles an operator's reset that has taken effect.
     fn reset_group(&mut self, at: Micros, group: &Rc<str>, partition: &TopicPartition, offset: i64) {
         self.audit.on_reset(group, partition, offset);
