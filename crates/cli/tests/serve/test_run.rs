@@ -2,7 +2,7 @@
 
 use crate::cluster::send_request;
 use crate::{batch, metadata, produce};
-use kafka_wire::{ApiKey, Request, RequestHeader};
+use kafka_wire::{ApiKey, Bytes, Request, RequestHeader};
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -41,6 +41,18 @@ fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> TestRunOutput {
         saved,
         junit: fs::read_to_string(junit).expect("the XML"),
     }
+}
+
+/// Sends each batch on one connection, with a pause after it, and reads no response. Returns the open connection.
+fn write_without_waiting(address: &str, batches: impl IntoIterator<Item = Bytes>, pause: Duration) -> TcpStream {
+    let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
+    let mut socket = TcpStream::connect(address).expect("the broker is up");
+    let header = RequestHeader { api: ApiKey::Produce, version: *ApiKey::Produce.versions().end(), correlation_id: 1, client_id: None };
+    for batch in batches {
+        socket.write_all(&Request::from(produce(topic_id, batch)).encode(&header)).expect("the connection stays open");
+        sleep(pause);
+    }
+    socket
 }
 
 fn code(arguments: &[&str]) -> Option<i32> {
@@ -138,13 +150,7 @@ fn a_write_to_a_broker_without_power_is_seen() {
     // Why: such a broker knows no topic ids. Its requests were recorded without their records, which hid losses and reordering.
     let scenario = "cluster brokers=1\ntopic orders replicas=1\npromise write-within 1s\non Produce power-loss 1\n";
     let run = test("no-power", scenario, |address| {
-        let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
-        let mut socket = TcpStream::connect(address).expect("the broker is up");
-        let header = RequestHeader { api: ApiKey::Produce, version: *ApiKey::Produce.versions().end(), correlation_id: 1, client_id: None };
-        for value in ["a", "b"] {
-            socket.write_all(&Request::from(produce(topic_id, batch(value))).encode(&header)).expect("the connection stays open");
-            sleep(Duration::from_millis(300));
-        }
+        let _socket = write_without_waiting(address, ["a", "b"].map(batch), Duration::from_millis(300));
     });
     let facts = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(["run", "--facts"]).arg(&run.saved).output().expect("a replay");
     assert_eq!(String::from_utf8_lossy(&facts.stdout).matches("BatchSent orders-0").count(), 2);
@@ -176,13 +182,7 @@ fn acks_for_a_client_that_has_gone_do_not_count() {
     // Why: with more than 16 requests in flight, the server did not read on, missed the closed socket, and kept `write-within`.
     let scenario = "cluster brokers=1\ntopic orders replicas=1\npromise write-within 10s\non Produce orders delay response 3s\n";
     let run = test("gone", scenario, |address| {
-        let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
-        let mut socket = TcpStream::connect(address).expect("the broker is up");
-        let header = RequestHeader { api: ApiKey::Produce, version: *ApiKey::Produce.versions().end(), correlation_id: 1, client_id: None };
-        for number in 0..100 {
-            let request = Request::from(produce(topic_id, batch(&format!("{number:010000}"))));
-            socket.write_all(&request.encode(&header)).expect("the connection stays open");
-        }
+        let _socket = write_without_waiting(address, (0..100).map(|number| batch(&format!("{number:010000}"))), Duration::ZERO);
         sleep(Duration::from_millis(300));
     });
     assert!(run.code == Some(1) && run.said.contains("100 records failed"), "{}", run.said);
