@@ -31,6 +31,16 @@ fn a_remedy_that_adds_brokers_changes_only_what_it_names() {
 }
 
 #[test]
+fn a_remedy_that_adds_a_broker_leaves_the_internal_topics_in_place() {
+    // Why: the only replica of the transaction log moved to the new broker. That seemed to save the run, and to cost a minute.
+    let scenario = "cluster brokers=3 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1\n\
+                    topic t replicas=1,2,3 min.insync.replicas=2\nproducer p transactional.id=x\nbegin p\nproduce p t value=0\ncommit p\n";
+    let (promise, lasts) = (Promise::WriteWithin(25 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Stop], 1) }));
+    assert_eq!(remedy(&all, "replication.factor=4 brokers=4").replay, SearchOutcome::Broken);
+}
+
+#[test]
 fn a_remedy_puts_its_replicas_on_running_brokers() {
     // Why: the third replica went to the one broker that is down, and so seemed not to help.
     let scenario = "cluster brokers=4\nwait 1s\nstop 3\ntopic t leader=1 replicas=1,2 isr=1,2\nproducer p\n";

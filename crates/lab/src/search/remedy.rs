@@ -112,6 +112,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
         .chain(more_replicas.filter(|_| hits_server))
         .chain(quorum)
         .chain(both)
+        .map(|remedy| with_internal_topics_in_place(&remedy, &script, world).unwrap_or(remedy))
         .chain((*promise == Promise::ReadAll).then(|| with_share_groups_from_earliest(&script)));
     all.filter(|remedy| known.insert(hash(&remedy.scenario))).collect()
 }
@@ -406,6 +407,30 @@ fn with_more_replicas(script: &Script, world: &World, harmed: &[&Rc<str>], has_f
     let setting = format!("{ACKS_ALL} {}", alone.setting);
     let both = changed.map(|changed| Remedy { setting, can_compare: false, ..with_settings(&changed, ACKS_ALL.into()) });
     [alone].into_iter().chain(both).collect()
+}
+
+/// Keeps the replicas of the internal topics where they are, unless the remedy is about them. With more brokers, the controller would place
+/// them anew, and that would count as an effect of the remedy. Returns `None` if the remedy has the same brokers as `original`.
+fn with_internal_topics_in_place(remedy: &Remedy, original: &Script, world: &World) -> Option<Remedy> {
+    let brokers =
+        |script: &Script| if let Command::Cluster(cluster) = &script.steps.first()?.command { Some(cluster.brokers) } else { None };
+    let mut script = Script::parse(&remedy.scenario).ok().filter(|script| brokers(script) != brokers(original))?;
+    let image = world.metadata()?;
+    // No internal topic exists before the first client.
+    let is_client = |command: &Command| matches!(command, Command::Producer { .. } | Command::Consumer { .. } | Command::Share { .. });
+    let index = script.steps.iter().position(|step| is_client(step.command.undeferred()))?;
+    for (topic, _) in INTERNAL_TOPICS.into_iter().filter(|(topic, name)| !is_declared(original, topic) && !remedy.setting.contains(name)) {
+        let lists = Vec::from_iter(image.topics.get(topic).iter().flat_map(|of| &of.partitions).map(|of| of.replicas.to_vec()));
+        // The lists of a new topic must be equally long.
+        if lists.first().is_some_and(|first| lists.iter().all(|list| list.len() == first.len())) {
+            let configs = image.configs.get(&ConfigResource::Topic(topic.into())).into_iter().flat_map(|configs| configs.iter());
+            let configs = configs.map(|(name, value)| (name.clone(), value.clone())).collect();
+            let mut step = script.steps[index].clone();
+            step.command = Command::Topic { topic: topic.into(), placement: Placement::Manual(lists), configs };
+            script.steps.insert(index, step);
+        }
+    }
+    Some(Remedy { scenario: rewrite(&script, |command| command), ..remedy.clone() })
 }
 
 /// The internal topics that exist and have fewer replicas than usual, each with the configuration of its replication factor.
