@@ -645,7 +645,7 @@ fn new_records_are_on_their_way_only_to_a_consumer_that_can_read() {
     // Why: the records of the last second were left out in silence, also for a consumer that had been stuck for a minute.
     let start = "cluster brokers=3 · topic o replicas=1,2,3 · producer p · promise read-all \
         · consumer c topics=o group=g auto.offset.reset=earliest process=1s max.poll.records=1 · produce p o value=a · wait 10s";
-    for fault in ["isolate c", "pause c", "poll c off"] {
+    for fault in ["isolate c", "cut 1 c", "pause c", "poll c off"] {
         let scenario = format!("{start} · {fault} · wait 20s · produce p o value=b count=50");
         assert_eq!(assert_verdict(&scenario, "read-all", (NotTested, Some(Finding::Unread))), 50, "{fault}");
     }

@@ -330,7 +330,7 @@ fn is_blocked(link: &NetworkLink) -> bool {
     link.cut || link.latency.saturating_add(link.jitter) > SECOND || lost > sent / 4
 }
 
-fn are_apart(world: &World, one: NodeId, other: NodeId) -> bool {
+pub(super) fn are_apart(world: &World, one: NodeId, other: NodeId) -> bool {
     is_blocked(&world.network.link(one, other)) || is_blocked(&world.network.link(other, one))
 }
 

@@ -1,6 +1,7 @@
 //! Finds the records of a partition that a group, or a consumer without one, has skipped or not read yet.
 
 use super::{Fates, IN_FLIGHT_DURATION};
+use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::account::audit::groups::{GroupProgress, Jumps, UngroupedReads};
@@ -8,7 +9,7 @@ use crate::world::account::audit::prefetch::Interruption;
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
-use crate::world::account::summary::Summary;
+use crate::world::account::summary::{Summary, are_apart};
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::rc::Rc;
 
@@ -191,7 +192,7 @@ impl Fates<'_> {
         behind.add_all(&from_start(&self.open).intersection(&self.stored).without(&read).within(0..position));
         let behind = behind.within(0..summary.wanted_until(group, partition, self.deleted_at).unwrap_or(i64::MAX));
         let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
-        let is_reading = progress.is_share_group || progress.members.last().is_some_and(|owner| can_read(world, *owner));
+        let is_reading = progress.is_share_group || progress.members.last().is_some_and(|owner| can_read(world, *owner, partition));
         let is_in_flight = is_reading && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION);
         if is_in_flight {
             summary.coverage.in_flight_to_groups += behind.len();
@@ -370,6 +371,7 @@ fn has_external_member(progress: &GroupProgress, summary: &Summary) -> bool {
 }
 
 /// Whether new records can be on their way to a consumer.
-fn can_read(world: &World, node: NodeId) -> bool {
-    world.is_running(node.0) && !world.is_isolated(node) && world.consumer(node).is_none_or(|consumer| consumer.client.is_polling())
+fn can_read(world: &World, node: NodeId, partition: &TopicPartition) -> bool {
+    let reaches_leader = world.leader(partition).is_some_and(|leader| !are_apart(world, node, NodeId(leader)));
+    world.is_running(node.0) && reaches_leader && world.consumer(node).is_none_or(|consumer| consumer.client.is_polling())
 }
