@@ -158,3 +158,22 @@ fn a_chunk_that_is_sent_again_in_its_order_does_not_break_the_order() {
     // Why: its acknowledged record counted as a new one that had overtaken the refused record, although the log reads 0, 1, 2.
     assert_verdict(include_str!("runs/chunk-resent-after-loss.txt"), "key-order", (NotTested, Some(Finding::UncertainOrder)));
 }
+
+#[test]
+fn a_record_that_is_repeated_together_with_a_failed_one_is_a_duplicate() {
+    // Why: it was first sent after the failure, so its second copy counted as a new record, and that also hid the wrong order.
+    let whole = include_str!("runs/chunk-resent-around-failure.txt");
+    assert_verdict(whole, "key-order", (Broken, Some(Finding::OutOfOrder)));
+    assert_verdict(whole, "stored-once", (Broken, Some(Finding::StoredTwice)));
+    // KafkaJS has sent such a record for the first time while the retry was in flight. After the retry's ack, an equal record may be new.
+    for (pause, expected) in [(0, "BROKEN      No record is stored twice"), (SECOND, "NOT TESTED  No record is stored twice")] {
+        let mut server = TestServer::new();
+        server.connect(1, "app", 1);
+        ["promise stored-once", "on Produce orders error NOT_LEADER_OR_FOLLOWER"].into_iter().for_each(|line| server.apply_line(line));
+        for (call, (record, wait)) in (1..).zip([("a=0", SECOND), ("a=0", pause), ("b=1", SECOND), ("b=1", SECOND)]) {
+            server.request(1, call, produce(-1, &[record]));
+            server.run(wait);
+        }
+        assert_says(&server.open_recording(), &[expected]);
+    }
+}

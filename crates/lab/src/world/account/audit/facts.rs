@@ -74,9 +74,16 @@ impl Audit {
                     when,
                 };
                 self.senders.insert(node);
-                let (last_trouble, last_exit) = (self.last_trouble, self.last_exits.get(&node).copied().unwrap_or(0));
+                let (mut last_trouble, last_exit) = (self.last_trouble, self.last_exits.get(&node).copied().unwrap_or(0));
                 let records = &mut self.topic(partition).records;
-                digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble, last_exit));
+                for digest in digests.iter() {
+                    records.on_external_send(*digest, attempt, last_trouble, last_exit);
+                    // A client can repeat a failed record together with those that it has sent since, even if they were acknowledged.
+                    if records.is_being_retried(*digest) {
+                        last_trouble = when.fact;
+                    }
+                }
+                self.last_trouble = last_trouble;
                 self.producer_transactions.get_mut(&(node, transaction.clone()?))?.sent.push((partition.topic.clone(), digests.clone()));
             }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, digests, .. } => {
@@ -96,7 +103,8 @@ impl Audit {
                 }
                 // A second ack answers an attempt that the client has given up. More of those may be queued on the same connection.
                 // The same holds after a slow ack, because a client that has timed out drops the connection with all of its requests.
-                if !digests.iter().any(|digest| records.awaits_prompt_ack(*digest, when.at)) {
+                // KafkaJS retries all partitions of a `send`, also one whose first request arrives only during that retry.
+                if !digests.iter().any(|digest| records.awaits_prompt_ack(*digest, when.at) && !records.is_being_retried(*digest)) {
                     self.last_trouble = when.fact;
                 }
                 return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();

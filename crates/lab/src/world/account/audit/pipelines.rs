@@ -8,7 +8,7 @@ mod sizes;
 
 use super::groups::{GroupProgress, TransactionalCommit};
 use super::records::RefusedRecord;
-use super::transactions::{Decision, TransactionOutcome, TransactionalBatch};
+use super::transactions::{Decision, OutputWrite, TransactionOutcome, TransactionalBatch};
 use crate::kafka::record::{RecordDigest, TopicPartition};
 use crate::world::account::finding::{Finding, Findings, WorstCase};
 use crate::world::account::history::FactAt;
@@ -110,7 +110,7 @@ pub(super) struct Pipelines<'a> {
     inputs: &'a [Input<'a>],
     /// Every transactional batch.
     outputs: &'a [(&'a TransactionalBatch, TransactionOutcome)],
-    refused: &'a [RefusedRecord],
+    refused: &'a [RefusedRecord<'a>],
     decisions: &'a [Decision],
     /// The fact numbers of each producer's decisions, and of its commits of offsets.
     decided: BTreeMap<i64, BTreeSet<u64>>,
@@ -135,22 +135,12 @@ impl<'a> Copies<'a> {
         Copies(copies)
     }
 
-    /// Whether a committed output takes the place of an aborted one. An earlier record in another topic may be its input,
+    /// Whether a committed output takes the place of an aborted or refused one. An earlier record in another topic may be its input,
     /// and that of another producer may belong to another pipeline.
-    fn replaces(&self, digest: u64, aborted: &TransactionalBatch) -> bool {
-        self.0.get(&digest).into_iter().flatten().rev().any(|copy| match copy.topic == aborted.topic {
+    fn replaces(&self, digest: u64, aborted: OutputWrite) -> bool {
+        self.0.get(&digest).into_iter().flatten().rev().any(|copy| match copy.topic == *aborted.topic {
             true => copy.incarnation == aborted.incarnation,
-            false => {
-                copy.appended.fact > aborted.appended.fact && (copy.producer_id == aborted.producer_id || copy.sender == aborted.sender)
-            }
-        })
-    }
-
-    /// Like [`Self::replaces`], for the key of a record that no log has held.
-    fn replaces_refused(&self, refused: &RefusedRecord) -> bool {
-        self.0.get(&refused.key).into_iter().flatten().any(|copy| {
-            let is_own = copy.producer_id == refused.producer_id || copy.sender == Some(refused.sender);
-            copy.topic == refused.topic || (is_own && copy.appended.fact > refused.sent_in)
+            false => copy.appended.fact > aborted.fact && (copy.producer_id == aborted.producer_id || copy.sender == aborted.sender),
         })
     }
 
@@ -181,7 +171,7 @@ impl<'a> Pipelines<'a> {
     pub(super) fn new(
         inputs: &'a [Input<'a>],
         outputs: &'a [(&'a TransactionalBatch, TransactionOutcome)],
-        refused: &'a [RefusedRecord],
+        refused: &'a [RefusedRecord<'a>],
         decisions: &'a [Decision],
         misdirected_producers: &'a BTreeSet<i64>,
     ) -> Pipelines<'a> {
@@ -220,7 +210,7 @@ impl<'a> Pipelines<'a> {
 
     /// Whether every record of an aborted batch was committed in another transaction.
     fn is_sent_again(&self, batch: &TransactionalBatch) -> bool {
-        batch.digests.is_some() && digests(batch).all(|digest| self.by_content.replaces(digest.content, batch))
+        batch.digests.is_some() && digests(batch).all(|digest| self.by_content.replaces(digest.content, batch.write()))
     }
 
     /// Whether a producer that never commits offsets wrote a batch to a topic that the group reads.

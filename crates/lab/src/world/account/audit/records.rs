@@ -3,6 +3,7 @@
 //! A simulated producer's record has an id. An external client's record is identified by its key and value. If a client repeats a content
 //! although nothing has gone wrong, it writes equal records on purpose, and a second copy no longer proves a duplicate.
 
+use super::transactions::OutputWrite;
 use crate::kafka::record::{RecordDigest, RecordId, Topic};
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::account::history::FactAt;
@@ -133,14 +134,11 @@ pub(super) struct Unacknowledged {
 }
 
 /// A record that an external client has sent in a transaction that it did not commit, and that no log has held.
-pub(super) struct RefusedRecord {
-    pub(super) topic: Topic,
-    pub(super) sender: NodeId,
-    pub(super) producer_id: i64,
+pub(super) struct RefusedRecord<'a> {
     /// The digest of its key.
     pub(super) key: u64,
-    /// The number of the fact of its first attempt.
-    pub(super) sent_in: u64,
+    /// Its first attempt.
+    pub(super) write: OutputWrite<'a>,
 }
 
 /// A copy that follows a later record with the same key.
@@ -265,9 +263,19 @@ impl Records {
         self.unacknowledged.contains(&Identity::Content(digest.content))
     }
 
+    /// An external client's record, if it awaits an acknowledgement.
+    fn awaiting_ack(&self, digest: RecordDigest) -> Option<&TrackedRecord> {
+        self.records.get(&Identity::Content(digest.content)).filter(|_| self.is_unacknowledged(digest))
+    }
+
     /// Whether an external client's record has no acknowledgement, and one that comes `now` is not slow.
     pub(super) fn awaits_prompt_ack(&self, digest: RecordDigest, now: Micros) -> bool {
-        self.is_unacknowledged(digest) && now - self.records[&Identity::Content(digest.content)].latest.when.at < SLOW_ACK_DURATION
+        self.awaiting_ack(digest).is_some_and(|record| now - record.latest.when.at < SLOW_ACK_DURATION)
+    }
+
+    /// Whether an external client has sent a record again that had no acknowledgement, and still awaits one.
+    pub(super) fn is_being_retried(&self, digest: RecordDigest) -> bool {
+        self.awaiting_ack(digest).is_some_and(|record| record.may_be_retried && record.first.when != record.latest.when)
     }
 
     pub(super) fn on_commit_requested(&mut self, digest: RecordDigest) {
@@ -515,11 +523,12 @@ impl Records {
         })
     }
 
-    pub(super) fn refused_in_transactions(&self, topic: &Topic) -> impl Iterator<Item = RefusedRecord> {
+    pub(super) fn refused_in_transactions<'a>(&'a self, topic: &'a Topic, incarnation: usize) -> impl Iterator<Item = RefusedRecord<'a>> {
         let records = self.unrequested.keys().filter_map(|identity| self.records.get(identity));
-        records.filter(|record| record.copies.is_empty()).filter_map(|TrackedRecord { key, first, .. }| match first.origin {
+        records.filter(|record| record.copies.is_empty()).filter_map(move |TrackedRecord { key, first, .. }| match first.origin {
             Origin::ProducerId(producer_id) => {
-                Some(RefusedRecord { topic: topic.clone(), sender: first.sender, producer_id, key: *key, sent_in: first.when.fact })
+                let write = OutputWrite { producer_id, sender: Some(first.sender), topic, incarnation, fact: first.when.fact };
+                Some(RefusedRecord { key: *key, write })
             }
             Origin::Simulated | Origin::Connection(_) => None,
         })

@@ -80,7 +80,9 @@ impl Audit {
                 of.revived.add_all(&of.unrequested.intersection(&of.stored).without(&of.open).without(&of.open_at_deletion));
             }
             topic.summarize_records(name, &fates, summary);
-            refused.extend(topic.records.refused_in_transactions(name));
+            let is_earlier = |(other, at, _): &&(_, Micros, _)| other == name && deleted_at.is_none_or(|own| *at < own);
+            let incarnation = self.deleted.iter().filter(is_earlier).count();
+            refused.extend(topic.records.refused_in_transactions(name, incarnation));
             let counts = |copy: &StoredCopy| is_stored(copy, &fates);
             for attempt in topic.records.missing_from_commits(&counts) {
                 let case = WorstCase::of_record(&TopicPartition::new(name, attempt.partition), -1, Some(attempt.when), summary.now);

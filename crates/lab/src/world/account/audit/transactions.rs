@@ -23,6 +23,23 @@ pub(super) struct TransactionalBatch {
     pub(super) appended: FactAt,
 }
 
+/// Which producer has written an output to which topic, or has tried to, and the number of that fact.
+#[derive(Clone, Copy)]
+pub(super) struct OutputWrite<'a> {
+    pub(super) producer_id: i64,
+    pub(super) sender: Option<NodeId>,
+    pub(super) topic: &'a Topic,
+    pub(super) incarnation: usize,
+    pub(super) fact: u64,
+}
+
+impl TransactionalBatch {
+    pub(super) fn write(&self) -> OutputWrite<'_> {
+        let TransactionalBatch { producer_id, sender, ref topic, incarnation, appended, .. } = *self;
+        OutputWrite { producer_id, sender, topic, incarnation, fact: appended.fact }
+    }
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Marker {
     pub(super) position: OffsetAndEpoch,

@@ -44,8 +44,8 @@ impl<'a> Pipelines<'a> {
         };
         let open = self.batches(TransactionOutcome::Open).filter(|batch| is_open(batch) && !self.is_sent_again(batch));
         let batches = unrepeated.chain(open).map(|of| (of.producer_id, of.appended.fact, Aborted::Batch(of)));
-        let refused = self.refused.iter().filter(|of| !self.by_key.replaces_refused(of));
-        let refused = refused.map(|of| (of.producer_id, of.sent_in, Aborted::RefusedKey(of.key)));
+        let refused = self.refused.iter().filter(|of| !self.by_key.replaces(of.key, of.write));
+        let refused = refused.map(|of| (of.write.producer_id, of.write.fact, Aborted::RefusedKey(of.key)));
         let mut reported = BTreeSet::new();
         for (aborting, number, aborted) in batches.chain(refused).chain(transactions) {
             // Another producer may take over the input. If the aborting one has never committed, any input can be its own.
@@ -100,12 +100,12 @@ impl<'a> Pipelines<'a> {
 
     /// Whether an aborted batch has a key of the input that no later output has. Any other key may be generated anew for each attempt.
     fn has_lost_key(&self, input: &Input, batch: &'a TransactionalBatch) -> bool {
-        digests(batch).any(|digest| input.has_key(digest.key) && !self.by_key.replaces(digest.key, batch))
+        digests(batch).any(|digest| input.has_key(digest.key) && !self.by_key.replaces(digest.key, batch.write()))
     }
 
     /// Like [`Self::has_lost_key`], for the keys of the input whose offsets are committed.
     fn has_lost_committed_key(&self, input: &Input, batch: &'a TransactionalBatch) -> bool {
-        digests(batch).any(|digest| input.has_committed_key(digest.key) && !self.by_key.replaces(digest.key, batch))
+        digests(batch).any(|digest| input.has_committed_key(digest.key) && !self.by_key.replaces(digest.key, batch.write()))
     }
 
     /// Whether no later output can stand for an aborted batch. That is never certain for an application, which may merge the aborted input
