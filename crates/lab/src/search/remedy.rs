@@ -410,12 +410,14 @@ fn with_more_replicas(script: &Script, world: &World, harmed: &[&Rc<str>], has_f
 }
 
 /// Keeps the replicas of the internal topics where they are, unless the remedy is about them. With more brokers, the controller would place
-/// them anew, and that would count as an effect of the remedy. Returns `None` if the remedy has the same brokers as `original`.
+/// them anew, and that would count as an effect of the remedy. Returns `None` if the remedy adds no broker, or adds a rack.
 fn with_internal_topics_in_place(remedy: &Remedy, original: &Script, world: &World) -> Option<Remedy> {
     let brokers =
         |script: &Script| if let Command::Cluster(cluster) = &script.steps.first()?.command { Some(cluster.brokers) } else { None };
     let mut script = Script::parse(&remedy.scenario).ok().filter(|script| brokers(script) != brokers(original))?;
-    let image = world.metadata()?;
+    // A new rack helps only if the internal topics use it too. The rollout names them.
+    let racks = |script: &Script| BTreeSet::from_iter(broker_racks(&script.steps[0].command));
+    let image = world.metadata().filter(|_| racks(&script) == racks(original))?;
     // No internal topic exists before the first client.
     let is_client = |command: &Command| matches!(command, Command::Producer { .. } | Command::Consumer { .. } | Command::Share { .. });
     let index = script.steps.iter().position(|step| is_client(step.command.undeferred()))?;
