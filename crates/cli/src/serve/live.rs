@@ -481,7 +481,7 @@ impl LiveCluster {
             let Some((signal, client)) = Signal::of(&entry.fact).zip(world.outside_client(entry.node)) else { continue };
             let own = self.connections.values().filter(|open| *open.opened.client == *client.client_id);
             let sockets = Vec::from_iter(own.map(|open| open.opened.ports));
-            match (signal, self.test.as_mut().is_some_and(|test| test.signal(&client.name, &sockets, signal))) {
+            match (signal, self.test.as_mut().is_some_and(|test| test.queue_signal(&client.name, &sockets, signal))) {
                 (Signal::Kill, true) => killed.push(client.name.clone()),
                 // Without a process, `kill` still closes the connections and `pause` still holds them, but `stop` does nothing.
                 (Signal::Terminate, false) => {
@@ -492,6 +492,7 @@ impl LiveCluster {
                 _ => {}
             }
         }
+        self.test.iter_mut().for_each(|test| test.processes.send_queued_signals());
         killed
     }
 

@@ -103,6 +103,7 @@ pub(super) struct Processes {
     runtime: Handle,
     supervisor: Option<AbortHandle>,
     paused: BTreeMap<Rc<str>, BTreeSet<Pid>>,
+    queued_signals: Vec<(Pid, Signal)>,
 }
 
 impl Processes {
@@ -116,8 +117,15 @@ impl Processes {
         let run = format!("{}-{}", process::id(), RUNS.fetch_add(1, Ordering::Relaxed));
         let (marker, shared) = (format!("{RUN_VARIABLE}={run}"), Arc::<Mutex<Shared>>::default());
         let has_app = options.app.is_some();
-        let mut processes =
-            Processes { marker, has_app, shared: shared.clone(), runtime: Handle::current(), supervisor: None, paused: BTreeMap::new() };
+        let mut processes = Processes {
+            marker,
+            has_app,
+            shared: shared.clone(),
+            runtime: Handle::current(),
+            supervisor: None,
+            paused: BTreeMap::new(),
+            queued_signals: Vec::new(),
+        };
         variables.push((RUN_VARIABLE, run));
         if let Some(app) = &options.app {
             let mut command = command(app, options, &variables)?;
@@ -175,14 +183,24 @@ impl Processes {
         }
     }
 
-    /// Sends a signal to the application that owns these sockets of a client. Returns whether there is such a process.
-    pub(super) fn signal(&mut self, client: &Rc<str>, sockets: &[Socket], signal: Signal) -> bool {
+    /// Queues a signal for the application that owns these sockets of a client. Returns whether there is such a process.
+    /// A process can have several clients, and must still exist when the next one is looked up.
+    pub(super) fn queue_signal(&mut self, client: &Rc<str>, sockets: &[Socket], signal: Signal) -> bool {
         let targets = if signal == Signal::Resume { self.paused.remove(client).unwrap_or_default() } else { self.targets(sockets, signal) };
-        targets.iter().for_each(|pid| system::send(*pid, signal));
+        for pid in &targets {
+            // Some applications exit at once on a second SIGTERM.
+            if self.queued_signals.iter().rfind(|(other, _)| other == pid) != Some(&(*pid, signal)) {
+                self.queued_signals.push((*pid, signal));
+            }
+        }
         if signal == Signal::Pause {
             self.paused.entry(client.clone()).or_default().extend(&targets);
         }
         !targets.is_empty()
+    }
+
+    pub(super) fn send_queued_signals(&mut self) {
+        self.queued_signals.drain(..).for_each(|(pid, signal)| system::send(pid, signal));
     }
 
     pub(super) fn was_app_restarted(&self) -> bool {

@@ -76,13 +76,13 @@ impl TestCommandRun {
         }
     }
 
-    /// Sends a signal to the application that owns these sockets of a client. Returns whether there is such a process.
-    pub(super) fn signal(&mut self, client: &Rc<str>, sockets: &[(u16, u16)], signal: Signal) -> bool {
-        let is_sent = self.processes.signal(client, sockets, signal);
-        if !is_sent && matches!(signal, Signal::Kill | Signal::Terminate) {
+    /// Queues a signal for the application that owns these sockets of a client. Returns whether there is such a process.
+    pub(super) fn queue_signal(&mut self, client: &Rc<str>, sockets: &[(u16, u16)], signal: Signal) -> bool {
+        let is_queued = self.processes.queue_signal(client, sockets, signal);
+        if !is_queued && matches!(signal, Signal::Kill | Signal::Terminate) {
             self.unreached.insert(client.clone(), self.processes.is_owned_by_test(sockets));
         }
-        is_sent
+        is_queued
     }
 
     /// Records that the command has exited. `has_offline` says whether some partition has no leader.
