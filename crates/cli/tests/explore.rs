@@ -3,8 +3,9 @@
 #![allow(clippy::unwrap_used, clippy::disallowed_methods)]
 
 use kafka_playground::kafka::record::{Record, RecordBatch};
+use kafka_wire::join_group_request::JoinGroupRequestProtocol;
 use kafka_wire::produce_request::{PartitionProduceData, TopicProduceData};
-use kafka_wire::{ApiKey, OffsetFetchRequest, ProduceRequest, Request, RequestHeader};
+use kafka_wire::{ApiKey, JoinGroupRequest, OffsetFetchRequest, ProduceRequest, Request, RequestHeader};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -191,6 +192,44 @@ fn a_named_application_is_restarted() {
     );
     assert_eq!(fs::read_to_string(folder.join("pids")).unwrap().lines().count(), 2, "{said}");
     assert!(!is_running(&folder, "pid"));
+}
+
+#[test]
+fn a_fault_for_two_clients_reaches_their_one_application() {
+    // Why: the first signal had ended the application when the second client's process was looked up, so that fault counted as refused.
+    let folder = folder("two-clients");
+    let app = ",--app,sh -c 'echo $$ >> pids; sh write $(yes seed | head -30) & sh write $(yes app | head -30); touch done; sleep 60'";
+    for fault in ["stop", "kill"] {
+        _ = ["pids", "done"].map(|file| fs::remove_file(folder.join(file)));
+        let said = serve(&folder, &format!("on Produce nth=20 {fault} *"), app, "until [ -e done ]; do sleep 0.1; done");
+        assert_eq!(fs::read_to_string(folder.join("pids")).unwrap().lines().count(), 2, "{said}");
+        assert!(!said.contains("was refused") && !said.contains("kept running"), "{said}");
+    }
+}
+
+#[test]
+fn a_rebalance_that_began_before_the_fault_excuses_a_failed_test() {
+    // Why: the group waited for the session of a killed member, and the correct application got a finding.
+    let folder = folder("earlier-rebalance");
+    let protocols = vec![JoinGroupRequestProtocol { name: "range".into(), ..Default::default() }];
+    let (group_id, protocol_type) = ("g".into(), "consumer".into());
+    let join = JoinGroupRequest {
+        group_id,
+        session_timeout_ms: 45_000,
+        rebalance_timeout_ms: 45_000,
+        protocol_type,
+        protocols,
+        ..Default::default()
+    };
+    save_request(&folder, "member", (ApiKey::JoinGroup, 3), join.into());
+    let cluster =
+        "cluster brokers=1 offsets.topic.num.partitions=1\ntopic orders replicas=1\ntopic __consumer_offsets replicas=1\nwait 2s\n";
+    fs::write(folder.join("cluster.txt"), cluster).unwrap();
+    let app = "sh -c 'mkdir $TMPDIR/lock && sh write member && sh write app && touch $TMPDIR/done || sh write app; sleep 60'";
+    let test = "for i in $(seq 40); do [ -e $TMPDIR/done ] && exit 0; sleep 0.1; done; exit 1";
+    let without = without_all_but("crash-before-write");
+    let (_, said) = run(&folder, &format!("explore,cluster.txt,--client,app,--jobs,4,--faults,1,--app,{app}{without}"), test);
+    assert!(said.contains("waited for a member's session timeout") && !said.contains("Finding 1"), "{said}");
 }
 
 #[test]

@@ -251,15 +251,14 @@ impl Judge<'_> {
         let since = last_failure.or(facts.first())?.at;
         let has_checked = !is_waiting && self.has_after(since, |entry| matches!(entry.fact, Fact::PositionReset { .. }));
         // An application with a new transactional id for each process does not abort the transaction of its predecessor.
-        let is_abandoned =
-            |began: &Micros| self.has_after(*began - 1, |entry| entry.fact == Fact::ProcessKilled && self.has_reconnected(entry));
-        let is_stalled = |entry: &TraceEntry| match &entry.fact {
-            Fact::RebalanceStarted { group, .. } if exit.at - entry.at > STALLED_REBALANCE_DURATION => {
-                let is_end = |of: &TraceEntry| matches!(&of.fact, Fact::GroupStable { group: of, .. } | Fact::GroupEmpty { group: of } if of == group);
-                !self.has_after(entry.at - 1, is_end)
-            }
+        let has_restarted = self.last_ended_process().is_some() || self.test.was_app_restarted;
+        let is_successor = |entry: &TraceEntry| match entry.fact {
+            Fact::Connected => has_restarted && self.is_application(entry.node),
+            Fact::ProducerIdAssigned { epoch: 0, .. } => self.is_application(entry.node),
             _ => false,
         };
+        let is_abandoned = |began: &Micros| self.has_after(*began, is_successor);
+        let is_stalled = |began: &Micros| exit.at - began > STALLED_REBALANCE_DURATION;
         let is_undiscovered = |entry: &TraceEntry| {
             match &entry.fact {
             Fact::PartitionsAdded { topic, from, .. } => !self.has_after(entry.at, |later| {
@@ -274,8 +273,8 @@ impl Judge<'_> {
         } else if self.test.activity.read_too_early.values().any(|at| exit.at - at < FINAL_CHECK_DURATION) {
             Some("the test read a partition before its new leader had made the last acknowledged records readable")
         } else if self.test.activity.open_transactions.values().any(is_abandoned) {
-            Some("the test gave up while the killed process's transaction was open; a stable transactional.id aborts it at the restart")
-        } else if facts.iter().any(is_stalled) || self.has_dead_share_member() {
+            Some("the test gave up while the ended process's transaction was open; a stable transactional.id aborts it at the restart")
+        } else if self.test.activity.open_rebalances.values().any(is_stalled) || self.has_dead_share_member() {
             Some("the test gave up while the group waited for a member's session timeout")
         } else {
             facts

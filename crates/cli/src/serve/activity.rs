@@ -62,6 +62,8 @@ pub(crate) struct Activity {
     pub(crate) startup_times: BTreeMap<NodeId, Micros>,
     /// The time at which each open transaction began, until the test exits.
     pub(crate) open_transactions: BTreeMap<Rc<str>, Micros>,
+    /// The time at which each unfinished rebalance began, until the test exits.
+    pub(crate) open_rebalances: BTreeMap<Rc<str>, Micros>,
     /// The latest read or commit before the first fault.
     pub(crate) before_fault: Option<TraceEntry>,
     /// The facts from the first fault until the exit of the test, without those of replication.
@@ -110,6 +112,10 @@ impl Activity {
                 _ = self.open_transactions.insert(id.clone(), entry.at)
             }
             Fact::TransactionDecided { id, .. } if self.exit.is_none() => _ = self.open_transactions.remove(id),
+            Fact::RebalanceStarted { group, .. } if self.exit.is_none() => {
+                _ = self.open_rebalances.entry(group.clone()).or_insert(entry.at)
+            }
+            Fact::GroupStable { group, .. } | Fact::GroupEmpty { group } if self.exit.is_none() => _ = self.open_rebalances.remove(group),
             Fact::PositionReset { partition, .. } => self.on_read(world, partition),
             Fact::BatchAcknowledged { partition, last_offset, acks: -1, .. } => {
                 self.acknowledged_to.insert(partition.clone(), last_offset + 1);
