@@ -423,8 +423,9 @@ fn a_result_says_how_precise_it_is() {
     assert_eq!(describe_result(Lang::En, &count), "16.2% of 37 runs lost a record");
     assert_eq!(describe_records_per_run(Lang::En, &count), "about 100 records acknowledged per run");
     assert_eq!(describe_result(Lang::En, &LossCount { runs: 50, ..LossCount::default() }), "Not tested: no record was acknowledged");
-    assert_eq!(confidence_interval_label(Lang::En, [6, 37]), "95% confidence interval: 7.7% to 31.1%");
-    assert_eq!(confidence_interval_label(Lang::Ko, [0, 1_000]), "95% 신뢰 구간: 0%~0.4%");
+    let count_of = |lost, runs| LossCount { runs, lost_at: vec![0; lost], ..LossCount::default() };
+    assert_eq!(confidence_interval_label(Lang::En, &count_of(6, 37)), "95% confidence interval: 7.7% to 31.1%");
+    assert_eq!(confidence_interval_label(Lang::Ko, &count_of(0, 1_000)), "95% 신뢰 구간: 0%~0.4%");
 }
 
 #[test]
@@ -537,7 +538,9 @@ fn a_rolling_restart_that_cannot_finish_has_no_odds() {
     assert!(!count.is_tested());
     assert!(describe_result(Lang::En, &count).starts_with("Not tested: 2 of 2 runs stalled"));
     let mixed = LossCount { runs: 10, stalled: 8, lost_at: vec![0], ..count };
-    assert_eq!(describe_result(Lang::En, &mixed), "50% of 2 runs lost a record");
+    // A stalled run may or may not have lost a record later. Leaving it out would overstate the share, because a run with a loss always counts.
+    assert_eq!(describe_result(Lang::En, &mixed), "At least 10% of 10 runs lost a record");
+    assert_eq!(confidence_interval_label(Lang::En, &mixed), "95% confidence interval: 1.8% to 98.2%");
 }
 
 #[test]

@@ -56,12 +56,15 @@ fn percent(share: f64) -> String {
     if tenths.is_multiple_of(10) { format!("{}%", tenths / 10) } else { format!("{}.{}%", tenths / 10, tenths % 10) }
 }
 
-/// The result's 95% Wilson score interval, which is also valid for few runs and for zero losses.
-pub fn confidence_interval_label(lang: Lang, [lost, runs]: [usize; 2]) -> String {
+/// The result's 95% Wilson score interval, which is also valid for few runs and for zero losses. A stalled run counts as one without a
+/// loss for the lower bound, and as one with a loss for the upper bound.
+pub fn confidence_interval_label(lang: Lang, count: &LossCount) -> String {
     const Z: f64 = 1.96;
-    let (lost, runs) = (lost as f64, runs.max(1) as f64);
-    let spread = Z * (lost * (runs - lost) / runs + Z * Z / 4.0).sqrt();
-    let [low, high] = [-spread, spread].map(|spread| percent((lost + Z * Z / 2.0 + spread) / (runs + Z * Z)));
+    let (lost, runs) = (count.lost_at.len(), count.runs.max(1) as f64);
+    let [low, high] = [(lost as f64, -Z), ((lost + count.stalled) as f64, Z)].map(|(lost, z)| {
+        let spread = z * (lost * (runs - lost) / runs + Z * Z / 4.0).sqrt();
+        percent((lost + Z * Z / 2.0 + spread) / (runs + Z * Z))
+    });
     let args = [Arg::Text(&low), Arg::Text(&high), Arg::Text(&"95%")];
     say(lang, "%2 confidence interval: %0 to %1", "%2 신뢰 구간: %0~%1", &args).text()
 }
@@ -87,10 +90,11 @@ pub fn describe_result(lang: Lang, count: &LossCount) -> String {
     if !count.is_tested() {
         return lang.pick("Not tested: no record was acknowledged", "시험되지 않음: ack를 받은 레코드가 없음").to_owned();
     }
-    let (lost, runs) = (count.lost_at.len(), count.decided());
+    let (lost, runs) = (count.lost_at.len(), count.runs);
     let args = [Arg::Text(&percent(lost as f64 / runs.max(1) as f64)), Arg::Text(&format_thousands(runs as u64))];
     let (en, ko) = match lost {
         0 => ("No loss in %1 run|s", "%1번 실행에서 유실 없음"),
+        _ if count.stalled > 0 => ("At least %0 of %1 run|s lost a record", "%1번 실행 중 최소 %0에서 레코드 유실"),
         _ => ("%0 of %1 run|s lost a record", "%1번 실행 중 %0에서 레코드 유실"),
     };
     say(lang, en, ko, &args).text()

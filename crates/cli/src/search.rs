@@ -315,13 +315,9 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     }
     let mut lost: Vec<(Micros, &TrialOutcome)> = outcomes.iter().filter_map(|of| Some((of.lost_at?, of))).collect();
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
-    writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), count.decided())?;
-    writeln!(
-        out,
-        "{}; {}.",
-        confidence_interval_label(Lang::En, [lost.len(), count.decided()]),
-        describe_records_per_run(Lang::En, &count)
-    )?;
+    let at_least = if count.stalled > 0 { "At least " } else { "" };
+    writeln!(out, "{at_least}{} of {} rolling restarts lose an acknowledged record.", lost.len(), count.runs)?;
+    writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, &count), describe_records_per_run(Lang::En, &count))?;
     let result = runner::run(scenario);
     for note in result.account().report(&result.world).notes.iter().filter(|note| matches!(note, Note::NotSimulated(_))) {
         writeln!(out, "{}", describe_note(Lang::En, note).text())?;

@@ -121,11 +121,6 @@ impl LossCount {
         LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, idle_line, lost_at }
     }
 
-    /// The number of runs that have lost a record or have reached their end. Shares are computed from these.
-    pub fn decided(&self) -> usize {
-        self.runs - self.stalled
-    }
-
     /// Whether the runs say anything about loss. They do if one has lost a record, or if records were acknowledged, no run stalled,
     /// and every line had an effect.
     pub fn is_tested(&self) -> bool {

@@ -314,7 +314,7 @@ fn loss_chart(lang: Lang, count: &LossCount, axis: &TimeAxis, [now, end]: [Micro
         points.push((x, lost));
     }
     ChartView {
-        name: chart_title(lang, &count.setting, count.decided()).into(),
+        name: chart_title(lang, &count.setting, count.runs).into(),
         is_meter: false,
         indicates_problem: true,
         rows: CHART_ROWS,

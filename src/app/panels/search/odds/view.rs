@@ -170,7 +170,7 @@ fn result_section(ui: &Ui, plan: &OddsPlan, answer: &OddsResultView) -> Html {
 fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
     let lost = count.lost_at.len();
     let bar = |loses: bool, runs: usize| {
-        let width = format!("{}%", runs as f64 * 100.0 / count.decided().max(1) as f64);
+        let width = format!("{}%", runs as f64 * 100.0 / count.runs.max(1) as f64);
         let inner = html! {
             <>
                 <b class="num">{ format_thousands(runs as u64) }</b>
@@ -195,7 +195,7 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
                 <p>
                     <b>{ describe_result(ui.lang, count) }</b>
                     if count.is_tested() {
-                        <br /><span class="dim num">{ confidence_interval_label(ui.lang, [lost, count.decided()]) }</span>
+                        <br /><span class="dim num">{ confidence_interval_label(ui.lang, count) }</span>
                         <br /><span class="dim num">{ describe_records_per_run(ui.lang, count) }</span>
                         if count.stalled > 0 {
                             <br /><span class="bad">{ describe_stalled_runs(ui.lang, count) }</span>
@@ -205,7 +205,7 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
             }
             if count.runs == 0 || count.is_tested() {
                 { bar(true, lost) }
-                { bar(false, count.decided() - lost) }
+                { bar(false, count.runs - count.stalled - lost) }
             }
         </div>
     }
