@@ -416,8 +416,8 @@ fn with_internal_topics_in_place(remedy: &Remedy, original: &Script, world: &Wor
         |script: &Script| if let Command::Cluster(cluster) = &script.steps.first()?.command { Some(cluster.brokers) } else { None };
     let mut script = Script::parse(&remedy.scenario).ok().filter(|script| brokers(script) != brokers(original))?;
     // A new rack helps only if the internal topics use it too. The rollout names them.
-    let racks = |script: &Script| BTreeSet::from_iter(broker_racks(&script.steps[0].command));
-    let image = world.metadata().filter(|_| racks(&script) == racks(original))?;
+    let [old_racks, racks] = [original, &script].map(|script| broker_racks(&script.steps[0].command));
+    let image = world.metadata().filter(|_| racks.iter().all(|rack| old_racks.contains(rack)))?;
     // No internal topic exists before the first client.
     let is_client = |command: &Command| matches!(command, Command::Producer { .. } | Command::Consumer { .. } | Command::Share { .. });
     let index = script.steps.iter().position(|step| is_client(step.command.undeferred()))?;
