@@ -651,3 +651,17 @@ fn new_records_are_on_their_way_only_to_a_consumer_that_can_read() {
     }
     assert_says(&run(&format!("{start} · produce p o value=b count=50")), &["All promises kept", "unread records from the last second"]);
 }
+
+#[test]
+fn a_seek_excuses_its_whole_replay_however_many_fetches_it_takes() {
+    // Why: only a fetch that began below the committed offset counted as part of the seek.
+    let seek = "cluster brokers=3 · topic o replicas=1,2,3 · producer p \
+        · consumer c topics=o group=g auto.offset.reset=earliest max.partition.fetch.bytes=1 enable.auto.commit=false \
+        · produce p o value=a · wait 10s · commit c · produce p o value=b · produce p o value=c · wait 1s · seek c o-0 0 · wait 10s";
+    assert_verdict(seek, "read-once", (Kept, None));
+    assert_eq!(assert_verdict(&format!("{seek} · kill c · start c · wait 60s"), "read-once", (Broken, Some(Finding::ReadTwice))), 2);
+    let handover = "cluster brokers=3 · topic o replicas=1,2,3 · producer p \
+        · consumer c topics=o group=g auto.offset.reset=earliest max.poll.records=1 process=2s \
+        · produce p o value=a count=8 · wait 30s · seek c o-0 0 · wait 7s · close c · start c · wait 90s";
+    assert_verdict(handover, "read-once", (Kept, None));
+}

@@ -67,6 +67,8 @@ pub(super) struct ReaderProgress {
     is_resuming: bool,
     /// The lower offset that the group has committed since its latest assignment. KafkaJS does that in `seek()`, and then continues there.
     moved_back_to: Option<i64>,
+    /// The end of the latest read, if that read repeated records because of a seek. The next owner may go on from there.
+    seek_read_to: Option<i64>,
     /// The highest committed offset that the group has not resumed from.
     ignored_commit: i64,
     crashes: Crashes,
@@ -476,6 +478,7 @@ impl ClientAccounting {
                 self.tallies.add_stall(&client, is_primary, ClientWait::new(Some(partition), since, at));
             }
             let is_owner = reader.owner == Some(node);
+            let continues_seek = reader.seek_read_to.take().is_some_and(|end| end == first || (end < first && !reader.is_resuming));
             if (is_owner || !is_member) && std::mem::take(&mut reader.is_resuming) && first < reader.committed {
                 (reader.ignored_commit, reader.committed) = (reader.ignored_commit.max(reader.committed), first);
             }
@@ -500,7 +503,8 @@ impl ClientAccounting {
             let is_counted = matches!(&client, ReportedClient::Group(_)) && !is_shared;
             if let (true, Some((before, before_at)), Some(lowest), Some(highest)) = (is_counted, before, repeated.lowest(), repeated.last())
             {
-                let is_seek = committed > first && returned.is_empty() && if is_member { is_owner } else { has_gone_back };
+                let is_seek =
+                    (committed > first || continues_seek) && returned.is_empty() && if is_member { is_owner } else { has_gone_back };
                 let again = Reread {
                     partition: partition.clone(),
                     first: lowest.offset,
@@ -514,6 +518,7 @@ impl ClientAccounting {
                     fact,
                 };
                 if is_seek {
+                    reader.seek_read_to = Some(last + 1);
                     // Two consumers can share a client id, so only a read on the same connection is certainly a seek.
                     let case = WorstCase::of_record(partition, lowest.offset, Some(FactAt { at, fact }), at);
                     self.tallies.findings.add(Finding::SeekOrOtherConsumer, u64::from(is_other_connection), Some(case));
