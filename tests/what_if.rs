@@ -661,3 +661,16 @@ fn a_topic_that_kafka_refused_puts_every_row_in_doubt() {
     assert_eq!(doubt(4), "Not tested: Kafka refused the line topic t with INVALID_REPLICATION_FACTOR.");
     assert!(!doubt(3).contains("refused"), "{}", doubt(3));
 }
+
+#[test]
+fn a_failure_is_not_blamed_for_a_consumer_that_had_ended_before() {
+    // Why: every row showed a minute without reads, even that of a broker without a replica.
+    for end in ["close", "kill"] {
+        let lab = run_scenario(&format!(
+            "cluster brokers=4\ntopic orders replicas=1,2,3\nproducer p\nconsumer c topics=orders group=g\nrate p orders 50/s\nwait 8s\n\
+             {end} c\nwait 3s\n"
+        ));
+        let impact = outcome(&lab, BrokerFailure { mode: FailureMode::Crash, duration: Some(10 * SECOND) }, &[4]);
+        assert!(impact.report.clients.iter().all(|client| seconds(&client.tally.unread) == 0), "{end}: {:?}", impact.report.clients);
+    }
+}

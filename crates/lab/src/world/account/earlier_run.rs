@@ -1,7 +1,7 @@
 //! Lets an accounting that begins in the middle of a run count the harm that shows only if the beginning is known.
 
 use super::finding::Finding;
-use super::report::{ClientImpactReport, ClientStats, ClientWait};
+use super::report::{ClientImpactReport, ClientStats, ClientWait, ReportedClient};
 use super::{ClientAccounting, Tallies};
 use crate::kafka::record::is_internal;
 use crate::sim::Micros;
@@ -35,6 +35,7 @@ impl EarlierRun {
         // Only the longest wait is kept, so one from before this point would hide the later ones.
         account.tallies.clients.iter_mut().for_each(|(_, tally)| tally.unread = None);
         account.tallies.partitions.iter_mut().for_each(|(_, tally)| tally.unread = None);
+        account.end_waits_of_absent_readers(world);
         EarlierRun { before: Rc::new(account.report(world)), account: Box::new(account) }
     }
 
@@ -75,6 +76,23 @@ impl EarlierRun {
         for (partition, tally) in &whole.partitions {
             let later = tally.harm_since(before.partition(partition).unwrap_or(&nothing), before.until);
             later.iter().for_each(|later| tallies.partition(partition).raise_to(later));
+        }
+    }
+}
+
+impl ClientAccounting {
+    /// Lets no record wait for a reader that is not running, until it starts again. That wait is no effect of what happens later.
+    fn end_waits_of_absent_readers(&mut self, world: &World) {
+        let members = self.groups.iter().flat_map(|(node, groups)| groups.iter().map(move |group| (node, group)));
+        let running = Vec::from_iter(members.chain(self.offset_groups.iter()).filter(|(node, _)| world.is_up(**node)));
+        for (client, reader) in self.partitions.iter_mut().flat_map(|(_, of)| of.readers.iter_mut()) {
+            let is_running = match client {
+                ReportedClient::Group(group) => running.iter().any(|(_, other)| *other == group),
+                ReportedClient::Consumer(node) | ReportedClient::Producer(node) => world.is_up(*node),
+            };
+            if !is_running {
+                (reader.is_done, reader.waits_since) = (true, None);
+            }
         }
     }
 }
