@@ -468,6 +468,10 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
         // At a fixed speed, playback does not wait for captions, but each caption must still be true.
         screen.fixed_rate = [None, None, None, Some(REAL_TIME / 250), Some(REAL_TIME), Some(3 * REAL_TIME)][rng.below(6) as usize];
         screen.refresh_interval = (100 + 300 * rng.below(2) as i64) * MILLISECOND;
+        // The buttons alone hardly ever make a broker refuse a write.
+        if seed % 50 == 0 {
+            screen.apply_line("on Produce orders error NOT_LEADER_OR_FOLLOWER");
+        }
         let mut checked = (0, Caption::NoTopic);
         for _ in 0..2 + rng.below(6) {
             let pressed = press_any(&mut screen, &mut rng);

@@ -224,8 +224,9 @@ fn a_second_unclean_election_is_named_as_the_cause_of_a_loss() {
 fn a_record_that_a_reader_passes_after_a_loss_and_gets_later_is_out_of_order() {
     // Why: the consumer kept its position and got b, and a only after its restart. That was excused as if it had sought over a.
     let consumer = "consumer c topics=t group=g auto.offset.reset=earliest enable.auto.commit=false";
+    // The delay keeps the consumer from rejoining its group before it is closed.
     let scenario = format!(
-        "cluster brokers=1 profile=3.9-zk offsets.topic.replication.factor=1 · topic t replicas=1 \
+        "cluster brokers=1 profile=3.9-zk offsets.topic.replication.factor=1 group.initial.rebalance.delay.ms=6000 · topic t replicas=1 \
         · producer p acks=1 enable.idempotence=false · produce p t value=lost · {consumer} · wait 10s · cut 1 c · wait 1s · lose-disk 1 \
         · wait 20s · start 1 · wait 20s · produce p t key=k value=a · produce p t key=k value=b · heal · wait 5s · close c"
     );

@@ -489,3 +489,11 @@ fn a_consumer_reads_nothing_while_its_commit_blocks() {
         assert_eq!(assert_verdict(&scenario, "read-within 70s", (Kept, None)), 2, "{protocol}");
     }
 }
+
+#[test]
+fn a_producer_spends_no_retries_on_a_broker_that_is_starting() {
+    // Why: the broker refused each attempt while it waited for its old session to expire. Kafka 4.4.0 stores the record after that wait.
+    let scenario = "cluster brokers=3 broker.session.timeout.ms=30000 · topic o replicas=1,2,3 min.insync.replicas=2 · producer p retries=3 \
+        · produce p o value=a · kill 1 · wait 1s · send p o value=b · start 1 · await p · promise write-within 60s";
+    assert_verdict(scenario, "write-within 60s", (Kept, None));
+}

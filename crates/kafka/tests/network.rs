@@ -58,7 +58,7 @@ impl Host {
     fn run_until(&mut self, until: Micros, rng: &mut Rng) {
         while self.queue.next_at().is_some_and(|at| at <= until) {
             let Some((now, event)) = self.queue.pop() else { return };
-            self.network.on_event(now, rng, event);
+            self.network.on_event(now, rng, event, &|_, _| true);
             self.drain(now, rng);
         }
     }

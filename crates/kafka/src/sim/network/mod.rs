@@ -621,7 +621,8 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    pub fn on_event(&mut self, now: Micros, rng: &mut Rng, event: NetworkEvent) {
+    /// Handles a due event. `is_listening(client, server)` says whether a running server has opened its port for a client.
+    pub fn on_event(&mut self, now: Micros, rng: &mut Rng, event: NetworkEvent, is_listening: &dyn Fn(NodeId, NodeId) -> bool) {
         match event {
             NetworkEvent::Arrive(id) => {
                 let Some(at) = self.wire.position(id) else { return };
@@ -629,7 +630,7 @@ impl<Q, A> Network<Q, A> {
                     && let Some(flight) = self.wire.flights.remove(at)
                 {
                     self.wire.origin = flight.origin;
-                    self.arrive(now, rng, flight);
+                    self.arrive(now, rng, flight, is_listening);
                 }
             }
             NetworkEvent::Dial(id) => {
@@ -693,12 +694,12 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    fn arrive(&mut self, now: Micros, rng: &mut Rng, flight: Flight<Q, A>) {
+    fn arrive(&mut self, now: Micros, rng: &mut Rng, flight: Flight<Q, A>, is_listening: &dyn Fn(NodeId, NodeId) -> bool) {
         let id = flight.connection;
         let Some(c) = self.connections.get_mut(&id) else { return };
         match flight.body {
             FlightBody::Open => {
-                c.server_open = self.up.contains(&c.server);
+                c.server_open = self.up.contains(&c.server) && is_listening(c.client, c.server);
                 c.handshake_done = !self.paused.contains(&c.server);
                 let answer = if c.server_open { FlightBody::Accept } else { FlightBody::Refuse };
                 self.wire.send(now, rng, c, ConnectionEnd::Server, answer);

@@ -2,11 +2,12 @@
 
 use super::node::Node;
 use super::{Cluster, DeferredInput, Event};
+use crate::kafka::broker::BrokerState;
 use crate::kafka::effect::{CallId, Channel, Effect, Effects, Incoming, Reply};
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{CallError, Request, Response};
 use crate::kafka::timer::Timer;
-use crate::sim::network::{NetworkDelivery, NetworkFailure};
+use crate::sim::network::{NetworkDelivery, NetworkEvent, NetworkFailure};
 use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId, Origin};
 use crate::world::command::When;
@@ -23,7 +24,7 @@ impl Cluster {
         match event {
             Event::Network(event) => match self.network.owner(event) {
                 Some(node) if self.is_paused(node) => self.defer(node, DeferredInput::Network(event)),
-                _ => self.network.on_event(self.now, &mut self.network_rng, event),
+                _ => self.on_network_event(event),
             },
             Event::Timer { node, process, timer, origin } => self.timer_due(node, process, timer, origin),
             Event::Rate { node, number, origin } => {
@@ -39,6 +40,13 @@ impl Cluster {
             Event::Alarm { .. } => {}
         }
         Some(event)
+    }
+
+    fn on_network_event(&mut self, event: NetworkEvent) {
+        // A broker opens its port at the end of its startup (`SocketServer.enableRequestProcessing`), so a client spends no retries on it.
+        let is_starting = |server: NodeId| self.brokers.get(&server.0).is_some_and(|broker| broker.state == BrokerState::Starting);
+        let is_listening = |client: NodeId, server| !(self.clients.contains_key(&client) && is_starting(server));
+        self.network.on_event(self.now, &mut self.network_rng, event, &is_listening);
     }
 
     /// Advances the clock to `at`. No event may be due before that time.
@@ -131,7 +139,7 @@ impl Cluster {
                 DeferredInput::Delivery(_, NetworkDelivery::Request { ticket, .. }) if !self.network.is_serving(ticket) => {}
                 DeferredInput::Delivery(origin, delivery) => self.deliver(origin, delivery),
                 DeferredInput::Timer(origin, timer) => self.on_timer(node, timer, origin),
-                DeferredInput::Network(event) => self.network.on_event(self.now, &mut self.network_rng, event),
+                DeferredInput::Network(event) => self.on_network_event(event),
                 DeferredInput::Outside(origin, input) => {
                     self.network.set_origin(origin);
                     self.on_outside(&input);
