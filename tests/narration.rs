@@ -465,13 +465,17 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
         let mut rng = Rng::stream(seed, "presses");
         let (mut screen, mut script) = (opening.clone(), Vec::new());
         let mut witness = NarrationOracle { seen: screen.player.lab.fact_count_at_playhead(), ..NarrationOracle::default() };
+        // The buttons alone hardly ever make a broker refuse a write. Here, the producer does not know yet that a leader has moved.
+        if seed % 50 == 0 {
+            for line in ["send p1 orders value=1", "reassign orders-0 2,3,1", "elect preferred orders-0"] {
+                screen.apply_line(line);
+                screen.player.lab.seek(screen.player.lab.now() + SECOND);
+            }
+            screen.refresh();
+        }
         // At a fixed speed, playback does not wait for captions, but each caption must still be true.
         screen.fixed_rate = [None, None, None, Some(REAL_TIME / 250), Some(REAL_TIME), Some(3 * REAL_TIME)][rng.below(6) as usize];
         screen.refresh_interval = (100 + 300 * rng.below(2) as i64) * MILLISECOND;
-        // The buttons alone hardly ever make a broker refuse a write.
-        if seed % 50 == 0 {
-            screen.apply_line("on Produce orders error NOT_LEADER_OR_FOLLOWER");
-        }
         let mut checked = (0, Caption::NoTopic);
         for _ in 0..2 + rng.below(6) {
             let pressed = press_any(&mut screen, &mut rng);
