@@ -220,7 +220,7 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         ),
         Finding::ReadDelay if has_fact => ("%3 took %2 to read %1.", "%3|이 %2 뒤에야 %1|을 읽었습니다."),
         Finding::ReadDelay => ("%3 had still not read %1 after %2.", "%3|이 %2 동안 %1|을 읽지 않았습니다."),
-        Finding::WriteDelay => ("%3 got no ack from %1 for %2.", "%3|이 %2 동안 %1에서 ack를 받지 못했습니다."),
+        Finding::WriteDelay => ("A write of %3 to %1 had no ack for %2.", "%3|이 %1에 쓴 레코드가 %2 동안 ack를 받지 못했습니다."),
         Finding::CommitDelay => (
             "%3 waited %2 for the commit of a transaction or of its offsets.",
             "%3|이 트랜잭션이나 그 오프셋의 커밋을 %2 동안 기다렸습니다.",
