@@ -507,3 +507,12 @@ fn a_follower_that_blocks_the_producer_anyway_does_not_hide_the_cost_for_another
     let follower_down = waits.iter().find(|of| of.situation == Situation::FollowerDown).expect("a measurement");
     assert!(follower_down.without < 10 * SECOND && follower_down.with > 30 * SECOND && follower_down.more_failed > 20, "{waits:?}");
 }
+
+#[test]
+fn unlimited_retries_are_tried_for_a_producer_that_gives_up() {
+    // Why: only shorter timeouts were tried, and none of them saves a write that fails at once.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p retries=0\nwait 3s\n";
+    let (promise, lasts) = (Promise::WriteWithin(60 * SECOND), vec![FaultDuration::For(SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Stop], 1) }));
+    assert_eq!(remedy(&all, "retries=2147483647").helps(), Some(true));
+}

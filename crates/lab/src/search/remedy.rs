@@ -21,6 +21,8 @@ use std::rc::Rc;
 pub const ACKS_1: &str = "acks=1";
 const MIN_ISR: &str = "min.insync.replicas";
 const ACKS_ALL: &str = "acks=all";
+/// The default, with which only `delivery.timeout.ms` limits the attempts (KIP-91).
+const UNLIMITED_RETRIES: &str = "retries=2147483647";
 /// The replication factor that is recommended for production.
 const USUAL_REPLICATION_FACTOR: usize = 3;
 const USUAL_QUORUM_SIZE: usize = 3;
@@ -150,7 +152,7 @@ fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedul
     let idempotence = [
         Some("enable.idempotence=true"),
         has_few_acks.then_some(ACKS_ALL),
-        producers().any(|config| config.retries == 0).then_some("retries=2147483647"),
+        producers().any(|config| config.retries == 0).then_some(UNLIMITED_RETRIES),
         producers().any(|config| config.max_in_flight > 5).then_some("max.in.flight.requests.per.connection=5"),
     ];
     let can_ask_for_more =
@@ -182,6 +184,7 @@ fn safer_settings(script: &Script, world: &World, scope: &Scope, found: &Schedul
     let together = (settings.len() > 1).then(|| settings.join(" "));
     settings.extend(open(vec![
         (is_about_writes && producers().any(|config| !config.idempotence), Vec::from_iter(idempotence.into_iter().flatten()).join(" ")),
+        (*promise == Promise::KeyOrder && producers().any(|config| config.retries < i32::MAX), UNLIMITED_RETRIES.into()),
         (producers().any(|config| config.max_in_flight > 1), "max.in.flight.requests.per.connection=1".into()),
         (world.user_topics().any(|topic| flush_messages(topic) != Some("1")), "flush.messages=1".into()),
         (!created.is_empty() || may_have_lost_coordinator_log, flush_everywhere),
@@ -198,7 +201,8 @@ fn supports_elr(command: &Command) -> bool {
     matches!(command, Command::Cluster(cluster) if cluster.profile.has_elr() || cluster.profile == Profile::Kafka40)
 }
 
-/// The settings that end an outage sooner. Those that do so at the risk of losing records, such as unclean elections, are left out.
+/// The settings that end an outage sooner, or let a producer outlast it. Those that risk losing records, such as unclean elections, are
+/// left out.
 fn faster_settings(world: &World, promise: &Promise, found: &Schedule) -> Vec<String> {
     // The timeout can expire once for each fault, and the recovery may take as long again.
     let parts = found.injections.len().max(1) as Micros + 1;
@@ -226,6 +230,9 @@ fn faster_settings(world: &World, promise: &Promise, found: &Schedule) -> Vec<St
             let waits_longer = world.consumers().any(|(_, of)| of.client.config().fetch_max_wait > target / 2);
             settings.push(format!("request.timeout.ms={ms}{}", if waits_longer { " fetch.max.wait.ms=500" } else { "" }));
         }
+    }
+    if matches!(promise, Promise::WriteWithin(_)) && world.producers().any(|(_, of)| of.client.config().retries < i32::MAX) {
+        settings.push(UNLIMITED_RETRIES.into());
     }
     let member_ms = world.brokers.values().map(|broker| broker.settings.groups.min_session_timeout_ms.into()).fold(ms, i64::max);
     let members = || world.consumers().map(|(_, consumer)| consumer.client.config()).filter(|config| !config.uses_consumer_protocol);
