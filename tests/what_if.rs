@@ -674,3 +674,11 @@ fn a_failure_is_not_blamed_for_a_consumer_that_had_ended_before() {
         assert!(impact.report.clients.iter().all(|client| seconds(&client.tally.unread) == 0), "{end}: {:?}", impact.report.clients);
     }
 }
+
+#[test]
+fn a_row_is_marked_if_a_slow_stream_misses_the_outage() {
+    // Why: no record was sent during the nine seconds without a leader, so the row showed a few milliseconds and no doubt.
+    let lab = run_scenario("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 1/m\nwait 70s\n");
+    let doubt = |broker| describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[broker])).map(|doubt| doubt.text());
+    assert!(doubt(1).is_some_and(|doubt| doubt.starts_with("t-0 would be offline for much longer")), "{:?}", doubt(1));
+}

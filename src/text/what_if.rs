@@ -121,6 +121,13 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
     } else if let Some(idle) = unwritable.find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten)) {
         let (en, ko) = ("Not tested: writes to %0, which has no traffic here.", "확인하지 못함: 여기서는 트래픽이 없는 %0에 쓰기.");
         Some(say(lang, en, ko, &[Arg::Code(idle)]))
+    } else if let Some(partition) = outcome.long_offline.first() {
+        Some(say(
+            lang,
+            "%0 would be offline for much longer than any producer waited here. A write at another instant can wait longer.",
+            "%0|은 여기서 프로듀서가 기다린 시간보다 훨씬 오래 오프라인이 됩니다. 다른 시점의 쓰기는 더 오래 기다릴 수 있습니다.",
+            &[Arg::Code(partition)],
+        ))
     } else {
         let (en, ko) =
             ("Not tested: the harm that may follow after the measurement.", "확인하지 못함: 측정이 끝난 뒤에 생길 수 있는 피해.");
