@@ -375,6 +375,21 @@ fn a_skip_by_the_group_of_the_test_is_no_finding() {
 }
 
 #[test]
+fn a_stuck_consumer_of_the_test_is_no_finding() {
+    // Why: librdkafka did not repeat the refused OffsetFetch of the test's own consumer, and the correct application was blamed.
+    let folder = folder("stuck-monitor");
+    save_request(&folder, "monitor", (ApiKey::OffsetFetch, 7), OffsetFetchRequest { group_id: "g".into(), ..Default::default() }.into());
+    let cluster = "cluster brokers=1 group.initial.rebalance.delay.ms=0\ntopic orders replicas=1\n";
+    fs::write(folder.join("cluster.txt"), format!("{cluster}consumer c topics=orders group=g\nwait 6s\npoll c off\n")).unwrap();
+    fs::create_dir(folder.join("own")).unwrap();
+    let fault = "on Produce $topic disk 1 latency=1ms\non OffsetFetch g from=monitor error NOT_COORDINATOR\n";
+    fs::write(folder.join("own/refuse.txt"), fault).unwrap();
+    let options = format!("explore,cluster.txt,--client,app,--catalogue,own{}", without_all_but(""));
+    let (_, said) = run(&folder, &options, "sh write app; sh write monitor; sleep 2; echo >> runs; [ $(wc -l < runs) != 3 ]");
+    assert!(said.contains("Unclear (the fault harmed the test's own clients): refuse"), "{said}");
+}
+
+#[test]
 fn a_run_that_loses_a_record_without_an_ack_has_not_passed() {
     // Why: with acks=0 and a test that checks nothing, the summary said that a lost write had done no harm.
     let script = r#"bash -c 'exec 3<>/dev/tcp/${BOOTSTRAP_SERVERS/:/\/}; printf "$(<careless.request)" >&3; sleep 1'"#;

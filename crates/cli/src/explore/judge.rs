@@ -142,7 +142,8 @@ impl Judge<'_> {
                 let reason = "the process that was ended was not started again, and may have been the test itself; see --app";
                 return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
-            if let Some(reason) = (!of_spared.is_empty()).then_some("the fault harmed the test's own clients").or(self.excuse()) {
+            let has_harmed_test = !of_spared.is_empty() || self.has_stuck_test_consumer();
+            if let Some(reason) = has_harmed_test.then_some("the fault harmed the test's own clients").or(self.excuse()) {
                 return doubt.map_or(Verdict::Unclear { reason, output }, Verdict::NotTested);
             }
         }
@@ -221,22 +222,36 @@ impl Judge<'_> {
         has_restarted && times.is_some_and(|(exit, startup)| exit.at - gone.at > 2 * startup + RESTART_MARGIN)
     }
 
-    fn harms_only_spared(&self, verdict: &PromiseVerdict) -> bool {
-        let is_spared = |client: &ReportedClient| match client {
+    fn is_spared(&self, client: &ReportedClient) -> bool {
+        match client {
             ReportedClient::Producer(node) => !self.is_application(*node),
             ReportedClient::Group(group) => {
                 let users = self.test.activity.counts.keys().filter(|(.., subject)| matches!(subject, Subject::Group(of) if of == group));
                 users.map(|(client, ..)| !is_selected(self.clients, client)).reduce(|all, one| all && one).unwrap_or(false)
             }
             _ => false,
-        };
+        }
+    }
+
+    fn harms_only_spared(&self, verdict: &PromiseVerdict) -> bool {
         let harmed = self.test.review.report.clients.iter().filter(|of| match verdict.finding {
             Some(Finding::Lost) => of.tally.lost > 0,
             Some(Finding::OutOfOrder) => of.tally.out_of_order > 0,
             Some(Finding::Skipped) => of.tally.skipped > 0,
             _ => false,
         });
-        harmed.map(|of| is_spared(&of.client)).reduce(|all, one| all && one).unwrap_or(false)
+        harmed.map(|of| self.is_spared(&of.client)).reduce(|all, one| all && one).unwrap_or(false)
+    }
+
+    /// Whether a group of the test is behind, and one of the test's consumers has read nothing since a request for its position failed.
+    fn has_stuck_test_consumer(&self) -> bool {
+        let behind = self.test.review.report.findings.worst(Finding::Unread).and_then(|case| case.client.as_ref());
+        let is_stuck = |failed: &TraceEntry| {
+            matches!(failed.fact, Fact::RequestFailed { request: Api::OffsetFetch | Api::ListOffsets, .. })
+                && !self.is_application(failed.node)
+                && !self.has_after(failed.at, |later| later.node == failed.node && matches!(later.fact, Fact::RecordsRead { .. }))
+        };
+        behind.is_some_and(|group| self.is_spared(group)) && self.facts().iter().any(is_stuck)
     }
 
     /// Why a correct application could not have passed the test by the time it ended, if the cluster can tell.
