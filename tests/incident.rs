@@ -59,7 +59,9 @@ fn a_folder_and_its_dump_give_the_same_incident() {
     for path in incidents() {
         let (folder, dump) = (read(log_files(&path)), read(vec![file(&path.join("dump.txt"))]));
         // The log folder was copied at a different time than the dump was made, so one of them may end with an extra no-op record.
-        let said = |incident: Incident| (incident.moments, incident.brokers, incident.topics, incident.configs, incident.unknown);
+        let said = |incident: Incident| {
+            (incident.moments, incident.brokers, incident.controllers, incident.topics, incident.configs, incident.unknown)
+        };
         assert!(said(folder) == said(dump), "{}", path.display());
     }
 }
@@ -144,7 +146,7 @@ fn the_report_is_unambiguous_and_consistent() {
     let incident = read(log_files(&incidents()[0].with_file_name("lost-orders")));
     let said = text::markdown_report(Lang::En, &incident, &IncidentReport::new(&incident));
     for line in [
-        "- 07:12:33.101: **5 others**: Safe, unless a host lost power",
+        "- 07:12:33.101: **5 others**: Safe with `acks=all`, unless a host lost power",
         // `orders` was down to a single replica only after broker-3 had failed too.
         "- 07:11:38.262, 27.1 s: **clicks-1**\n",
         "- 07:11:50.652, 14.7 s: **orders-0…2, clicks-0**\n",
@@ -374,8 +376,8 @@ fn a_last_leader_that_came_back_lost_nothing() {
         (90, &partition_change_record(r#""leader":1"#)),
     ]);
     let said = report_text(&incident.expect("a log"));
-    assert!(said.contains("## 1 partition lost nothing, unless a host lost power or its disk"), "{said}");
-    assert!(said.contains("**t-0**: The last leader died, came back and leads again."), "{said}");
+    assert!(said.contains("## 1 partition lost nothing with `acks=all`, unless a host lost power or its disk"), "{said}");
+    assert!(said.contains("**t-0**: The last leader restarted and leads again."), "{said}");
 }
 
 #[test]
@@ -501,10 +503,10 @@ fn a_deleted_topic_has_no_problems() {
 #[test]
 fn a_log_with_unread_records_is_never_called_free_of_problems() {
     // Why: an older dump tool drops the fields that show a lost disk, and only the last line of the report hinted at that.
-    assert!(report_of_topic(&[]).contains("Nothing went wrong"));
+    assert!(report_of_topic(&[]).contains("shows no failure"));
     let report = report_of_topic(&[(60, r#"payload: {"type":"FUTURE_RECORD","version":0,"data":{}}"#)]);
     assert!(report.starts_with("# Incident report\n\nSome records of the log are missing or could not be read."), "{report}");
-    assert!(!report.contains("Nothing went wrong"), "{report}");
+    assert!(!report.contains("shows no failure"), "{report}");
 }
 
 #[test]
@@ -518,4 +520,64 @@ fn a_loss_lasts_until_a_leader_that_was_cut_off_is_back() {
     assert!(report_text(&incident).contains("goes on serving its clients"));
     let risk = IncidentReport::new(&incident).elections[0].risk;
     assert!(matches!(risk, ElectionRisk::Unclean { from: Some(from), to, .. } if to - from == 50_000), "{risk:?}");
+}
+
+#[test]
+fn a_failed_log_directory_is_reported() {
+    // Why: the report said that nothing went wrong. In this log of Kafka 4.4.0, broker 1 kept running with its other directory, and four
+    // records with acks=1 were lost.
+    let said = report_text(&read(vec![file(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/runs/failed-log-directory.log"))]));
+    for line in ["## 1 broker had a failed log directory", "**orders-1**\n", "a log directory of broker-1 fails", "With `acks=1`"] {
+        assert!(said.contains(line), "{line} is not in {said}");
+    }
+}
+
+#[test]
+fn a_replica_that_is_out_of_sync_is_reported_unless_its_broker_was_away() {
+    // Why: a follower that stays behind takes a copy away, also where the minimum ISR is still met.
+    let (shrunk, grown) = (partition_change_record(r#""isr":[1]"#), partition_change_record(r#""isr":[1,2]"#));
+    let (fenced, back) = (fence_broker_record(2, 'g', 1), fence_broker_record(2, 'g', -1));
+    let is_reported = |records: &[(i64, &str)]| report_of_topic(records).contains("1 partition had a replica out of sync");
+    assert!(is_reported(&[(60, &shrunk), (90, &grown)]));
+    assert!(is_reported(&[(60, &fenced), (60, &shrunk), (80, &back)]), "it has never caught up");
+    assert!(!is_reported(&[(60, &fenced), (60, &shrunk), (80, &back), (90, &grown)]));
+}
+
+#[test]
+fn a_log_without_directories_cannot_rule_out_a_new_disk() {
+    // Why: with metadata.version 3.6, the last leader stopped cleanly and came back empty, and the report did not mention any risk.
+    let stopping = fence_broker_record(1, 'Q', 0).replace(r#""fenced":0"#, r#""inControlledShutdown":1"#);
+    let report = report_of_topic(&[
+        (50, &partition_change_record(r#""isr":[1]"#)),
+        (60, &stopping),
+        (60, &partition_change_record(r#""leader":-1"#)),
+        (90, &register_broker_record(1, 'w')),
+        (90, &partition_change_record(r#""leader":1"#)),
+    ]);
+    assert!(report.contains("It shut down cleanly") && report.contains("unless a host lost power or its disk"), "{report}");
+}
+
+#[test]
+fn the_simulation_has_the_controllers_and_the_internal_topics_of_the_real_cluster() {
+    // Why: it got one dedicated controller and three replicas of `__consumer_offsets`, so "What if" cleared failures that do harm.
+    // Both logs are from Kafka 4.4.0.
+    let scenario = |name: &str| {
+        let incident = read(vec![file(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/runs").join(name))]);
+        let simulation = simulate::simulation_after_changes(&incident, incident.moments.len(), None).expect("a cluster");
+        assert!(!simulation.is_quorum_assumed && runner::run(&simulation.scenario).stopped.is_none(), "{}", simulation.scenario);
+        simulation.scenario
+    };
+    let (combined, offsets) = (scenario("combined-nodes.log"), scenario("offsets-with-one-replica.log"));
+    assert!(combined.contains(" combined=1,2,3"), "{combined}");
+    assert!(offsets.contains("topic __consumer_offsets leader=1 replicas=1 "), "{offsets}");
+}
+
+#[test]
+fn the_simulation_keeps_the_setting_of_one_broker_and_says_what_it_assumes() {
+    // Why: the report used that setting, and the simulation dropped it without a word.
+    let records = [register_broker_record(1, 'Q'), register_broker_record(2, 'g'), broker_min_isr_record("1", 2)];
+    let incident = dump(&[(0, &records[0]), (0, &records[1]), (1, TOPIC), (1, PARTITION), (2, &records[2])]).expect("a log");
+    let simulation = simulate::simulation_after_changes(&incident, incident.moments.len(), None).expect("a cluster");
+    assert!(simulation.scenario.contains("start 1 min.insync.replicas=2"), "{}", simulation.scenario);
+    assert!(text::simulation_intro(Lang::En, &simulation).text().contains("One dedicated controller is assumed"));
 }

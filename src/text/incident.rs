@@ -183,7 +183,7 @@ pub fn format_log_time((from, to): (i64, i64), ms: i64) -> String {
 
 /// Introduces a simulation of the incident, and suggests what to try in it.
 pub fn simulation_intro(lang: Lang, simulation: &IncidentSimulation) -> Rich {
-    let IncidentSimulation { time, failing, omitted_topics: left_out, .. } = simulation;
+    let IncidentSimulation { time, failing, omitted_topics: left_out, is_quorum_assumed, .. } = simulation;
     let (time, brokers) = (format_time_of_day_short(*time), broker_names(lang, failing));
     let (en, ko) = match failing.len() {
         0 => (
@@ -203,7 +203,14 @@ pub fn simulation_intro(lang: Lang, simulation: &IncidentSimulation) -> Rich {
         0 => "",
         _ => lang.pick(" Topics left out, because they are too large: %2.", " 너무 커서 제외한 토픽: %2개."),
     };
-    fill_template(&(lang.pick(en, ko).to_owned() + too_large), &[Arg::Name(&time), Arg::Name(&brokers), Arg::Text(left_out)])
+    let defaults =
+        lang.pick(" Settings that are not in the log have the defaults of Kafka 4.4.", " 로그에 없는 설정은 Kafka 4.4의 기본값입니다.");
+    let quorum = if *is_quorum_assumed {
+        lang.pick(" One dedicated controller is assumed.", " 전용 컨트롤러 한 대를 가정했습니다.")
+    } else {
+        ""
+    };
+    fill_template(&[lang.pick(en, ko), too_large, defaults, quorum].concat(), &[Arg::Name(&time), Arg::Name(&brokers), Arg::Text(left_out)])
 }
 
 // ---- the report
@@ -217,6 +224,8 @@ pub enum HarmCategory {
     Offline,
     UnderMinIsr,
     SingleCopy,
+    OutOfSync,
+    FailedDirectory,
     BrokerAway,
     Controller,
 }
@@ -284,12 +293,16 @@ pub fn report_sections(lang: Lang, incident: &Incident, report: &IncidentReport)
     } else {
         ("ran on one copy: `min.insync.replicas` was 1", "복제본 하나로 계속 쓴 파티션(`min.insync.replicas`=1)")
     };
+    let behind =
+        ("partition had|partitions had", "a replica out of sync on an active broker", "활성 브로커의 복제본이 ISR에서 빠진 파티션");
     vec![
         lost(lang, incident, &report.elections),
         section(HarmCategory::Offline, &report.offline, offline, &Rich::default()),
         section(HarmCategory::UnderMinIsr, &report.under_min_isr, short, &refused),
         // Running on a single copy lost no data, but one more failure could have.
         section(HarmCategory::SingleCopy, &report.single_in_sync, ("partition|partitions", en, ko), &Rich::default()),
+        section(HarmCategory::OutOfSync, &report.out_of_sync, behind, &Rich::default()),
+        failed_directories(lang, incident, report),
         away(lang, incident, report),
         controllers(lang, report),
     ]
@@ -339,8 +352,8 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
         true => (
             HarmCategory::Safe,
             safe.len(),
-            "lost nothing, unless a host lost power or its disk",
-            "호스트의 전원이나 디스크까지 나가지 않았다면 유실이 없는 파티션",
+            "lost nothing with `acks=all`, unless a host lost power or its disk",
+            "호스트의 전원이나 디스크까지 나가지 않았다면 `acks=all` 레코드의 유실이 없는 파티션",
         ),
         false => (HarmCategory::Lost, lost.len(), "may have lost acknowledged records", "ack를 받은 레코드가 유실됐을 수 있는 파티션"),
     };
@@ -366,8 +379,8 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
     Some(match election.risk {
         ElectionRisk::Unclean { from, to, all, has_crashed } => {
             let (en, ko) = (
-                "%0 had also restarted, so earlier records can be gone too if its host lost power.",
-                "%0|은 재시작도 했으므로, 호스트의 전원이 나갔다면 그 전의 레코드도 유실됐을 수 있습니다.",
+                "%0 had also restarted, so earlier records can be gone too if its host lost power or its disk.",
+                "%0|은 재시작도 했으므로, 호스트의 전원이나 디스크가 나갔다면 그 전의 레코드도 유실됐을 수 있습니다.",
             );
             Rich::join_sentences(
                 [unclean(lang, incident, election, (from, to), all), margins()].into_iter().chain(has_crashed.then(|| of_leader(en, ko))),
@@ -431,19 +444,18 @@ fn unclean(lang: Lang, incident: &Incident, election: &RiskyElection, (from, to)
     fill_template(&(lang.pick(en, ko).to_owned() + who), &[Arg::Name(&from), Arg::Name(&to), Arg::Name(&leader)])
 }
 
-/// The partitions whose last leader died and came back, and what that means for their records.
+/// The partitions whose last leader has restarted, and what that means for their records.
 fn recovered_partitions(lang: Lang, incident: &Incident, ids: &[IndexedPartition], is_all: bool) -> (String, Rich) {
     if is_all {
-        let says =
-            say(lang, "The last leader died, came back and leads again.", "마지막 리더가 죽었다가 돌아와 다시 리더가 되었습니다.", &[]);
+        let says = say(lang, "The last leader restarted and leads again.", "마지막 리더가 재시작한 뒤 다시 리더가 되었습니다.", &[]);
         return (format_partitions(lang, incident, ids), says);
     }
     let count = ids.len();
     let (en, ko) = if count == 1 { ("1 other", "다른 파티션 1개") } else { ("%0 others", "다른 파티션 %0개") };
     let says = say(
         lang,
-        "Safe, unless a host lost power or its disk: the last leader died, came back and leads again.",
-        "호스트의 전원이나 디스크까지 나가지 않았다면 안전합니다. 마지막 리더가 죽었다가 돌아와 다시 리더가 되었습니다.",
+        "Safe with `acks=all`, unless a host lost power or its disk: the last leader restarted and leads again.",
+        "호스트의 전원이나 디스크까지 나가지 않았다면 `acks=all` 레코드는 안전합니다. 마지막 리더가 재시작한 뒤 다시 리더가 되었습니다.",
         &[],
     );
     (say(lang, en, ko, &[Arg::Text(&count)]).text(), says)
@@ -470,6 +482,13 @@ fn fencing_cause(lang: Lang, gone: AbsenceReason, same_process: Option<bool>) ->
         ),
         (None, _) => lang.pick("It had crashed, paused or been cut off.", "죽었거나, 멈췄거나, 네트워크가 끊긴 것입니다."),
     }
+}
+
+fn failed_directories(lang: Lang, incident: &Incident, report: &IncidentReport) -> IncidentSection {
+    let count = BTreeSet::from_iter(report.failed_directories.iter().map(|(broker, _)| broker)).len();
+    let lines = report.failed_directories.iter().map(|(id, span)| IncidentLine { who: format!("broker-{id}"), ..line(incident, span) });
+    let title = title(lang, count, "broker had|brokers had", "a failed log directory", "로그 디렉터리가 고장 난 브로커");
+    IncidentSection::new(HarmCategory::FailedDirectory, count, title, lines)
 }
 
 fn away(lang: Lang, incident: &Incident, report: &IncidentReport) -> IncidentSection {
@@ -550,13 +569,15 @@ pub fn report_notes(lang: Lang, incident: &Incident, report: &IncidentReport) ->
             &args,
         ));
     }
-    if report.absences.iter().any(|absence| absence.reason == AbsenceReason::Silent) {
+    if report.has_leader_change {
         notes.push(say(
             lang,
-            "With `acks=1`, records that were not yet copied from a dead leader are lost whenever another broker takes over.",
-            "`acks=1`이면 죽은 리더가 아직 복제하지 않은 레코드는 리더가 바뀔 때마다 유실됩니다.",
+            "With `acks=1`, records that were not yet copied from a leader are lost whenever another broker takes over.",
+            "`acks=1`이면 리더에서 아직 복제되지 않은 레코드는 리더가 바뀔 때마다 유실됩니다.",
             &[],
         ));
+    }
+    if report.absences.iter().any(|absence| absence.reason == AbsenceReason::Silent) {
         notes.push(say(
             lang,
             "A broker that sends no heartbeats is fenced after `broker.session.timeout.ms` (9 s by default), so it actually failed earlier.",
@@ -625,6 +646,7 @@ pub fn describe_event(lang: Lang, incident: &Incident, event: &IncidentEvent) ->
         brokers(BrokerEvent::Fenced, "%0 is fenced", "%0 are fenced", "%0 차단"),
         brokers(BrokerEvent::Stopping, "%0 shuts down", "%0 shut down", "%0 정상 종료"),
         brokers(BrokerEvent::Unregistered, "%0 is removed", "%0 are removed", "%0 제거"),
+        brokers(BrokerEvent::DirectoryFailed, "a log directory of %0 fails", "log directories of %0 fail", "%0 로그 디렉터리 고장"),
         brokers(BrokerEvent::Registered, "%0 registers", "%0 register", "%0 등록"),
         brokers(BrokerEvent::Joined, "%0 joins", "%0 join", "%0 합류"),
         brokers(BrokerEvent::Active, "%0 is back", "%0 are back", "%0 복귀"),
@@ -676,6 +698,7 @@ pub fn event_title(lang: Lang, event: &IncidentEvent) -> String {
         .or_else(|| of(BrokerEvent::Fenced, "broker-%0 fenced", "broker-%0 차단"))
         .or_else(|| of(BrokerEvent::Stopping, "broker-%0 stops", "broker-%0 종료"))
         .or_else(|| of(BrokerEvent::Unregistered, "broker-%0 gone", "broker-%0 제거"))
+        .or_else(|| of(BrokerEvent::DirectoryFailed, "disk of broker-%0", "broker-%0 디스크"))
         .or_else(|| plain(event.created.len(), "new topic", "새 토픽"))
         .or_else(|| of(BrokerEvent::Active, "broker-%0 back", "broker-%0 복귀"))
         .or_else(|| broker(BrokerEvent::Joined).map(|_| lang.pick("new brokers", "새 브로커").to_owned()))
@@ -857,5 +880,7 @@ pub fn opening_note(lang: Lang, incident: &Incident, sections: &[IncidentSection
             "로그의 일부 레코드가 없거나 읽을 수 없습니다. 이 보고서에 나온 것보다 장애와 유실이 더 많았을 수 있습니다.",
         ));
     }
-    incident_period(sections).is_none().then(|| lang.pick("Nothing went wrong in this period.", "이 기간에는 장애가 없었습니다."))
+    incident_period(sections)
+        .is_none()
+        .then(|| lang.pick("The log shows no failure in this period.", "로그에는 이 기간의 장애가 없습니다."))
 }

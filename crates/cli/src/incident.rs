@@ -77,6 +77,7 @@ fn json_report(incident: &Incident, report: &IncidentReport) -> String {
         let span = &absence.span;
         json!({ "broker": absence.broker, "from": span.from, "to": to(span), "ms": span.duration_ms(), "gone": gone, "sameProcess": absence.same_process })
     };
+    let directory = |(broker, span): &(i32, IncidentPeriod)| json!({ "broker": broker, "from": span.from, "to": to(span) });
     let handover = |change: &ControllerFailover| json!({ "from": change.from, "to": change.to, "time": change.time, "silentFrom": change.silent_since });
     let broken = |damage: &FileDamage| json!({ "file": &*damage.file, "byte": damage.byte, "fault": format!("{:?}", damage.fault), "after": damage.after });
     let value = json!({
@@ -87,6 +88,8 @@ fn json_report(incident: &Incident, report: &IncidentReport) -> String {
         "withoutLeader": outages(&report.offline),
         "underMinIsr": outages(&report.under_min_isr),
         "onOneReplica": outages(&report.single_in_sync),
+        "outOfSync": outages(&report.out_of_sync),
+        "failedDirectories": report.failed_directories.iter().map(directory).collect::<Vec<_>>(),
         "brokersAway": report.absences.iter().map(absence).collect::<Vec<_>>(),
         "controllers": report.controller_failovers.iter().map(handover).collect::<Vec<_>>(),
         "damage": incident.damage.iter().map(broken).collect::<Vec<_>>(),

@@ -86,7 +86,10 @@ fn parse_record_line(line: &str) -> DecodedRecord {
     let value: Value = serde_json::from_str(json.trim_end()).unwrap_or_default();
     let known = match before.split_whitespace().last().unwrap_or_default().trim_end_matches(':') {
         "payload" => parse_payload(&value),
-        "LeaderChange" => int(&value, "leaderId").map(|leader| DecodedRecord::LeaderChange { leader }),
+        "LeaderChange" => {
+            let voters = value["voters"].as_array().into_iter().flatten().filter_map(|voter| int(voter, "voterId")).collect();
+            int(&value, "leaderId").map(|leader| DecodedRecord::LeaderChange { leader, voters })
+        }
         "SnapshotHeader" => value["lastContainedLogTimestamp"].as_i64().map(|last_time| DecodedRecord::SnapshotHeader { last_time }),
         "SnapshotFooter" => Some(DecodedRecord::SnapshotFooter),
         _ => Some(DecodedRecord::Other),

@@ -18,7 +18,8 @@ pub enum ElectionRisk {
     /// The new leader was an eligible leader replica (KIP-966). It has all `acks=all` records, but not the others that the previous leader
     /// acknowledged between `from` and `to`.
     FromElr { from: Option<i64>, to: i64 },
-    /// The last leader was re-elected after a crash. It has all records unless its host lost unflushed data.
+    /// The last leader was re-elected after a crash, or after a restart at which the log would not show a new disk. It has all records
+    /// unless its host lost unflushed data or that disk.
     Crashed,
     /// The leader came back without the log directory that had held its replica, so all earlier records may be lost (KIP-858).
     NewDisk,
@@ -120,7 +121,7 @@ fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &M
         _ if without.iter().any(|(_, state)| !state.replicas.contains(&leader)) => Some(ElectionRisk::NewReplica),
         _ if has_lost_directory(incident, leader, past, moment) => Some(ElectionRisk::NewDisk),
         // Without eligible leader replicas, the last ISR member stays in the ISR even if it crashes.
-        ReplicaStatus::InSync => has_crashed(incident, leader, past, moment).then_some(ElectionRisk::Crashed),
+        ReplicaStatus::InSync => has_restarted_unsafely(incident, leader, past, moment).then_some(ElectionRisk::Crashed),
         ReplicaStatus::LastKnownLeader => Some(ElectionRisk::Crashed),
         ReplicaStatus::Eligible if from.is_none() && oldest.adding_replicas.contains(&leader) => Some(ElectionRisk::NewReplica),
         ReplicaStatus::Eligible => {
@@ -132,7 +133,12 @@ fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &M
             let accepts_acks_all =
                 |at: usize| past.after(at + 1).is_some_and(|state| state.leader != NO_LEADER && min_isr.is_met(state, at + 1));
             let all = from.is_none() || changes.any(accepts_acks_all);
-            Some(ElectionRisk::Unclean { from, to, all, has_crashed: from.is_some() && has_crashed(incident, leader, past, moment) })
+            Some(ElectionRisk::Unclean {
+                from,
+                to,
+                all,
+                has_crashed: from.is_some() && has_restarted_unsafely(incident, leader, past, moment),
+            })
         }
     }
 }
@@ -190,15 +196,16 @@ fn has_lost_directory(incident: &Incident, broker: i32, past: &PartitionHistory,
     }
 }
 
-/// Whether the broker has restarted without a controlled shutdown since it was last in sync.
-fn has_crashed(incident: &Incident, broker: i32, past: &PartitionHistory, moment: usize) -> bool {
+/// Whether the broker has restarted since it was last in sync, and may have lost records without a trace in the log: there was no
+/// controlled shutdown, or the registration names no directories, as before `metadata.version` 3.7-IV2 (KIP-858).
+fn has_restarted_unsafely(incident: &Incident, broker: i32, past: &PartitionHistory, moment: usize) -> bool {
     let (Some((_, then)), Some(now)) = (when_it_fell_out_of_sync(incident, broker, past, moment), incident.broker(broker, moment + 1))
     else {
         return false;
     };
     let mut registrations = incident.brokers.get(&broker).into_iter().flat_map(StateHistory::iter).filter_map(|(_, state)| state.as_ref());
     let has_shut_down = registrations.any(|of| of.incarnation == then.incarnation && of.in_controlled_shutdown);
-    then.incarnation != now.incarnation && !has_shut_down
+    then.incarnation != now.incarnation && (!has_shut_down || then.directories.is_empty())
 }
 
 /// Merges elections with the same time, leader and risk. The worst risk comes first.

@@ -14,6 +14,7 @@ pub enum BrokerEvent {
     Fenced,
     Stopping,
     Unregistered,
+    DirectoryFailed,
     /// The broker registered, and the controller has not unfenced it yet.
     Registered,
     /// The broker was unfenced for the first time.
@@ -143,6 +144,7 @@ fn broker_event(before: Option<&BrokerRegistration>, after: Option<&BrokerRegist
     let is_same = before.is_some_and(|before| before.epoch == after.epoch);
     Some(match (after.fenced, after.in_controlled_shutdown) {
         (true, _) if !is_same => BrokerEvent::Registered,
+        _ if is_same && before.is_some_and(|before| after.directories.len() < before.directories.len()) => BrokerEvent::DirectoryFailed,
         // Fencing is the expected end of a controlled shutdown, so it is not reported.
         (true, true) => return None,
         (true, false) if before.is_some_and(|before| before.fenced) => return None,

@@ -93,9 +93,11 @@ pub struct ConfigHistory {
 }
 
 /// An active controller.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ElectedController {
     pub id: i32,
+    /// The voters of the quorum at its election. Empty if the dump does not show them.
+    pub(crate) voters: Vec<i32>,
     /// The time at which the previous controller wrote its last record. `None` if that controller may only have been idle, not down.
     pub(crate) silent_since: Option<i64>,
 }
@@ -377,12 +379,12 @@ impl Incident {
                 let moment = self.moments.len();
                 self.features.entry(name.clone()).or_default().push(moment, *level);
             }
-            DecodedRecord::LeaderChange { leader } => {
+            DecodedRecord::LeaderChange { leader, voters } => {
                 let (moment, last) = (self.push_moment(entry, ChangeSubject::Controller), self.last_time);
                 let is_silence =
                     |no_ops: &NoOpTiming| last - no_ops.last <= 2 * no_ops.interval_ms && entry.time - last > no_ops.interval_ms;
                 let after = self.no_ops.filter(is_silence).map(|_| last);
-                self.controllers.push(moment, ElectedController { id: *leader, silent_since: after });
+                self.controllers.push(moment, ElectedController { id: *leader, voters: voters.clone(), silent_since: after });
                 if let Some(no_ops) = &mut self.no_ops {
                     no_ops.last = entry.time;
                 }

@@ -59,6 +59,7 @@ pub(crate) enum DecodedRecord {
     /// The quorum elected a new leader, which becomes the active controller.
     LeaderChange {
         leader: i32,
+        voters: Vec<i32>,
     },
     BeginTransaction,
     EndTransaction,
@@ -119,8 +120,16 @@ pub(super) fn decode_control(key: &[u8], value: &[u8]) -> Option<DecodedRecord> 
     key.int16()?;
     Some(match key.int16()? {
         2 => {
-            value.int16()?;
-            DecodedRecord::LeaderChange { leader: value.int32()? }
+            let (version, leader) = (value.int16()?, value.int32()?);
+            let voters = value.list(|voter| {
+                let id = voter.int32()?;
+                // KIP-853 has added the voter's directory.
+                if version > 0 {
+                    voter.uuid()?;
+                }
+                voter.tagged_fields(|_, _| Some(())).map(|()| id)
+            });
+            DecodedRecord::LeaderChange { leader, voters: voters.unwrap_or_default() }
         }
         3 => {
             value.int16()?;

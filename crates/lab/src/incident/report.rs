@@ -1,11 +1,12 @@
-//! Finds the problems in a cluster's history: elections that may have lost records, offline partitions, partitions below min ISR, and
-//! absent brokers.
+//! Finds the problems in a cluster's history: elections that may have lost records, offline partitions, replicas out of sync, failed
+//! log directories, and absent brokers.
 
 use super::election::{ElectionRisk, RiskyElection, find_risky_elections, group_elections};
 use super::min_isr::MinIsr;
 use super::past::{Incident, IndexedPartition, StateHistory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// A period during which a condition held. `from` and `to` are milliseconds since the Unix epoch.
@@ -82,6 +83,12 @@ pub struct IncidentReport {
     pub single_in_sync: Vec<Outage>,
     /// Whether the log lacks `min.insync.replicas` for some partitions in `single_in_sync`. Those partitions may have been below min ISR.
     pub may_be_under_min_isr: bool,
+    /// Partitions with a replica that left the ISR while its broker was active, or that is still out of it although its broker is back.
+    pub out_of_sync: Vec<Outage>,
+    /// Each broker of which a log directory failed (KIP-858), with the time until it registered again.
+    pub failed_directories: Vec<(i32, IncidentPeriod)>,
+    /// Whether any partition changed its leader.
+    pub has_leader_change: bool,
     pub absences: Vec<Absence>,
     /// Racks whose brokers were all down at once while some other broker was up.
     pub racks: Vec<(Rc<str>, Vec<i32>)>,
@@ -97,7 +104,7 @@ pub struct IncidentReport {
 impl IncidentReport {
     pub fn new(incident: &Incident) -> IncidentReport {
         let mut report = IncidentReport::default();
-        let (mut offline, mut short, mut alone) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut offline, mut short, mut alone, mut behind) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         // Configurations change rarely, so it is cheap to recheck every partition of the topic at each such change.
         for (index, topic) in (0..).zip(&incident.topics) {
             let min_isr = MinIsr::new(incident, topic.name.clone());
@@ -135,14 +142,19 @@ impl IncidentReport {
                 };
                 report.may_be_under_min_isr |= !alone[before..].iter().all(is_known);
                 report.elections.extend(find_risky_elections(incident, id, past, &min_isr));
+                behind.extend(out_of_sync_periods(incident, past, end).into_iter().map(|span| (span, id)));
+                let mut changes = past.iter().zip(past.iter().skip(1)).filter(|(_, (moment, _))| *moment >= incident.initial_moments);
+                report.has_leader_change |= changes.any(|((_, before), (_, after))| before.leader != after.leader);
             }
         }
         report.offline = group_outages(offline);
         report.under_min_isr = group_outages(short);
         report.single_in_sync = group_outages(alone);
+        report.out_of_sync = group_outages(behind);
         report.elections = group_elections(report.elections);
         for (id, past) in &incident.brokers {
             find_absences(incident, *id, past, &mut report.absences);
+            report.failed_directories.extend(failed_directory_periods(incident, past).into_iter().map(|span| (*id, span)));
         }
         report.racks = failed_racks(incident, &report.absences);
         report.absences.sort_by_cached_key(|absence| (-absence.span.duration_ms(), absence.broker));
@@ -155,7 +167,7 @@ impl IncidentReport {
     pub fn worst_partition(&self) -> Option<(IndexedPartition, i64)> {
         let lost = self.elections.iter().filter(|election| election.risk != ElectionRisk::Crashed);
         let lost = lost.map(|election| (election.partitions[0], election.time));
-        let outages = [&self.offline, &self.under_min_isr, &self.single_in_sync].into_iter().flatten();
+        let outages = [&self.offline, &self.under_min_isr, &self.single_in_sync, &self.out_of_sync].into_iter().flatten();
         lost.chain(outages.map(|outage| (outage.partitions[0], outage.span.from))).next()
     }
 
@@ -216,6 +228,7 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
 fn group_outages(mut found: Vec<(IncidentPeriod, IndexedPartition)>) -> Vec<Outage> {
     let times = |span: &IncidentPeriod| (span.from, span.to / 100);
     found.sort_by_cached_key(|(span, id)| (times(span), *id));
+    found.dedup_by_key(|(span, id)| (times(span), *id));
     let mut outages: Vec<Outage> = Vec::new();
     for (span, id) in found {
         match outages.last_mut() {
@@ -225,6 +238,32 @@ fn group_outages(mut found: Vec<(IncidentPeriod, IndexedPartition)>) -> Vec<Outa
     }
     outages.sort_by_cached_key(|outage| (-outage.span.duration_ms(), outage.span.from));
     outages
+}
+
+/// Returns the periods in which a replica was out of sync, except those that the absence of its broker explains.
+fn out_of_sync_periods(incident: &Incident, past: &StateHistory<Rc<PartitionRegistration>>, end: Option<usize>) -> Vec<IncidentPeriod> {
+    let is_behind = |state: &PartitionRegistration, id: &i32| {
+        state.replicas.contains(id) && !state.isr.contains(id) && !state.adding_replicas.contains(id)
+    };
+    let brokers = BTreeSet::from_iter(past.iter().flat_map(|(_, state)| state.replicas.iter().filter(|id| is_behind(state, id))));
+    let periods = |id: &i32| {
+        let mut periods = spans(incident, past.iter().map(|(moment, state)| (moment, is_behind(state, id))), end);
+        periods.retain(|span| {
+            let start = span.began.map_or(incident.initial_moments, |began| incident.changes_in_same_batch(began).end);
+            incident.is_active(*id, start) || (span.ended.is_none() && incident.is_active(*id, incident.moments.len()))
+        });
+        periods
+    };
+    brokers.into_iter().flat_map(periods).collect()
+}
+
+/// Returns the periods in which a broker had fewer log directories than it had registered with.
+fn failed_directory_periods(incident: &Incident, past: &StateHistory<Option<BrokerRegistration>>) -> Vec<IncidentPeriod> {
+    let has_fewer = |now: &BrokerRegistration| {
+        let registered = past.iter().find_map(|(_, state)| state.as_ref().filter(|state| state.epoch == now.epoch));
+        registered.is_some_and(|registered| now.directories.len() < registered.directories.len())
+    };
+    spans(incident, past.iter().map(|(moment, state)| (moment, state.as_ref().is_some_and(has_fewer))), None)
 }
 
 fn find_absences(incident: &Incident, broker: i32, past: &StateHistory<Option<BrokerRegistration>>, found: &mut Vec<Absence>) {
@@ -285,7 +324,7 @@ fn total_outages(incident: &Incident) -> Vec<IncidentPeriod> {
     let mut changes: Vec<(usize, i32, bool)> =
         incident.brokers.iter().flat_map(|(id, past)| past.iter().map(|(moment, state)| (moment, *id, is_active(state)))).collect();
     changes.sort_by_cached_key(|(moment, ..)| *moment);
-    let (mut active, mut any) = (std::collections::BTreeSet::new(), false);
+    let (mut active, mut any) = (BTreeSet::new(), false);
     let states = changes.into_iter().map(|(moment, id, is_active)| {
         if is_active {
             active.insert(id)
