@@ -245,3 +245,19 @@ fn a_reset_back_after_a_loss_is_no_reordering() {
     );
     assert_verdict(&scenario, "key-order", (Kept, None));
 }
+
+#[test]
+fn an_aborted_read_has_its_own_time_if_its_offset_was_used_before() {
+    // Why: the report gave the time at which a committed record had been read at that offset, more than a minute earlier.
+    let lab = run(
+        "cluster brokers=3 seed=92 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=4000 \
+        offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 transaction.state.log.min.isr=1 unclean.leader.election.enable=true \
+        · topic orders replicas=2/2 min.insync.replicas=1 · producer p1 transactional.id=t transaction.timeout.ms=20000 request.timeout.ms=3000 \
+        · consumer c1 topics=orders group=g auto.offset.reset=earliest isolation.level=read_committed · wait 6s \
+        · begin p1 · send p1 orders partition=0 key=k1 value=v1 · wait 100ms · kill p1 · start p1 \
+        · begin p1 · send p1 orders partition=0 key=k6 value=v6 · commit p1 · lose-disk 2 · start 2 \
+        · begin p1 · send p1 orders partition=0 key=k8 value=v8 · send p1 orders partition=0 key=k9 value=v9 · commit p1 \
+        · power-loss 2 keep=orders-0:6 · start 2 · send p1 orders partition=0 key=k11 value=v11 · wait 4s",
+    );
+    assert_says(&lab, &["reads nothing that was aborted (1:13.588)"]);
+}

@@ -298,6 +298,8 @@ impl Audit {
         for order in of_groups.chain(of.reads_without_group.iter_mut().map(|(_, reads)| &mut reads.order)) {
             order.0 = order.0.iter().flat_map(|range| overwrite.split(*range)).collect();
         }
+        let reads = of.committed_read_facts.iter();
+        of.committed_read_facts = reads.flat_map(|(range, when)| overwrite.split(*range).map(|part| (part, *when))).collect();
         of.transactions.batches.iter_mut().for_each(|batch| overwrite.rename_batch(&mut batch.offsets));
         let markers = of.transactions.markers.iter_mut().flat_map(|(_, markers)| markers).map(|marker| &mut marker.position);
         let acks = of.mistaken_acks.iter_mut().map(|(_, position, _)| position);

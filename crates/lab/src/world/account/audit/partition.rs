@@ -33,8 +33,8 @@ pub(super) struct PartitionAudit {
     pub(super) committed_reads: RecordSet,
     /// The offsets that the fetches of these readers have covered. Their epoch is always 0.
     pub(super) committed_offsets: RecordSet,
-    /// The offsets and the fact of each such read, in partitions that have transactions.
-    pub(super) committed_read_facts: Vec<(Range<i64>, FactAt)>,
+    /// The records and the fact of each such read, in partitions that have transactions.
+    pub(super) committed_read_facts: Vec<(OffsetRange, FactAt)>,
     /// The records that a leader has removed by compaction.
     pub(super) compacted: RecordSet,
     /// The same for each compaction, with the number of its fact.
@@ -160,8 +160,8 @@ impl PartitionAudit {
     pub(super) fn on_committed_read(&mut self, ranges: &[OffsetRange], offsets: Range<i64>, when: FactAt) {
         ranges.iter().for_each(|range| self.committed_reads.add(*range));
         self.committed_offsets.add(OffsetRange { epoch: 0, from: offsets.start, to: offsets.end });
-        if let Some(first) = ranges.first().filter(|_| !self.transactions.batches.is_empty()) {
-            self.committed_read_facts.push((first.from..offsets.end, when));
+        if !self.transactions.batches.is_empty() {
+            self.committed_read_facts.extend(ranges.iter().map(|range| (*range, when)));
         }
     }
 }

@@ -8,7 +8,7 @@ use super::records::{OrderEvidence, Records, Reordering, StoredCopy, Unacknowled
 use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
 use crate::kafka::log::Log;
-use crate::kafka::record::{RecordBatch, Topic, TopicPartition};
+use crate::kafka::record::{OffsetRange, RecordBatch, Topic, TopicPartition};
 use crate::sim::{Micros, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::finding::{Finding, WorstCase};
@@ -493,8 +493,11 @@ impl<'a> Fates<'a> {
         uncommitted.add_all(&self.open);
         uncommitted.add_all(&self.unrequested);
         let exposed = uncommitted.intersection(&audit.committed_reads).intersection(&audit.read);
-        let read_in = |offset| audit.committed_read_facts.iter().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
-        let case = exposed.lowest().map(|first| WorstCase::of_record(partition, first.offset, read_in(first.offset), summary.now));
+        let read_in = |record: OffsetAndEpoch| {
+            let has_record = |of: &OffsetRange| of.epoch == record.epoch && (of.from..of.to).contains(&record.offset);
+            audit.committed_read_facts.iter().find(|(range, _)| has_record(range)).map(|(_, when)| *when)
+        };
+        let case = exposed.lowest().map(|first| WorstCase::of_record(partition, first.offset, read_in(first), summary.now));
         summary.tallies.findings.add(Finding::AbortedRead, exposed.len(), case);
         let case = self.revived.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, summary.now));
         summary.tallies.findings.add(Finding::AbortUndone, self.revived.len(), case);
