@@ -147,9 +147,13 @@ impl ReceivedRecords {
         }
     }
 
-    /// Takes the records received since the last call, ordered by partition and offset, without duplicates.
+    /// Takes the records received since the last call, ordered by partition and offset, with only the first record at each offset.
     pub(crate) fn take(&mut self) -> Vec<ConsumedRecord> {
-        let taken: SortedMap<_, _> = self.buffered().map(|r| ((r.partition.clone(), r.offset), r.clone())).collect();
+        let mut taken = SortedMap::new();
+        for received in self.buffered() {
+            let first = taken.entry((received.partition.clone(), received.offset)).or_insert_with(|| received.clone());
+            (first.repeats, first.deliveries) = (received.repeats, received.deliveries);
+        }
         self.sealed.clear();
         self.active.clear();
         self.skipped = 0;
