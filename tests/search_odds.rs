@@ -1,6 +1,7 @@
 //! Tests that `search odds` does not count runs that could not have shown a loss.
 
 use crate::search_verdicts::{search, spec};
+use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::FaultKind;
 use kafka_playground::search::odds::{OddsPlan, OddsSampler};
@@ -103,4 +104,18 @@ fn a_restart_includes_the_return_of_the_preferred_leader() {
     };
     let losses = |configs| restarts(&cluster(configs), 10).outcomes().iter().filter(|run| run.lost_at.is_some()).count();
     assert_eq!([losses(""), losses("auto.leader.rebalance.enable=false")], [10, 0]);
+}
+
+#[test]
+fn the_odds_reach_a_weak_partition_and_name_those_that_they_miss() {
+    // Why: the 26 fixed keys never reached partition 7 of 12, and "No loss" did not say so.
+    let unwritten = |partitions: i32| {
+        let scenario = format!("cluster brokers=2\ntopic t partitions={partitions} replication=2\nproducer p\nwait 2s\n");
+        let mut odds = OddsSampler::new(&scenario, &OddsPlan { rate: Some(100), ..OddsPlan::RESTART }, Shard::ALL).expect("a scenario");
+        while odds.outcomes().is_empty() {
+            odds.advance(usize::MAX);
+        }
+        LossCount::new("", odds.outcomes()).unwritten.len()
+    };
+    assert_eq!([12, 24, 60].map(unwritten), [0, 0, 10]);
 }

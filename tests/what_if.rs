@@ -680,5 +680,15 @@ fn a_row_is_marked_if_a_slow_stream_misses_the_outage() {
     // Why: no record was sent during the nine seconds without a leader, so the row showed a few milliseconds and no doubt.
     let lab = run_scenario("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 1/m\nwait 70s\n");
     let doubt = |broker| describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[broker])).map(|doubt| doubt.text());
-    assert!(doubt(1).is_some_and(|doubt| doubt.starts_with("t-0 would be offline for much longer")), "{:?}", doubt(1));
+    assert!(doubt(1).is_some_and(|doubt| doubt.starts_with("t-0 would be offline")), "{:?}", doubt(1));
+}
+
+#[test]
+fn a_row_is_marked_if_a_stream_reaches_a_partition_only_after_the_failure() {
+    // Why: orders-1 refused all writes for two minutes. The stream without keys came to it ten seconds later, and the row showed 16 ms.
+    let lab = run_scenario(
+        "cluster brokers=4\ntopic orders replicas=1,2/3,4 min.insync.replicas=2\nproducer p1\nrate p1 orders 5/s\nwait 5s\nwait 120s\n",
+    );
+    let doubt = describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[4])).map(|doubt| doubt.text());
+    assert!(doubt.as_ref().is_some_and(|doubt| doubt.starts_with("orders-1 would be offline or below")), "{doubt:?}");
 }

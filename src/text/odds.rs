@@ -33,8 +33,8 @@ pub fn describe_conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &s
         _ if senders.is_empty() => Rich::plain(Word::NobodySends.of(lang)),
         Some(rate) => {
             let (en, ko) = (
-                "Traffic: %1 records a second from %0, with 26 different keys. No other topic is tested.",
-                "트래픽: %0에서 키 26개를 번갈아 쓰며 레코드를 초당 %1개 보냅니다. 다른 토픽은 시험하지 않습니다.",
+                "Traffic: %1 records a second from %0, with changing keys. No other topic is tested.",
+                "트래픽: %0에서 여러 키를 번갈아 쓰며 레코드를 초당 %1개 보냅니다. 다른 토픽은 시험하지 않습니다.",
             );
             say(lang, en, ko, &[Arg::Name(&senders), Arg::Text(&rate)])
         }
@@ -107,6 +107,20 @@ pub fn describe_stalled_runs(lang: Lang, count: &LossCount) -> String {
         "시험되지 않음: 노드가 복구되지 않거나, 복제본이 따라잡지 못하거나, 쓰기가 끊겨 %1번 중 %0번의 실행이 멈춤",
     );
     say(lang, en, ko, &[Arg::Text(&count.stalled), Arg::Text(&count.runs)]).text()
+}
+
+/// Says which partitions of the written topics got no record. Returns `None` if all got some.
+pub fn describe_unwritten_partitions(lang: Lang, count: &LossCount) -> Option<String> {
+    let args = [Arg::Text(&count.unwritten.len()), Arg::Text(count.unwritten.first()?)];
+    Some(
+        say(
+            lang,
+            "Not tested: %0 partition|s that got no record, such as %1",
+            "시험되지 않음: %1 등 레코드를 받지 않은 파티션 %0개",
+            &args,
+        )
+        .text(),
+    )
 }
 
 /// Says how many records were at risk in each run. Two results are comparable only if these numbers are similar.

@@ -56,7 +56,7 @@ pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
 /// Says why a table row may show too little harm. Returns `None` if there is no such reason.
 pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> {
     let is_unwritten = |tally: &ClientStats| tally.longest_ack_wait.is_none();
-    let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr).chain(&outcome.long_offline);
+    let mut unwritable = outcome.report.offline.iter().chain(&outcome.below_min_isr).chain(&outcome.long_unwritable);
     let coordinator_note = outcome.report.notes.iter().find(|note| note.is_about_coordinator());
     if let Some(line) = &outcome.refused {
         // The line of an imported topic lists all its partitions.
@@ -121,11 +121,11 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
     } else if let Some(idle) = unwritable.find(|partition| outcome.report.partition(partition).is_none_or(is_unwritten)) {
         let (en, ko) = ("Not tested: writes to %0, which has no traffic here.", "확인하지 못함: 여기서는 트래픽이 없는 %0에 쓰기.");
         Some(say(lang, en, ko, &[Arg::Code(idle)]))
-    } else if let Some(partition) = outcome.long_offline.first() {
+    } else if let Some(partition) = outcome.long_unwritable.first() {
         Some(say(
             lang,
-            "%0 would be offline for much longer than any producer waited here. A write at another instant can wait longer.",
-            "%0|은 여기서 프로듀서가 기다린 시간보다 훨씬 오래 오프라인이 됩니다. 다른 시점의 쓰기는 더 오래 기다릴 수 있습니다.",
+            "%0 would be offline or below its minimum ISR for much longer than any producer waited here. Other writes can wait longer.",
+            "%0|은 여기서 프로듀서가 기다린 시간보다 훨씬 오래 오프라인이거나 최소 ISR에 못 미칩니다. 다른 쓰기는 더 오래 기다릴 수 있습니다.",
             &[Arg::Code(partition)],
         ))
     } else {

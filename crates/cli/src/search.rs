@@ -3,7 +3,6 @@
 mod threads;
 
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
-use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::{Lab, runner};
@@ -17,6 +16,7 @@ use kafka_playground::search::{self, FaultSearch, SearchError};
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::odds::{
     confidence_interval_label, describe_loss_in_compaction, describe_records_per_run, describe_result, describe_stalled_runs,
+    describe_unwritten_partitions,
 };
 use kafka_playground::text::report::{describe_note, format_cause_step};
 use kafka_playground::text::search::{
@@ -30,7 +30,6 @@ use kafka_playground::world::account::{ClientAccounting, ClientImpactReport, Not
 use kafka_playground::world::command::{Command as Line, Promise};
 use kafka_playground::world::error::{LineError, ScenarioError};
 use kafka_playground::world::script::Script;
-use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -318,6 +317,9 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     let at_least = if count.stalled > 0 { "At least " } else { "" };
     writeln!(out, "{at_least}{} of {} rolling restarts lose an acknowledged record.", lost.len(), count.runs)?;
     writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, &count), describe_records_per_run(Lang::En, &count))?;
+    if let Some(unwritten) = describe_unwritten_partitions(Lang::En, &count) {
+        writeln!(out, "{unwritten}.")?;
+    }
     let result = runner::run(scenario);
     for note in result.account().report(&result.world).notes.iter().filter(|note| matches!(note, Note::NotSimulated(_))) {
         writeln!(out, "{}", describe_note(Lang::En, note).text())?;
@@ -327,20 +329,11 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
     let has_written = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_some_and(|tally| tally.acknowledged > 0);
     let is_idle = |topic: &String| report.partitions.iter().all(|(of, tally)| *of.topic != **topic || tally.acknowledged == 0);
     let idle_topics = search::traffic::idle_topics(&world, &[]).into_iter().filter(is_idle).map(|topic| format!("writes to {topic}"));
-    // A stream without keys stays with one partition until it has filled a batch.
-    let has_acks = |partition: &TopicPartition| report.partitions.iter().any(|(of, tally)| of == partition && tally.acknowledged > 0);
-    let streams = world.producers().filter_map(|(_, producer)| producer.rate.as_ref());
-    let written = BTreeSet::from_iter(streams.map(|stream| &stream.send.topic).filter(|topic| !is_idle(&topic.to_string())));
-    let idle_partitions = written.into_iter().filter_map(|topic| {
-        let idle = Vec::from_iter(world.partitions(topic).into_iter().filter(|partition| !has_acks(partition)));
-        Some(format!("writes to {}{}", idle.first()?, if idle.len() > 1 { " and other partitions of that topic" } else { "" }))
-    });
     let idle_producers = world.producers().filter(|(node, of)| !has_written(node) && (of.rate.is_none() || !world.is_up(**node)));
     let idle_producers = idle_producers.map(|(_, of)| format!("writes of {}, which sent nothing", of.name));
     let commands = result.script.iter().flat_map(|script| &script.steps).map(|step| &step.command);
     let promises = commands.filter(|command| matches!(command, Line::Promise(promise) if *promise != Promise::NothingLost));
-    let idle =
-        Vec::from_iter(idle_topics.chain(idle_partitions).chain(idle_producers).chain(promises.map(|promise| format!("`{promise}`"))));
+    let idle = Vec::from_iter(idle_topics.chain(idle_producers).chain(promises.map(|promise| format!("`{promise}`"))));
     if !idle.is_empty() {
         // An `on` line can start a stream in only some of the runs.
         let may_vary = odds.base().deferred_lines().any(|line| matches!(line, Line::On { .. }));

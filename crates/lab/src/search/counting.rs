@@ -24,6 +24,8 @@ pub struct LossCount {
     pub stalled: usize,
     /// An `on` or `after` line of the scenario that had no effect in any run.
     pub idle_line: Option<String>,
+    /// The partitions that no run has written to, although it wrote to their topic.
+    pub unwritten: Vec<String>,
     /// The time of the first loss of an acknowledged record, with one entry per run that had a loss. The times are relative to the start of
     /// the run, and sorted.
     pub lost_at: Vec<Micros>,
@@ -118,7 +120,9 @@ impl LossCount {
         let stalled = outcomes.iter().filter(|outcome| outcome.is_stalled && outcome.lost_at.is_none()).count();
         let is_always_idle = |line: &&String| outcomes.iter().all(|outcome| outcome.idle_lines.contains(line));
         let idle_line = outcomes.first().and_then(|first| first.idle_lines.iter().find(is_always_idle)).cloned();
-        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, idle_line, lost_at }
+        let is_never_written = |partition: &&String| outcomes.iter().all(|outcome| outcome.unwritten.contains(*partition));
+        let unwritten = outcomes.iter().take(1).flat_map(|first| &first.unwritten).filter(is_never_written).cloned().collect();
+        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, idle_line, unwritten, lost_at }
     }
 
     /// Whether the runs say anything about loss. They do if one has lost a record, or if records were acknowledged, no run stalled,

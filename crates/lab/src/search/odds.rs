@@ -16,6 +16,7 @@ use crate::world::command::{Command, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::{World, script};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::ops::Range;
 use std::rc::Rc;
@@ -105,7 +106,7 @@ impl OddsPlan {
         };
         self.rate
             .into_iter()
-            .flat_map(|count| stream_commands(self.streams(world), count))
+            .flat_map(|count| stream_commands(world, self.streams(world), count))
             .collect::<Routine>()
             .then(event)
             .then(Routine::leader_rebalance(world))
@@ -128,6 +129,8 @@ pub struct TrialOutcome {
     pub is_stalled: bool,
     /// The `on` and `after` lines of the scenario that had no effect.
     pub idle_lines: Vec<String>,
+    /// The partitions that got no record acknowledged although others of their topic did, such as `orders-7`.
+    pub unwritten: BTreeSet<String>,
     /// A scenario that reproduces the whole run.
     pub scenario: String,
 }
@@ -228,7 +231,17 @@ impl OddsSampler {
             let has_stopped_writing = acknowledged > 0 && at_end == attempt.acknowledged_before_failure;
             let has_ended_stream = stream_only_in(&self.base, &attempt.world).is_some();
             let (is_stalled, idle_lines) = (!attempt.is_done || has_stopped_writing || has_ended_stream, idle_lines(&attempt.world));
-            self.outcomes.push(TrialOutcome { number, lost_at, is_lost_in_compaction, acknowledged, is_stalled, idle_lines, scenario });
+            let unwritten = unwritten_partitions(&self.base, &attempt.world);
+            self.outcomes.push(TrialOutcome {
+                number,
+                lost_at,
+                is_lost_in_compaction,
+                acknowledged,
+                is_stalled,
+                idle_lines,
+                unwritten,
+                scenario,
+            });
             self.trial = None;
             return;
         }
@@ -306,6 +319,12 @@ fn stream_period(base: &World) -> Micros {
         Some(cycle.max(producer.client.config().linger))
     });
     periods.max().unwrap_or_default().clamp(MAX_OPERATOR_DELAY, MAX_STREAM_PERIOD)
+}
+
+fn unwritten_partitions(before: &World, after: &World) -> BTreeSet<String> {
+    let is_unwritten = |of: &TopicPartition| after.ledger.acknowledged_count(of) == before.ledger.acknowledged_count(of);
+    let written_topics = after.user_topics().map(|topic| after.partitions(topic)).filter(|all| !all.iter().all(is_unwritten));
+    written_topics.flatten().filter(is_unwritten).map(|partition| partition.to_string()).collect()
 }
 
 fn acknowledged_count(world: &World) -> u64 {

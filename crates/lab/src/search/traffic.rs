@@ -35,6 +35,8 @@ const MAX_PARTITIONS_PER_PRODUCER: usize = 6;
 const LATE_STREAM_INTERVAL: Micros = SECOND;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
 pub(super) const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
+/// How many keys a stream gets for partitions that [`STREAM_KEYS`] miss. With more, each partition would get too few records.
+const MAX_EXTRA_KEYS: usize = 26;
 
 /// The writes that follow a fault, after the search's own traffic is over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -117,12 +119,24 @@ pub(super) fn possible_streams(world: &World, traffic: &[Command]) -> Vec<LateWr
 
 /// Returns one `rate` command for each pair of a producer and a topic. Each producer sends `count` records per second, spread over the
 /// partitions of its topic.
-pub fn stream_commands(streams: Vec<(Rc<str>, Rc<str>)>, count: u32) -> Vec<Command> {
-    let stream = |(producer, topic)| {
-        let send = SendSpec { topic, partition: None, key: Some(STREAM_KEYS.into()), value: None, count: None };
+pub fn stream_commands(world: &World, streams: Vec<(Rc<str>, Rc<str>)>, count: u32) -> Vec<Command> {
+    let stream = |(producer, topic): (Rc<str>, Rc<str>)| {
+        let keys = Vec::from_iter([STREAM_KEYS.to_owned()].into_iter().chain(extra_keys(world, &producer, &topic).unwrap_or_default()));
+        let send = SendSpec { topic, partition: None, key: Some(keys.join(",").into()), value: None, count: None };
         Command::Rate { producer, rate: Rate { count, per: SECOND }, send }
     };
     streams.into_iter().map(stream).collect()
+}
+
+/// Returns a key for each partition that [`STREAM_KEYS`] miss. If there are too many, those with the smallest ISR come first.
+fn extra_keys(world: &World, producer: &str, topic: &str) -> Option<Vec<String>> {
+    let key_hash = world.producers().find(|(_, of)| *of.name == *producer)?.1.client.config().key_hash;
+    let partitions = &world.metadata()?.topics.get(topic)?.partitions;
+    let partition_of = |key: &str| key_hash.partition(key.as_bytes(), partitions.len() as u32) as usize;
+    let mut missed = Vec::from_iter((0..partitions.len()).filter(|index| STREAM_KEYS.split(',').all(|key| partition_of(key) != *index)));
+    missed.sort_by_cached_key(|index| partitions[*index].isr.len());
+    let key_for = |index: &usize| (0..100 * partitions.len()).map(|number| format!("k{number}")).find(|key| partition_of(key) == *index);
+    Some(missed.iter().take(MAX_EXTRA_KEYS).filter_map(key_for).collect())
 }
 
 /// Returns one running producer for each `acks` value, with the topic of its latest record. A producer that has sent nothing gets the topic

@@ -9,11 +9,12 @@ use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::Lab;
-use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, EarlierRun, Finding};
 use crate::world::command::{Command, NodeName};
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::rc::Rc;
 
 /// A cluster with at least this many brokers counts as large. In a large cluster, a pair of brokers is examined only if they share a
@@ -121,8 +122,8 @@ pub struct FailureImpact {
     pub untested: Vec<TopicPartition>,
     /// The partitions whose ISR became too small for writes with `acks=all`.
     pub below_min_isr: BTreeSet<TopicPartition>,
-    /// The partitions that were offline for more than a second, and for more than twice the longest wait for an ack.
-    pub long_offline: Vec<TopicPartition>,
+    /// The partitions that could not be written for more than a second, and for more than twice the longest wait for an ack.
+    pub long_unwritable: Vec<TopicPartition>,
     /// Whether most controllers lose their disks and come back. Whether the metadata survives is then a matter of chance.
     pub has_election_race: bool,
     /// A topic that loses a leader, and that a producer writes to with acks=1. A failure at another instant can lose its records.
@@ -208,7 +209,8 @@ pub struct Fork {
     controllers_left_down: usize,
     initial_trouble: Trouble,
     untested: Vec<TopicPartition>,
-    below_min_isr: BTreeSet<TopicPartition>,
+    /// When each partition first fell below its minimum ISR, and when it last recovered. The end is `Micros::MAX` until then.
+    below_min_isr: SortedMap<TopicPartition, Range<Micros>>,
     has_election_race: bool,
     early_acks: Option<Rc<str>>,
     no_acks: Option<Rc<str>>,
@@ -295,7 +297,7 @@ impl Fork {
             controllers_left_down,
             initial_trouble,
             untested,
-            below_min_isr: BTreeSet::new(),
+            below_min_isr: SortedMap::new(),
             has_election_race,
             early_acks: topic_at_risk(1),
             no_acks: topic_at_risk(0),
@@ -322,9 +324,13 @@ impl Fork {
             if let Fact::IsrChanged { partition, from, to } = entry.fact
                 && !is_internal(&partition.topic)
                 && let Some(state) = self.world.metadata().and_then(|image| image.partition(&partition))
-                && to.len() < self.world.required_isr_size(&partition.topic, state.replicas.len()).min(from.len())
             {
-                self.below_min_isr.insert(partition);
+                let required = self.world.required_isr_size(&partition.topic, state.replicas.len());
+                if to.len() < required.min(from.len()) {
+                    self.below_min_isr.entry(partition).or_insert(entry.at..entry.at).end = Micros::MAX;
+                } else if let Some(time) = self.below_min_isr.get_mut(&partition).filter(|_| to.len() >= required) {
+                    time.end = time.end.min(entry.at);
+                }
             }
         }
     }
@@ -343,13 +349,13 @@ impl Fork {
                     let is_unfinished = !healed && (self.settles_at.is_some() || self.has_removed_members());
                     let report = self.account.report(&self.world);
                     return Some(FailureImpact {
-                        long_offline: self.offline_longer_than((2 * report.findings.longest(Finding::WriteDelay)).max(SECOND)),
+                        long_unwritable: self.unwritable_longer_than((2 * report.findings.longest(Finding::WriteDelay)).max(SECOND)),
                         report,
                         refused: refused_line(&self.world),
                         healed,
                         is_unfinished,
                         untested: self.untested.clone(),
-                        below_min_isr: self.below_min_isr.clone(),
+                        below_min_isr: self.below_min_isr.keys().cloned().collect(),
                         has_election_race: self.has_election_race,
                         early_acks: self.early_acks.clone(),
                         no_acks: self.no_acks.clone(),
@@ -364,9 +370,12 @@ impl Fork {
         None
     }
 
-    fn offline_longer_than(&self, limit: Micros) -> Vec<TopicPartition> {
+    fn unwritable_longer_than(&self, limit: Micros) -> Vec<TopicPartition> {
+        let (now, needs_isr) = (self.world.now, self.world.producers().any(|(_, producer)| producer.client.config().acks < 0));
+        let is_refusing =
+            |partition: &_| needs_isr && self.below_min_isr.get(partition).is_some_and(|time| time.end.min(now) - time.start > limit);
         let partitions = self.world.user_topics().flat_map(|topic| self.world.partitions(topic));
-        partitions.filter(|partition| self.account.longest_outage(partition, self.world.now) > limit).collect()
+        partitions.filter(|partition| self.account.longest_outage(partition, now) > limit || is_refusing(partition)).collect()
     }
 
     /// Whether a consumer's group has no coordinator, or has removed the consumer without its knowledge.
@@ -421,8 +430,11 @@ impl WhatIfTable {
     pub fn with_traffic(lab: &Lab, failure: BrokerFailure) -> WhatIfTable {
         let (world, mut earlier_run) = (lab.world(), lab.earlier_run(lab.world()));
         let is_online = |replicas: &[i32]| replicas.iter().any(|id| world.is_up(NodeId(*id)));
-        let mut assumed =
-            if has_stream(world) { Vec::new() } else { stream_commands(streaming_producers(world, is_online), ASSUMED_RECORDS_PER_SECOND) };
+        let mut assumed = if has_stream(world) {
+            Vec::new()
+        } else {
+            stream_commands(world, streaming_producers(world, is_online), ASSUMED_RECORDS_PER_SECOND)
+        };
         let mut base = world.clone();
         assumed.retain(|stream| base.apply(stream).is_ok());
         while !assumed.is_empty() && base.step_until(world.now + ASSUMED_LEAD) {

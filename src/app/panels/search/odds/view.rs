@@ -10,7 +10,8 @@ use kafka_playground::text::Word;
 use kafka_playground::text::describe_untested_transactions;
 use kafka_playground::text::odds::{
     confidence_interval_label, describe_conditions, describe_loss_in_compaction, describe_point_of_no_return, describe_records_per_run,
-    describe_result, describe_stalled_runs, disruption_label, outcome_label, progress_label, send_rate_label,
+    describe_result, describe_stalled_runs, describe_unwritten_partitions, disruption_label, outcome_label, progress_label,
+    send_rate_label,
 };
 use kafka_playground::text::search::{format_thousands, time_left_label};
 use std::rc::Rc;
@@ -199,6 +200,9 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
                         <br /><span class="dim num">{ describe_records_per_run(ui.lang, count) }</span>
                         if count.stalled > 0 {
                             <br /><span class="bad">{ describe_stalled_runs(ui.lang, count) }</span>
+                        }
+                        if let Some(unwritten) = describe_unwritten_partitions(ui.lang, count) {
+                            <br /><span class="bad">{ unwritten }</span>
                         }
                     }
                 </p>
