@@ -516,3 +516,13 @@ fn unlimited_retries_are_tried_for_a_producer_that_gives_up() {
     let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Stop], 1) }));
     assert_eq!(remedy(&all, "retries=2147483647").helps(), Some(true));
 }
+
+#[test]
+fn a_shorter_zookeeper_session_names_the_tick_that_it_was_measured_with() {
+    // Why: it seemed to keep an outage below 8 s. With its default tickTime, ZooKeeper 3.8.4 took up to 8.9 s to expire a session of 6 s.
+    let scenario = "cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2,3\nproducer p\nwait 3s\n";
+    let (promise, lasts) = (Promise::OnlineWithin(8 * SECOND), vec![FaultDuration::For(25 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
+    let rollout = describe_remedy_rollout(Lang::En, remedy(&all, "zookeeper.session.timeout.ms=6000"));
+    assert!(rollout.as_ref().is_some_and(|said| said.contains("tickTime=500")), "{rollout:?}");
+}

@@ -582,6 +582,13 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
             );
             say(lang, en, ko, &[])
         }),
+        tried.setting.contains("zookeeper.session.timeout.ms").then(|| {
+            let (en, ko) = (
+                "This was measured with ZooKeeper's tickTime=500. With its default, a session can take 2.5 s longer to expire.",
+                "ZooKeeper의 tickTime=500으로 측정했습니다. 기본값이면 세션 만료가 2.5초 더 걸릴 수 있습니다.",
+            );
+            say(lang, en, ko, &[])
+        }),
         of_topics(
             spared_topics,
             "Keep the old minimum ISR where there are too few replicas: %0.",
