@@ -130,5 +130,5 @@ fn the_odds_name_a_partition_that_a_stream_without_keys_leaves_out() {
     // Why: the stream stuck to the healthy partition, and no run lost a record where all would have with the other one.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2/3,2\nproducer p\nrate p t 1/s\nwait 2s\n";
     let (_, said) = run("search odds --runs 1", scenario);
-    assert!(said.contains("Not tried: writes to t-"), "{said}");
+    assert!(said.contains("Not tested: 1 partition that got no record, such as t-"), "{said}");
 }
