@@ -526,3 +526,15 @@ fn a_shorter_zookeeper_session_names_the_tick_that_it_was_measured_with() {
     let rollout = describe_remedy_rollout(Lang::En, remedy(&all, "zookeeper.session.timeout.ms=6000"));
     assert!(rollout.as_ref().is_some_and(|said| said.contains("tickTime=500")), "{rollout:?}");
 }
+
+#[test]
+fn the_cost_of_a_remedy_includes_new_followers_of_the_transaction_log() {
+    // Why: only the replicas of the written partition were taken down, so this remedy seemed to cost a few milliseconds.
+    let scenario = "cluster brokers=3 combined=3 transaction.state.log.num.partitions=1 transaction.state.log.replication.factor=1 \
+                    transaction.state.log.min.isr=1\ntopic t replicas=1,2\nproducer p transactional.id=x\nwait 2s\n";
+    let (promise, lasts) = (Promise::WriteWithin(20 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
+    let nodes = ["1", "2"].map(|name| NodeSelector::from(name.to_owned())).into();
+    let all = remedies(&search(SearchSpec { promise, lasts, nodes, ..spec(scenario, &[FaultKind::Kill], 1) }));
+    let waits = &remedy(&all, "transaction.state.log.replication.factor=3").waits;
+    assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.with - of.without > 50 * SECOND), "{waits:?}");
+}

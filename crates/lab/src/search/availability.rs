@@ -5,7 +5,7 @@ use super::run::{Injection, SearchRun};
 use super::schedule::Schedule;
 use super::traffic::{self, after};
 use super::what_if::LARGE_CLUSTER_BROKERS;
-use crate::kafka::record::TopicPartition;
+use crate::kafka::record::{TRANSACTION_TOPIC, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::account::{ClientStats, ClientWait, Finding};
@@ -34,7 +34,7 @@ const MIN_BACKLOG_GROWTH: Micros = 100 * MILLISECOND;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Situation {
     NoFault,
-    /// A follower of the written partition is killed, and is down for [`OUTAGE_DURATION`].
+    /// A follower of the written partition or of the producer's transaction log is killed, and is down for [`OUTAGE_DURATION`].
     FollowerDown,
     LeaderDown,
     /// The faults that the search found.
@@ -94,7 +94,8 @@ impl Observation {
 pub(super) struct Measurement {
     /// One for each situation that can occur, and in [`Situation::FollowerDown`], one for each follower.
     situations: Vec<Observation>,
-    /// If the partition has no follower, one for the outage of each other broker. A remedy may put a follower there.
+    /// If the partition has no follower, or the producer has transactions, one for the outage of each other broker.
+    /// A remedy may put a follower there.
     bystanders: Vec<Observation>,
 }
 
@@ -177,7 +178,8 @@ fn measure_writer(base: &SearchRun, traffic: &[Command], found: &Schedule, produ
             Situation::NoFault => vec![Vec::new()],
             Situation::FoundFaults => vec![found.injections.clone()],
             Situation::FollowerDown | Situation::LeaderDown => {
-                replicas(base, send, situation == Situation::LeaderDown).into_iter().filter_map(|id| outage(base, id)).collect()
+                let ids = if situation == Situation::LeaderDown { replicas(base, send, true) } else { followers(base, producer, send) };
+                ids.into_iter().filter_map(|id| outage(base, id)).collect()
             }
         };
         let delays = if situation == Situation::NoFault || base.world.brokers.len() >= LARGE_CLUSTER_BROKERS { &[0][..] } else { &DELAYS };
@@ -193,8 +195,10 @@ fn measure_writer(base: &SearchRun, traffic: &[Command], found: &Schedule, produ
         starts.find_map(|start| wait(start, situation))
     };
     let start = settled.as_ref().unwrap_or(base);
-    let is_needed = replicas(start, send, false).is_empty() && start.world.brokers.len() < LARGE_CLUSTER_BROKERS;
-    let others = start.world.brokers.keys().filter(|id| is_needed && !replicas(start, send, true).contains(id));
+    let may_add_follower = replicas(start, send, false).is_empty() || transaction_log(&start.world, producer).is_some();
+    let is_needed = may_add_follower && start.world.brokers.len() < LARGE_CLUSTER_BROKERS;
+    let measured = [replicas(start, send, true), followers(start, producer, send)].concat();
+    let others = start.world.brokers.keys().filter(|id| is_needed && !measured.contains(id));
     let bystander = |id: &i32| observe(start, Situation::FollowerDown, outage(start, *id)?, 0);
     Measurement {
         situations: Situation::ALL.into_iter().filter_map(wait).flatten().collect(),
@@ -262,6 +266,21 @@ fn replicas(base: &SearchRun, send: &SendSpec, is_leader: bool) -> Vec<i32> {
     let partition = TopicPartition::new(&send.topic, send.partition.unwrap_or(0));
     let Some(state) = base.world.metadata().and_then(|image| image.partition(&partition)) else { return Vec::new() };
     state.isr.iter().copied().filter(|id| (*id == state.leader) == is_leader).collect()
+}
+
+/// The partition of `__transaction_state` that holds a producer's transactions.
+fn transaction_log(world: &World, producer: &str) -> Option<TopicPartition> {
+    world.coordinator_partition(TRANSACTION_TOPIC, world.producer(world.client(producer)?)?.client.config().transactional_id.as_ref()?)
+}
+
+/// The in-sync followers that a write waits for: those of its partition, and those of the producer's transaction log.
+fn followers(base: &SearchRun, producer: &str, send: &SendSpec) -> Vec<i32> {
+    let (mut followers, leader) = (replicas(base, send, false), replicas(base, send, true));
+    if let Some(log) = transaction_log(&base.world, producer).and_then(|log| base.world.metadata()?.partition(&log)) {
+        let others = Vec::from_iter(log.isr.iter().filter(|id| **id != log.leader && !leader.contains(id) && !followers.contains(id)));
+        followers.extend(others);
+    }
+    followers
 }
 
 /// The run after one write, once the cluster has settled. A first write also waits for a connection, and the scenario may end in an
