@@ -209,6 +209,18 @@ fn two_outages_that_almost_reach_the_limit_are_no_all_clear() {
 }
 
 #[test]
+fn a_zookeeper_session_that_a_default_tick_can_prolong_is_no_all_clear() {
+    // Why: the longest wait was 6.3 s, but with its default tickTime, ZooKeeper 3.8.4 took up to 8.9 s to expire a session of 6 s.
+    let scenario = "cluster brokers=3 profile=2.3-zk\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 2s\n";
+    let outcome = |seconds: i64| {
+        let (promise, lasts) = (Promise::OnlineWithin(seconds * SECOND), vec![FaultDuration::For(25 * SECOND)]);
+        search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }).outcome()
+    };
+    assert!(matches!(outcome(8), SearchOutcome::NotTested(NotTestedReason::LateSessionExpiry { .. })));
+    assert_eq!(outcome(10), SearchOutcome::Kept);
+}
+
+#[test]
 fn a_session_that_one_request_can_outlast_is_no_all_clear() {
     // Why: the search found nothing, but at 5 of 120 sampled times, an isolated coordinator made the group read records again.
     let outcome = |session_ms: u32| {

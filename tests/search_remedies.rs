@@ -519,9 +519,9 @@ fn unlimited_retries_are_tried_for_a_producer_that_gives_up() {
 
 #[test]
 fn a_shorter_zookeeper_session_names_the_tick_that_it_was_measured_with() {
-    // Why: it seemed to keep an outage below 8 s. With its default tickTime, ZooKeeper 3.8.4 took up to 8.9 s to expire a session of 6 s.
+    // Why: the outage seemed to last at most 6.3 s. With its default tickTime, ZooKeeper 3.8.4 took up to 8.9 s to expire a session of 6 s.
     let scenario = "cluster brokers=3 profile=3.9-zk\ntopic t replicas=1,2,3\nproducer p\nwait 3s\n";
-    let (promise, lasts) = (Promise::OnlineWithin(8 * SECOND), vec![FaultDuration::For(25 * SECOND)]);
+    let (promise, lasts) = (Promise::OnlineWithin(10 * SECOND), vec![FaultDuration::For(25 * SECOND)]);
     let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
     let rollout = describe_remedy_rollout(Lang::En, remedy(&all, "zookeeper.session.timeout.ms=6000"));
     assert!(rollout.as_ref().is_some_and(|said| said.contains("tickTime=500")), "{rollout:?}");
@@ -537,4 +537,13 @@ fn the_cost_of_a_remedy_includes_new_followers_of_the_transaction_log() {
     let all = remedies(&search(SearchSpec { promise, lasts, nodes, ..spec(scenario, &[FaultKind::Kill], 1) }));
     let waits = &remedy(&all, "transaction.state.log.replication.factor=3").waits;
     assert!(waits.iter().any(|of| of.situation == Situation::FollowerDown && of.with - of.without > 50 * SECOND), "{waits:?}");
+}
+
+#[test]
+fn unlimited_retries_are_tried_for_a_gap_in_a_key() {
+    // Why: a record that fails at once leaves a gap before later ones, and no timeout prevents that.
+    let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p retries=0\nwait 3s\n";
+    let lasts = vec![FaultDuration::For(SECOND)];
+    let all = remedies(&search(SearchSpec { promise: Promise::KeyOrder, lasts, ..spec(scenario, &[FaultKind::Stop], 1) }));
+    assert_eq!(remedy(&all, "retries=2147483647").helps(), Some(true));
 }

@@ -126,6 +126,12 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
             "%0 최장 대기 시간이 약속한 시간의 90퍼센트를 넘었음. 타이밍이 다르면 더 길어질 수 있음",
             &[Arg::Text(&cause(faults))],
         ),
+        NotTestedReason::LateSessionExpiry { faults } => say(
+            lang,
+            "%0, the longest wait came close to the limit. With ZooKeeper's default tickTime, each session can expire 2.5 s later than here",
+            "%0 최장 대기 시간이 한도에 가까웠음. ZooKeeper의 tickTime이 기본값이면 세션마다 여기보다 2.5초 늦게 만료될 수 있음",
+            &[Arg::Text(&cause(faults))],
+        ),
         NotTestedReason::LateRetransmission { faults } => say(
             lang,
             "%0, a client waited until the link was back. If TCP needs one more attempt, the wait can exceed the promised time or a timeout",

@@ -9,7 +9,7 @@ use crate::kafka::clients::producer::{Partitioner, ProducerConfig};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::runner::ScenarioResult;
-use crate::sim::{Micros, NodeId, SECOND};
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::UnappliedCommand;
 use crate::world::World;
 use crate::world::account::{ClientStats, Finding};
@@ -23,6 +23,8 @@ use std::collections::BTreeSet;
 const CLOSE_TO_LIMIT_PERCENT: Micros = 90;
 /// How long TCP waits before it first repeats an attempt to connect (RFC 6298).
 const FIRST_CONNECT_RETRY: Micros = SECOND;
+/// How much later a ZooKeeper session can expire with the default `tickTime` of 3 s than with the simulated one of 500 ms.
+const DEFAULT_TICK_DELAY: Micros = 2_500 * MILLISECOND;
 
 /// The result of a search, or of one of its runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -143,6 +145,10 @@ pub enum NotTestedReason {
     },
     /// These faults caused a wait that almost broke the promise. With other timing, it may be longer.
     CloseToLimit {
+        faults: Vec<String>,
+    },
+    /// These faults caused a wait for a ZooKeeper session. With ZooKeeper's default `tickTime`, it can exceed the promised time.
+    LateSessionExpiry {
         faults: Vec<String>,
     },
     /// A client waited until these faults were over. If TCP had needed one more attempt, the wait could have broken the promise.
@@ -587,6 +593,11 @@ fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTested
     // A write also fails if it exceeds a timeout of its producer.
     let timeouts = write_timeouts(&run.world).filter(|_| matches!(verdict.promise, Promise::WriteWithin(_)));
     let limit = timeouts.fold(limit, Micros::min);
+    // A client pings after a third of its session timeout, so a much shorter wait has not depended on an expiry.
+    let has_awaited_session = run.world.zookeeper.is_some() && wait > run.world.session_timeout() / 2;
+    if has_awaited_session && wait + DEFAULT_TICK_DELAY * run.injections.len() as Micros > limit {
+        return Some(NotTestedReason::LateSessionExpiry { faults: fault_names(run) });
+    }
     let cuts = run.injections.iter().filter(|of| matches!(of.fault.kind, FaultKind::CutOneWay | FaultKind::Cut | FaultKind::Isolate));
     // TCP doubles the time between its attempts, so the one that succeeds can come as long after a cut as the cut has lasted.
     // During a longer cut, the client's own timeouts decide.
