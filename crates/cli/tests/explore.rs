@@ -385,8 +385,15 @@ fn a_stuck_consumer_of_the_test_is_no_finding() {
     let fault = "on Produce $topic disk 1 latency=1ms\non OffsetFetch g from=monitor error NOT_COORDINATOR\n";
     fs::write(folder.join("own/refuse.txt"), fault).unwrap();
     let options = format!("explore,cluster.txt,--client,app,--catalogue,own{}", without_all_but(""));
-    let (_, said) = run(&folder, &options, "sh write app; sh write monitor; sleep 2; echo >> runs; [ $(wc -l < runs) != 3 ]");
+    let script = "sh write app; sh write monitor; sleep 2; echo >> runs; [ $(wc -l < runs) != 3 ]";
+    let (_, said) = run(&folder, &options, script);
     assert!(said.contains("Unclear (the fault harmed the test's own clients): refuse"), "{said}");
+    // That is no excuse if another group is behind too.
+    let groups = "consumer c topics=orders group=g\nconsumer d topics=orders group=h\nwait 6s\npoll c off\npoll d off\n";
+    fs::write(folder.join("cluster.txt"), format!("{cluster}{groups}")).unwrap();
+    fs::remove_file(folder.join("runs")).unwrap();
+    let (_, said) = run(&folder, &options, script);
+    assert!(said.contains("refuse") && !said.contains("the test's own clients"), "{said}");
 }
 
 #[test]

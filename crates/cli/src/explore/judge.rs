@@ -243,9 +243,12 @@ impl Judge<'_> {
         harmed.map(|of| self.is_spared(&of.client)).reduce(|all, one| all && one).unwrap_or(false)
     }
 
-    /// Whether a group of the test is behind, and one of the test's consumers has read nothing since a request for its position failed.
+    /// Whether only groups of the test are behind, and one of its consumers has read nothing since a request for its position failed.
     fn has_stuck_test_consumer(&self) -> bool {
-        let behind = self.test.review.report.findings.worst(Finding::Unread).and_then(|case| case.client.as_ref());
+        let report = &self.test.review.report;
+        let mut waiting = report.top_level_clients().filter(|of| of.tally.unread.as_ref().is_some_and(|wait| wait.is_ongoing));
+        let is_application_behind = waiting.any(|of| matches!(of.client, ReportedClient::Group(_)) && !self.is_spared(&of.client));
+        let behind = report.findings.worst(Finding::Unread).and_then(|case| case.client.as_ref()).filter(|_| !is_application_behind);
         let is_stuck = |failed: &TraceEntry| {
             matches!(failed.fact, Fact::RequestFailed { request: Api::OffsetFetch | Api::ListOffsets, .. })
                 && !self.is_application(failed.node)
