@@ -814,3 +814,12 @@ fn a_comparison_counts_acknowledged_records_as_the_report_does() {
     assert_says(&lab, &["1 record acknowledged"]);
     assert_eq!(RunDigest::from_run(&lab).metrics().acknowledged, 1);
 }
+
+#[test]
+fn a_kept_key_order_names_the_duplicates_that_it_leaves_out() {
+    // Why: the log read 0, 1, 2, 1, 3, and the report said only "5 records in order".
+    let lab = run("cluster brokers=3 · topic t replicas=1,2,3 · producer p enable.idempotence=false request.timeout.ms=1000 · \
+        produce p t key=k value=0 · on Produce t delay request 3s · produce p t key=k value=1 · produce p t key=k value=2 · wait 10s · \
+        produce p t key=k value=3 · promise key-order");
+    assert_says(&lab, &["Only first copies count: 1 duplicate can come after later records"]);
+}

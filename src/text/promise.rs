@@ -75,6 +75,10 @@ pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(Nod
                 "Not checked: %0 unread record|s from the last second.",
                 "마지막 1초에 저장되어 아직 읽지 않은 레코드 %0개는 검사하지 않았습니다.",
             ),
+            Promise::KeyOrder => (
+                "Only first copies count: %0 duplicate|s can come after later records, though not as the last of a key.",
+                "처음 저장된 사본만 따집니다. 중복 %0개는 나중 레코드 뒤에 올 수 있지만, 키의 마지막 레코드는 아닙니다.",
+            ),
             _ => (
                 "Not checked: %0 record|s that consumers read from open or aborted transactions.",
                 "열려 있거나 중단된 트랜잭션에서 읽은 레코드 %0개는 검사하지 않았습니다.",

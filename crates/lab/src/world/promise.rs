@@ -37,6 +37,7 @@ pub struct PromiseVerdict {
     pub missing_without_ack: u64,
     /// The number of records that the verdict does not cover. For [`Promise::NothingReadLost`], their transaction was never committed.
     /// For a kept [`Promise::EffectOnce`], no transaction has committed their offsets. For a kept [`Promise::ReadAll`], they are too new.
+    /// For a kept [`Promise::KeyOrder`], they are duplicates.
     pub unchecked: u64,
     /// For [`Promise::Answer`], the output of `describe` at the end of the run.
     pub answer: Vec<String>,
@@ -95,6 +96,7 @@ impl Promise {
                 Promise::NothingReadLost => report.coverage.uncommitted_reads,
                 Promise::EffectOnce if outcome == Outcome::Kept => report.coverage.uncommitted_inputs,
                 Promise::ReadAll if outcome == Outcome::Kept => report.coverage.in_flight_to_groups,
+                Promise::KeyOrder if outcome == Outcome::Kept => findings.count(Finding::StoredTwice),
                 _ => 0,
             },
             answer: Vec::new(),
