@@ -401,7 +401,7 @@ fn a_leader_with_a_new_disk_has_lost_its_records() {
     };
     for partition in [partition, PARTITION.replace("\"isr\":[1,2]", "\"isr\":[1]")] {
         assert_eq!(risk_after_return_with('g', &partition), ElectionRisk::NewDisk);
-        assert_eq!(risk_after_return_with('Q', &partition), ElectionRisk::Crashed);
+        assert_eq!(risk_after_return_with('Q', &partition), ElectionRisk::Restarted);
     }
 }
 
@@ -580,4 +580,16 @@ fn the_simulation_keeps_the_setting_of_one_broker_and_says_what_it_assumes() {
     let simulation = simulate::simulation_after_changes(&incident, incident.moments.len(), None).expect("a cluster");
     assert!(simulation.scenario.contains("start 1 min.insync.replicas=2"), "{}", simulation.scenario);
     assert!(text::simulation_intro(Lang::En, &simulation).text().contains("One dedicated controller is assumed"));
+}
+
+#[test]
+fn a_cluster_of_combined_nodes_can_be_simulated_at_every_moment() {
+    // Why: a broker that is down takes its controller with it, so the simulated quorum may have no majority.
+    let incident = read(vec![file(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/runs/combined-nodes.log"))]);
+    let simulations = (0..=incident.moments.len()).filter_map(|moments| simulate::simulation_after_changes(&incident, moments, None));
+    let scenarios = std::collections::BTreeSet::from_iter(simulations.map(|simulation| simulation.scenario));
+    assert!(scenarios.len() > 2, "{scenarios:?}");
+    for scenario in scenarios {
+        assert!(runner::run(&scenario).stopped.is_none(), "{scenario}");
+    }
 }

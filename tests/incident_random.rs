@@ -164,16 +164,16 @@ fn the_report_names_every_loss_and_no_clean_election() {
         let has_lost_power = run.scenario.contains("power-loss");
         let may_lose_acks_all = |risk: &ElectionRisk| match risk {
             ElectionRisk::NewDisk | ElectionRisk::NewDiskWithoutLeader | ElectionRisk::NewReplica => true,
-            ElectionRisk::Unclean { all, has_crashed, .. } => *all || (*has_crashed && has_lost_power),
+            ElectionRisk::Unclean { all, has_restarted, .. } => *all || (*has_restarted && has_lost_power),
             ElectionRisk::FromElr { .. } => false,
-            ElectionRisk::Crashed => has_lost_power,
+            ElectionRisk::Restarted => has_lost_power,
         };
         // The log does not show a power loss, and the report says nothing about the records of a partition that is still offline.
         let is_unknown = has_lost_power && run.dumped.topics.get("t").is_some_and(|topic| topic.partitions[0].leader < 0);
         let has_lost = !run.world.lost_records().is_empty() && !is_unknown;
         // A cancellation elects a replica that is out of sync without marking the election as unclean.
         let is_clean = !run.has_unclean_election && !run.scenario.contains("cancel") && !run.scenario.contains("lose-disk");
-        let is_false_alarm = is_clean && risks.iter().any(|risk| !matches!(risk, ElectionRisk::Crashed | ElectionRisk::FromElr { .. }));
+        let is_false_alarm = is_clean && risks.iter().any(|risk| !matches!(risk, ElectionRisk::Restarted | ElectionRisk::FromElr { .. }));
         if is_false_alarm || (has_lost && !risks.iter().any(may_lose_acks_all)) {
             wrong.push(format!("lost: {has_lost}, reported: {risks:?}\n{}", run.scenario));
         }

@@ -358,7 +358,7 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
         false => (HarmCategory::Lost, lost.len(), "may have lost acknowledged records", "ack를 받은 레코드가 유실됐을 수 있는 파티션"),
     };
     let mut section = IncidentSection::new(harm, count, title(lang, count, "partition|partitions", en, ko), lines.into_iter());
-    if let Some(first) = elections.iter().find(|election| election.risk == ElectionRisk::Crashed).filter(|_| !safe.is_empty()) {
+    if let Some(first) = elections.iter().find(|election| election.risk == ElectionRisk::Restarted).filter(|_| !safe.is_empty()) {
         let (who, says) = recovered_partitions(lang, incident, &safe, is_safe);
         section.lines.push(line(first, who, safe, says));
     }
@@ -377,13 +377,13 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
         say(lang, en, ko, &[])
     };
     Some(match election.risk {
-        ElectionRisk::Unclean { from, to, all, has_crashed } => {
+        ElectionRisk::Unclean { from, to, all, has_restarted } => {
             let (en, ko) = (
                 "%0 had also restarted, so earlier records can be gone too if its host lost power or its disk.",
                 "%0|은 재시작도 했으므로, 호스트의 전원이나 디스크가 나갔다면 그 전의 레코드도 유실됐을 수 있습니다.",
             );
             Rich::join_sentences(
-                [unclean(lang, incident, election, (from, to), all), margins()].into_iter().chain(has_crashed.then(|| of_leader(en, ko))),
+                [unclean(lang, incident, election, (from, to), all), margins()].into_iter().chain(has_restarted.then(|| of_leader(en, ko))),
             )
         }
         ElectionRisk::FromElr { from, to } => Rich::join_sentences([
@@ -407,7 +407,7 @@ fn describe_risk(lang: Lang, incident: &Incident, election: &RiskyElection) -> O
             "All earlier records may be gone: a reassignment added %0, and it became the leader before it had caught up.",
             "이전 레코드가 모두 유실됐을 수 있습니다. 재할당으로 추가된 %0|이 따라잡기 전에 리더가 되었습니다.",
         ),
-        ElectionRisk::Crashed => return None,
+        ElectionRisk::Restarted => return None,
     })
 }
 

@@ -64,9 +64,9 @@ fn json_report(incident: &Incident, report: &IncidentReport) -> String {
     let outages = |outages: &[Outage]| outages.iter().map(outage).collect::<Vec<_>>();
     let election = |election: &RiskyElection| {
         let (risk, from, to, all) = match election.risk {
-            ElectionRisk::Unclean { from, to, all, has_crashed } => ("unclean", from, Some(to), (all || !has_crashed).then_some(all)),
+            ElectionRisk::Unclean { from, to, all, has_restarted } => ("unclean", from, Some(to), (all || !has_restarted).then_some(all)),
             ElectionRisk::FromElr { from, to } => ("from-elr", from, Some(to), Some(false)),
-            ElectionRisk::Crashed => ("crashed", None, None, None),
+            ElectionRisk::Restarted => ("restarted", None, None, None),
             ElectionRisk::NewDisk | ElectionRisk::NewDiskWithoutLeader => ("new-disk", None, None, None),
             ElectionRisk::NewReplica => ("new-replica", None, None, None),
         };

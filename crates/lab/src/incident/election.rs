@@ -12,15 +12,15 @@ type PartitionHistory = StateHistory<Rc<PartitionRegistration>>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ElectionRisk {
     /// The new leader was out of sync, so records acknowledged between `from` and `to` may be lost. `all` is true if `acks=all` records may
-    /// be among them. Such records are accepted only while `min.insync.replicas` is met. If the new leader `has_crashed` since `from`, it
+    /// be among them. Such records are accepted only while `min.insync.replicas` is met. If the new leader `has_restarted` since `from`, it
     /// may lack earlier records too.
-    Unclean { from: Option<i64>, to: i64, all: bool, has_crashed: bool },
+    Unclean { from: Option<i64>, to: i64, all: bool, has_restarted: bool },
     /// The new leader was an eligible leader replica (KIP-966). It has all `acks=all` records, but not the others that the previous leader
     /// acknowledged between `from` and `to`.
     FromElr { from: Option<i64>, to: i64 },
     /// The last leader was re-elected after a crash, or after a restart at which the log would not show a new disk. It has all records
     /// unless its host lost unflushed data or that disk.
-    Crashed,
+    Restarted,
     /// The leader came back without the log directory that had held its replica, so all earlier records may be lost (KIP-858).
     NewDisk,
     /// The same happened to every replica that could be elected, so the partition has no leader at the end of the log. The election's
@@ -121,8 +121,8 @@ fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &M
         _ if without.iter().any(|(_, state)| !state.replicas.contains(&leader)) => Some(ElectionRisk::NewReplica),
         _ if has_lost_directory(incident, leader, past, moment) => Some(ElectionRisk::NewDisk),
         // Without eligible leader replicas, the last ISR member stays in the ISR even if it crashes.
-        ReplicaStatus::InSync => has_restarted_unsafely(incident, leader, past, moment).then_some(ElectionRisk::Crashed),
-        ReplicaStatus::LastKnownLeader => Some(ElectionRisk::Crashed),
+        ReplicaStatus::InSync => has_restarted_unsafely(incident, leader, past, moment).then_some(ElectionRisk::Restarted),
+        ReplicaStatus::LastKnownLeader => Some(ElectionRisk::Restarted),
         ReplicaStatus::Eligible if from.is_none() && oldest.adding_replicas.contains(&leader) => Some(ElectionRisk::NewReplica),
         ReplicaStatus::Eligible => {
             let was_last_leader = without.iter().all(|(_, state)| state.leader == NO_LEADER) && oldest.last_known_elr == [leader];
@@ -137,7 +137,7 @@ fn risk(incident: &Incident, past: &PartitionHistory, moment: usize, min_isr: &M
                 from,
                 to,
                 all,
-                has_crashed: from.is_some() && has_restarted_unsafely(incident, leader, past, moment),
+                has_restarted: from.is_some() && has_restarted_unsafely(incident, leader, past, moment),
             })
         }
     }
@@ -214,7 +214,7 @@ pub(super) fn group_elections(mut found: Vec<RiskyElection>) -> Vec<RiskyElectio
         ElectionRisk::NewDisk | ElectionRisk::NewDiskWithoutLeader | ElectionRisk::NewReplica => (0, false, None, 0),
         ElectionRisk::Unclean { from, to, all, .. } => (1, !all, from, to),
         ElectionRisk::FromElr { from, to } => (2, false, from, to),
-        ElectionRisk::Crashed => (3, false, None, 0),
+        ElectionRisk::Restarted => (3, false, None, 0),
     };
     found.sort_by_cached_key(|election| (rank(election), election.time, election.leader, election.partitions[0]));
     let mut elections: Vec<RiskyElection> = Vec::new();

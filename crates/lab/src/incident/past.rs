@@ -484,6 +484,11 @@ pub(super) fn is_active(registration: &Option<BrokerRegistration>) -> bool {
     registration.as_ref().is_some_and(BrokerRegistration::is_active)
 }
 
+/// Whether a log directory has failed between two states of the same registration (KIP-858).
+pub(super) fn has_lost_directory(before: &BrokerRegistration, after: &BrokerRegistration) -> bool {
+    before.epoch == after.epoch && after.directories.len() < before.directories.len()
+}
+
 /// Formats a number as letters: `a` to `z`, then `aa` and so on.
 fn letters(number: usize) -> String {
     let last = char::from(b'a' + (number % 26) as u8);

@@ -3,7 +3,7 @@
 
 use super::election::{ElectionRisk, RiskyElection, find_risky_elections, group_elections};
 use super::min_isr::MinIsr;
-use super::past::{Incident, IndexedPartition, StateHistory, is_active};
+use super::past::{Incident, IndexedPartition, StateHistory, has_lost_directory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::collections::BTreeSet;
@@ -165,7 +165,7 @@ impl IncidentReport {
 
     /// Returns the worst affected partition and the time of its problem, or `None` if no partition had one.
     pub fn worst_partition(&self) -> Option<(IndexedPartition, i64)> {
-        let lost = self.elections.iter().filter(|election| election.risk != ElectionRisk::Crashed);
+        let lost = self.elections.iter().filter(|election| election.risk != ElectionRisk::Restarted);
         let lost = lost.map(|election| (election.partitions[0], election.time));
         let outages = [&self.offline, &self.under_min_isr, &self.single_in_sync, &self.out_of_sync].into_iter().flatten();
         lost.chain(outages.map(|outage| (outage.partitions[0], outage.span.from))).next()
@@ -261,7 +261,7 @@ fn out_of_sync_periods(incident: &Incident, past: &StateHistory<Rc<PartitionRegi
 fn failed_directory_periods(incident: &Incident, past: &StateHistory<Option<BrokerRegistration>>) -> Vec<IncidentPeriod> {
     let has_fewer = |now: &BrokerRegistration| {
         let registered = past.iter().find_map(|(_, state)| state.as_ref().filter(|state| state.epoch == now.epoch));
-        registered.is_some_and(|registered| now.directories.len() < registered.directories.len())
+        registered.is_some_and(|registered| has_lost_directory(registered, now))
     };
     spans(incident, past.iter().map(|(moment, state)| (moment, state.as_ref().is_some_and(has_fewer))), None)
 }
