@@ -681,6 +681,10 @@ fn a_row_is_marked_if_a_slow_stream_misses_the_outage() {
     let lab = run_scenario("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 1/m\nwait 70s\n");
     let doubt = |broker| describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[broker])).map(|doubt| doubt.text());
     assert!(doubt(1).is_some_and(|doubt| doubt.starts_with("t-0 would be offline")), "{:?}", doubt(1));
+    let mut table = WhatIfTable::with_traffic(&lab, BrokerFailure::default());
+    while table.advance([0], 100_000) {}
+    let (headline, _) = what_if_caption(Lang::En, BrokerFailure::default(), &table.rows[0]).expect("a caption");
+    assert!(headline.text().contains("could not be written for more than a second"), "{headline:?}");
 }
 
 #[test]
@@ -691,4 +695,14 @@ fn a_row_is_marked_if_a_stream_reaches_a_partition_only_after_the_failure() {
     );
     let doubt = describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[4])).map(|doubt| doubt.text());
     assert!(doubt.as_ref().is_some_and(|doubt| doubt.starts_with("orders-1 would be offline or below")), "{doubt:?}");
+}
+
+#[test]
+fn the_assumed_traffic_reaches_the_weakest_of_many_partitions() {
+    // Why: a stream has too few keys for 100 partitions, and the one with the smallest ISR is the one that loses records.
+    let lab = run_scenario(&format!("cluster brokers=3\ntopic t replicas={}1,3\nproducer p\nstop 3\nwait 3s\n", "1,2/".repeat(99)));
+    let mut table = WhatIfTable::with_traffic(&lab, BrokerFailure::default());
+    while table.advance([0], 100_000) {}
+    let impact = table.rows[0].outcome.clone().expect("an outcome");
+    assert!(impact.report.clients.iter().any(|client| seconds(&client.tally.longest_ack_wait) > 60), "{:?}", impact.report.clients);
 }

@@ -219,6 +219,9 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
         ),
         (0, Some(_), _) => lang.pick(", %1 would get no ack for up to %2.", " %1|은 최대 %2 동안 ack를 받지 못합니다."),
         (0, None, Some(_)) => lang.pick(", %1 would read nothing for %2%6.", " %1|은 %2 동안 아무것도 읽지 못합니다%6."),
+        _ if is_used && !outcome.long_unwritable.is_empty() => {
+            lang.pick(", a partition could not be written for more than a second.", " 1초 넘게 쓸 수 없는 파티션이 생깁니다.")
+        }
         _ if is_used => lang.pick(", no client would wait more than a second.", " 1초 넘게 기다리는 클라이언트는 없습니다."),
         _ => lang.pick(
             ", no client would notice, because none is writing or reading.",

@@ -130,7 +130,7 @@ pub fn stream_commands(world: &World, streams: Vec<(Rc<str>, Rc<str>)>, count: u
 
 /// Returns a key for each partition that [`STREAM_KEYS`] miss. If there are too many, those with the smallest ISR come first.
 fn extra_keys(world: &World, producer: &str, topic: &str) -> Option<Vec<String>> {
-    let key_hash = world.producers().find(|(_, of)| *of.name == *producer)?.1.client.config().key_hash;
+    let key_hash = world.producer(world.client(producer)?)?.client.config().key_hash;
     let partitions = &world.metadata()?.topics.get(topic)?.partitions;
     let partition_of = |key: &str| key_hash.partition(key.as_bytes(), partitions.len() as u32) as usize;
     let mut missed = Vec::from_iter((0..partitions.len()).filter(|index| STREAM_KEYS.split(',').all(|key| partition_of(key) != *index)));
