@@ -547,3 +547,12 @@ fn unlimited_retries_are_tried_for_a_gap_in_a_key() {
     let all = remedies(&search(SearchSpec { promise: Promise::KeyOrder, lasts, ..spec(scenario, &[FaultKind::Stop], 1) }));
     assert_eq!(remedy(&all, "retries=2147483647").helps(), Some(true));
 }
+
+#[test]
+fn a_remedy_gets_no_credit_for_one_run_if_as_many_faults_still_break_the_promise() {
+    // Why: a fourth replica "saved" a run with acks=1, although the same run lost its record with as many seeds as before.
+    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nwait 8s\n";
+    let all = remedies(&search(spec(scenario, &[FaultKind::Stop], 1)));
+    let said = describe_remedy_result(Lang::En, remedy(&all, "replication.factor=4 brokers=4"));
+    assert!(said.starts_with("Is not enough, and may save this run only by chance."), "{said}");
+}

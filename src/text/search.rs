@@ -438,10 +438,16 @@ pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
         _ if tried.only_refuses_writes => {
             lang.pick("Does not help: it makes the writes of this run fail.", "도움이 되지 않습니다. 이 실행의 쓰기를 실패시킬 뿐입니다.")
         }
-        SearchOutcome::Kept if tried.search == Some(SearchOutcome::Broken) => {
-            lang.pick("Saves this run, but is not enough.", "이 실행은 막지만 충분하지 않습니다.")
-        }
-        SearchOutcome::Kept => lang.pick("Saves this run.", "이 실행은 막습니다."),
+        // Any setting changes the timing, so one run shows no benefit unless the new search confirms it.
+        SearchOutcome::Kept => match tried.search {
+            Some(SearchOutcome::Kept) => lang.pick("Saves this run.", "이 실행은 막습니다."),
+            Some(SearchOutcome::Broken) if tried.faults > tried.faults_without => {
+                lang.pick("Saves this run, but is not enough.", "이 실행은 막지만 충분하지 않습니다.")
+            }
+            Some(SearchOutcome::Broken) => lang
+                .pick("Is not enough, and may save this run only by chance.", "충분하지 않으며, 이 실행을 막은 것도 우연일 수 있습니다."),
+            _ => lang.pick("Saves this run, possibly by chance.", "이 실행은 막지만 우연일 수 있습니다."),
+        },
         SearchOutcome::Broken => lang.pick("Does not save this run.", "이 실행을 막지 못합니다."),
         SearchOutcome::NotTested(_) => lang.pick(
             "With it, this run does not break the promise, but does not test it either.",

@@ -51,6 +51,8 @@ pub struct RemedyResult {
     pub leaves_out_milder_form: bool,
     /// The number of faults that broke the promise in the repeated search, or else the number up to which all cases were tried.
     pub faults: usize,
+    /// The number of faults in the found run.
+    pub faults_without: usize,
     /// The number of cases and random runs that the repeated search has tried.
     pub cases: u64,
     /// See [`SearchReport::depends_on_timing`].
@@ -274,6 +276,7 @@ impl RemedyTrials {
             search: None,
             leaves_out_milder_form: self.leaves_out_milder_form,
             faults: 0,
+            faults_without: self.found.injections.len(),
             cases: 0,
             depends_on_timing: false,
             longest_wait: 0,
