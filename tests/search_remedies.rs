@@ -556,3 +556,13 @@ fn a_remedy_gets_no_credit_for_one_run_if_as_many_faults_still_break_the_promise
     let said = describe_remedy_result(Lang::En, remedy(&all, "replication.factor=4 brokers=4"));
     assert!(said.starts_with("Is not enough, and may save this run only by chance."), "{said}");
 }
+
+#[test]
+fn more_replicas_and_more_controllers_are_tried_together_for_a_combined_node() {
+    // Why: each was "not enough" alone, and the search did not offer both.
+    let scenario = "cluster brokers=3 combined=3\ntopic orders replicas=1\nproducer p1\nwait 2s\n";
+    let lasts = vec![FaultDuration::For(15 * SECOND)];
+    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::LoseDisk], 1) }));
+    let both = remedy(&all, "replication.factor=3 controllers=3 instead of combined=3");
+    assert_eq!(both.helps(), Some(true), "{}", describe_remedy_result(Lang::En, both));
+}

@@ -101,8 +101,9 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
         Some(Remedy { setting: format!("{topic}: {}", remedy.setting), ..remedy })
     });
     let more_replicas = with_more_replicas(&script, world, &harmed, settings.iter().any(|setting| setting == ACKS_ALL));
-    // A rack can take both the majority of the controllers and too many replicas with it.
-    let both = more_replicas.first().filter(|_| quorum.is_some() && found.fails_a_rack()).and_then(|replicas| {
+    // A rack or a combined node can take both the majority of the controllers and too many replicas with it.
+    let hits_broker = failed().any(|node| world.brokers.contains_key(&node.0));
+    let both = more_replicas.first().filter(|_| quorum.is_some() && (found.fails_a_rack() || hits_broker)).and_then(|replicas| {
         let quorum = with_safer_quorum(&Script::parse(&replicas.scenario).ok()?, world, true)?;
         Some(Remedy { setting: format!("{} {}", replicas.setting, quorum.setting), can_compare: false, ..quorum })
     });
