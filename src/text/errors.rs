@@ -102,8 +102,8 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
         ExpectedSyntax::World => ("a stored cluster", "저장된 클러스터"),
         ExpectedSyntax::OfThisRun => ("a command of this run, written exactly as it is there", "이 실행에 들어 있는 명령"),
         ExpectedSyntax::Change => (
-            "a setting of this run, such as `acks=all`, or `without` and one of its commands",
-            "이 실행에 있는 설정(예: `acks=all`)이나, `without` 뒤에 이 실행의 명령",
+            "a setting of this run, such as `acks=all` for a simulated producer, or `without` and one of its commands",
+            "이 실행에 있는 설정(예: 시뮬레이션 프로듀서의 `acks=all`)이나, `without` 뒤에 이 실행의 명령",
         ),
         ExpectedSyntax::Partition => ("a partition, such as `orders-0`", "`orders-0` 같은 파티션"),
         ExpectedSyntax::Record => ("a partition and an offset, such as `orders-0@3`", "`orders-0@3`처럼 파티션과 오프셋"),

@@ -93,7 +93,9 @@ impl fmt::Display for ExpectedSyntax {
             ExpectedSyntax::Request => "a request as a server recorded it",
             ExpectedSyntax::World => "a stored cluster",
             ExpectedSyntax::OfThisRun => "a command of this run, written exactly as it is there",
-            ExpectedSyntax::Change => r#"a setting of this run, such as "acks=all", or "without" and one of its commands"#,
+            ExpectedSyntax::Change => {
+                r#"a setting of this run, such as "acks=all" for a simulated producer, or "without" and one of its commands"#
+            }
             ExpectedSyntax::Partition => r#"a partition, such as "orders-0""#,
             ExpectedSyntax::Record => r#"a partition and an offset, such as "orders-0@3""#,
             ExpectedSyntax::Kept => r#"a partition and how many records it keeps, such as "orders-0:3""#,
