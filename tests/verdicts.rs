@@ -823,3 +823,11 @@ fn a_kept_key_order_names_the_duplicates_that_it_leaves_out() {
         produce p t key=k value=3 · promise key-order");
     assert_says(&lab, &["Only first copies count: 1 duplicate can come after later records"]);
 }
+
+#[test]
+fn a_report_says_that_an_old_profile_runs_the_new_transaction_protocol() {
+    // Why: with profile=3.4-kraft, a producer failed with an error that depends on KIP-890, and the verdict did not mention that.
+    let with = |profile: &str| report(&run(&format!("cluster brokers=3 {profile} · producer p transactional.id=t · wait 3s")));
+    assert!(with("profile=3.4-kraft").contains("Not simulated, and so without effect here: transaction.version=0"));
+    assert!(!with("").contains("transaction.version"));
+}

@@ -114,6 +114,11 @@ impl Profile {
         matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
     }
 
+    /// Whether clusters of this version have the transaction protocol of KIP-890 (since 4.0).
+    pub(crate) fn has_transaction_version_2(self) -> bool {
+        matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
+    }
+
     /// Whether the high watermark stops advancing while the ISR is smaller than `min.insync.replicas` (since 3.7).
     pub(crate) fn min_isr_gates_high_watermark(self) -> bool {
         !matches!(self, Profile::Kafka34Kraft | Profile::Kafka23Zk)

@@ -303,6 +303,13 @@ impl ClientAccounting {
         self.unsimulated.iter().map(ToString::to_string).collect()
     }
 
+    /// The same, and the older transaction protocol if the simulated producers of `world` use a newer one than its Kafka version has.
+    pub(crate) fn unsimulated_in(&self, world: &World) -> Vec<String> {
+        let is_old = world.created.as_ref().is_some_and(|cluster| !cluster.profile.has_transaction_version_2());
+        let differs = is_old && world.producers().any(|(_, producer)| producer.client.config().transactional_id.is_some());
+        self.unsimulated_configs().into_iter().chain(differs.then(|| "transaction.version=0".to_owned())).collect()
+    }
+
     /// Whether an internal topic has lost committed records.
     pub(crate) fn has_lost_coordinator_state(&self) -> bool {
         self.coordinator_state.lost_partitions().next().is_some()
@@ -319,7 +326,8 @@ impl ClientAccounting {
         notes.extend(self.coordinator_state.notes(world));
         let moving: Vec<_> = world.reassigning_partitions().collect();
         notes.extend((!moving.is_empty()).then_some(Note::Reassigning(moving)));
-        notes.extend((!self.unsimulated.is_empty()).then(|| Note::NotSimulated(self.unsimulated_configs())));
+        let unsimulated = self.unsimulated_in(world);
+        notes.extend((!unsimulated.is_empty()).then_some(Note::NotSimulated(unsimulated)));
         notes
     }
 }
