@@ -566,3 +566,13 @@ fn more_replicas_and_more_controllers_are_tried_together_for_a_combined_node() {
     let both = remedy(&all, "replication.factor=3 controllers=3 instead of combined=3");
     assert_eq!(both.helps(), Some(true), "{}", describe_remedy_result(Lang::En, both));
 }
+
+#[test]
+fn a_shorter_session_is_to_be_set_on_the_brokers_too() {
+    // Why: before Kafka 4.0.1, a broker waits for a paused controller for half of its own timeout, and the next one fences it meanwhile.
+    let scenario = "cluster brokers=3 broker.session.timeout.ms=30000\ntopic t replicas=1,2,3\nproducer p\nwait 3s\n";
+    let (promise, lasts) = (Promise::OnlineWithin(8 * SECOND), vec![FaultDuration::For(15 * SECOND)]);
+    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Pause], 1) }));
+    let rollout = describe_remedy_rollout(Lang::En, remedy(&all, "broker.session.timeout.ms=4000 broker.heartbeat.interval.ms=1000"));
+    assert!(rollout.as_ref().is_some_and(|said| said.contains("Change both settings on the brokers")), "{rollout:?}");
+}

@@ -583,8 +583,8 @@ pub fn describe_remedy_rollout(lang: Lang, tried: &RemedyResult) -> Option<Strin
         }),
         tried.setting.contains("broker.session.timeout.ms").then(|| {
             let (en, ko) = (
-                "Change the heartbeat interval on the brokers first, and then the session timeout on the controllers.",
-                "먼저 브로커의 하트비트 간격을 바꾸고, 그다음 컨트롤러의 세션 타임아웃을 바꾸세요.",
+                "Change both settings on the brokers first, and then the session timeout on the controllers too. Since Kafka 4.0.1, a heartbeat fails if its response takes longer than the interval.",
+                "먼저 브로커에서 두 설정을 모두 바꾸고, 그다음 컨트롤러에서도 세션 타임아웃을 바꾸세요. Kafka 4.0.1부터는 응답이 그 간격보다 오래 걸리면 하트비트가 실패합니다.",
             );
             say(lang, en, ko, &[])
         }),

@@ -41,7 +41,7 @@ fn has_stale_candidate(world: &World, partition: &TopicPartition) -> bool {
 /// attempts, and the broker may reach a new controller only after the session that it is granted there.
 fn may_miss_session(world: &World, broker: &Broker) -> bool {
     let is_stalled =
-        |(to, since): (NodeId, _)| world.controllers.contains_key(&to.0) && since + broker.settings.heartbeat_timeout < world.now;
+        |(to, since): (NodeId, _)| world.controllers.contains_key(&to.0) && since + broker.settings.session_timeout / 2 < world.now;
     world.network.connection_attempts(NodeId(broker.id)).any(is_stalled)
 }
 

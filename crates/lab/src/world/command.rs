@@ -119,6 +119,11 @@ impl Profile {
         matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
     }
 
+    /// Whether a broker's heartbeat times out after one interval, and not after half a session (since 4.0.1, KAFKA-19294).
+    pub(crate) fn has_short_heartbeat_timeout(self) -> bool {
+        matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
+    }
+
     /// Whether the high watermark stops advancing while the ISR is smaller than `min.insync.replicas` (since 3.7).
     pub(crate) fn min_isr_gates_high_watermark(self) -> bool {
         !matches!(self, Profile::Kafka34Kraft | Profile::Kafka23Zk)

@@ -48,10 +48,10 @@ impl Command {
 
 pub(super) fn broker_settings(config: &Config, cluster: &NewCluster) -> BrokerSettings {
     let session_timeout = config.micros("broker.session.timeout.ms");
+    let heartbeat_interval = config.micros("broker.heartbeat.interval.ms");
     BrokerSettings {
-        heartbeat_interval: config.micros("broker.heartbeat.interval.ms"),
-        // As in `BrokerServer`, a heartbeat request times out after half a session.
-        heartbeat_timeout: session_timeout / 2,
+        heartbeat_interval,
+        heartbeat_timeout: if cluster.profile.has_short_heartbeat_timeout() { heartbeat_interval } else { session_timeout / 2 },
         initial_registration_timeout: config.micros("initial.broker.registration.timeout.ms"),
         session_timeout,
         request_timeout: config.micros("request.timeout.ms"),
