@@ -91,6 +91,17 @@ fn a_class_of_nodes_that_no_chosen_fault_can_strike_is_listed_as_not_tried() {
 }
 
 #[test]
+fn a_round_trip_that_outlasts_a_heartbeat_is_no_all_clear() {
+    // Why: these settings were a remedy without a cost. Over such a link, Kafka 4.4.0 fenced its three brokers 22 times in 37 s.
+    let outcome = |latency: u32| {
+        let cluster = "cluster brokers=2 broker.session.timeout.ms=2500 broker.heartbeat.interval.ms=625";
+        let scenario = format!("{cluster}\ntopic t replicas=1,2\nslow 2 3001 latency={latency}ms\nproducer p\nwait 8s\n");
+        search(of_node(&scenario, Promise::NothingLost, FaultKind::Kill, "1", 1)).outcome()
+    };
+    assert_eq!([outcome(200), outcome(350)], [SearchOutcome::Kept, SearchOutcome::NotTested(NotTestedReason::DelayNearTimeout)]);
+}
+
+#[test]
 fn a_delay_near_a_timeout_is_no_all_clear() {
     // Why: the search's two records got through in time. With a stream, the follower leaves the ISR and the leader has the only copy.
     let outcome = |line: &str| {

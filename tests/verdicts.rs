@@ -833,15 +833,12 @@ fn a_report_says_that_an_old_profile_runs_the_new_transaction_protocol() {
 }
 
 #[test]
-fn a_heartbeat_fails_if_its_response_takes_longer_than_the_interval() {
-    // Why: these settings were a remedy without a cost. Over links this slow, Kafka 4.4.0 fenced its brokers 22 times in 37 s.
-    let with = |profile: &str| {
-        format!(
-            "cluster brokers=3 {profile} broker.session.timeout.ms=2500 broker.heartbeat.interval.ms=625 · topic t replicas=1,2,3 \
-            min.insync.replicas=2 · slow 1 3001 latency=350ms · slow 2 3001 latency=350ms · slow 3 3001 latency=350ms · producer p · \
-            wait 8s · rate p t 2/s · wait 40s · promise write-within 1s"
-        )
+fn a_broker_gives_up_on_a_paused_controller_after_one_heartbeat_interval() {
+    // Why: brokers waited for half of their own session timeout, and the next controller fenced them all. Kafka 4.4.0 fenced none.
+    let restarts = String::from_iter((1..=3).map(|id| format!("stop {id} · start {id} broker.session.timeout.ms=45000 · ")));
+    let outcome = |profile: &str| {
+        let rest = "topic t replicas=1,2,3 · wait 9100ms · pause controller:active · wait 40s · promise online-within 5s";
+        run(&format!("cluster brokers=3 controllers=3 {profile} · {restarts}{rest}")).review().verdicts[0].outcome
     };
-    assert_eq!(run(&with("")).review().verdicts[0].outcome, Broken);
-    assert_eq!(run(&with("profile=3.9-kraft")).review().verdicts[0].outcome, Kept);
+    assert_eq!([outcome(""), outcome("profile=3.9-kraft")], [Kept, Broken]);
 }

@@ -114,8 +114,21 @@ fn delay_near_timeout(scope: &Scope) -> Option<NotTestedReason> {
     let mut links = between_brokers.chain(world.network.changed_links().map(|(_, link)| *link));
     let is_found = links.any(|link| is_slow(link.latency + link.jitter) || is_lossy(link.loss))
         || world.brokers.values().any(|broker| is_slow(broker.disk.latency))
-        || world.deferred_lines().any(slows_down);
+        || world.deferred_lines().any(slows_down)
+        || has_late_heartbeats(world);
     is_found.then_some(NotTestedReason::DelayNearTimeout)
+}
+
+/// Whether a round trip to a controller can outlast a broker's heartbeat timeout. In Kafka, ApiVersions then times out on every new
+/// connection, and the broker is fenced again and again. Here that request takes no time.
+fn has_late_heartbeats(world: &World) -> bool {
+    let delay = |from, to| {
+        let link = world.network.link(NodeId(from), NodeId(to));
+        link.latency + link.jitter
+    };
+    world.brokers.iter().any(|(broker, of)| {
+        world.controllers.keys().any(|controller| delay(*broker, *controller) + delay(*controller, *broker) > of.settings.heartbeat_timeout)
+    })
 }
 
 /// Finds a running producer whose number of partitions for a topic `is_wrong`, compared with the actual one.
