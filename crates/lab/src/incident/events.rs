@@ -2,7 +2,7 @@
 //! and how many partitions were affected.
 
 use super::election::{ReplicaStatus, new_leader_status};
-use super::past::{ChangeSubject, Incident, StateHistory, has_lost_directory, is_active};
+use super::past::{ChangeSubject, Incident, StateHistory, has_failed_directory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 
 /// Changes that are closer together than this interval belong to the same event.
@@ -144,7 +144,7 @@ fn broker_event(before: Option<&BrokerRegistration>, after: Option<&BrokerRegist
     let is_same = before.is_some_and(|before| before.epoch == after.epoch);
     Some(match (after.fenced, after.in_controlled_shutdown) {
         (true, _) if !is_same => BrokerEvent::Registered,
-        _ if before.is_some_and(|before| has_lost_directory(before, after)) => BrokerEvent::DirectoryFailed,
+        _ if before.is_some_and(|before| has_failed_directory(before, after)) => BrokerEvent::DirectoryFailed,
         // Fencing is the expected end of a controlled shutdown, so it is not reported.
         (true, true) => return None,
         (true, false) if before.is_some_and(|before| before.fenced) => return None,

@@ -485,7 +485,7 @@ pub(super) fn is_active(registration: &Option<BrokerRegistration>) -> bool {
 }
 
 /// Whether a log directory has failed between two states of the same registration (KIP-858).
-pub(super) fn has_lost_directory(before: &BrokerRegistration, after: &BrokerRegistration) -> bool {
+pub(super) fn has_failed_directory(before: &BrokerRegistration, after: &BrokerRegistration) -> bool {
     before.epoch == after.epoch && after.directories.len() < before.directories.len()
 }
 

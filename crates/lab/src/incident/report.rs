@@ -3,7 +3,7 @@
 
 use super::election::{ElectionRisk, RiskyElection, find_risky_elections, group_elections};
 use super::min_isr::MinIsr;
-use super::past::{Incident, IndexedPartition, StateHistory, has_lost_directory, is_active};
+use super::past::{Incident, IndexedPartition, StateHistory, has_failed_directory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::collections::BTreeSet;
@@ -261,7 +261,7 @@ fn out_of_sync_periods(incident: &Incident, past: &StateHistory<Rc<PartitionRegi
 fn failed_directory_periods(incident: &Incident, past: &StateHistory<Option<BrokerRegistration>>) -> Vec<IncidentPeriod> {
     let has_fewer = |now: &BrokerRegistration| {
         let registered = past.iter().find_map(|(_, state)| state.as_ref().filter(|state| state.epoch == now.epoch));
-        registered.is_some_and(|registered| has_lost_directory(registered, now))
+        registered.is_some_and(|registered| has_failed_directory(registered, now))
     };
     spans(incident, past.iter().map(|(moment, state)| (moment, state.as_ref().is_some_and(has_fewer))), None)
 }

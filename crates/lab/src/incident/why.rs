@@ -2,7 +2,7 @@
 //! as the log reveals it.
 
 use super::election::{ReplicaStatus, new_leader_status};
-use super::past::{ChangeSubject, Incident, IndexedPartition, has_lost_directory, is_active};
+use super::past::{ChangeSubject, Incident, IndexedPartition, has_failed_directory, is_active};
 use super::record::Resource;
 use super::report::{AbsenceReason, classify_fencing};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
@@ -177,7 +177,7 @@ fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<Chan
         })
     } else if !after.fenced && before.fenced {
         Some(ChangeCause::Back(broker))
-    } else if has_lost_directory(before, after) {
+    } else if has_failed_directory(before, after) {
         Some(ChangeCause::Directory(broker))
     } else {
         None
