@@ -119,8 +119,8 @@ fn delay_near_timeout(scope: &Scope) -> Option<NotTestedReason> {
     is_found.then_some(NotTestedReason::DelayNearTimeout)
 }
 
-/// Whether a round trip to a controller can outlast a broker's heartbeat timeout. In Kafka, ApiVersions then times out on every new
-/// connection, and the broker is fenced again and again. Here that request takes no time.
+/// Whether a round trip to a controller can outlast a broker's heartbeat timeout. Kafka then fences the broker again and again,
+/// probably because ApiVersions times out on every new connection. Here that request takes no time, and the heartbeats arrive.
 fn has_late_heartbeats(world: &World) -> bool {
     let delay = |from, to| {
         let link = world.network.link(NodeId(from), NodeId(to));

@@ -593,7 +593,7 @@ fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTested
     // A write also fails if it exceeds a timeout of its producer.
     let timeouts = write_timeouts(&run.world).filter(|_| matches!(verdict.promise, Promise::WriteWithin(_)));
     let limit = timeouts.fold(limit, Micros::min);
-    // A client pings after a third of its session timeout, so a much shorter wait has not depended on an expiry.
+    // A broker pings ZooKeeper three times per session timeout, so waiting for its session to expire takes more than half of that timeout.
     let has_awaited_session = run.world.zookeeper.is_some() && wait > run.world.session_timeout() / 2;
     if has_awaited_session && wait + DEFAULT_TICK_DELAY * run.injections.len() as Micros > limit {
         return Some(NotTestedReason::LateSessionExpiry { faults: fault_names(run) });

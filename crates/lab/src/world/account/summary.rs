@@ -303,7 +303,7 @@ impl ClientAccounting {
         self.unsimulated.iter().map(ToString::to_string).collect()
     }
 
-    /// The same, and the older transaction protocol if the simulated producers of `world` use a newer one than its Kafka version has.
+    /// The ignored configurations, plus `transaction.version=0` if `world` has a profile before 4.0 and a simulated transactional producer.
     pub(crate) fn unsimulated_in(&self, world: &World) -> Vec<String> {
         let is_old = world.created.as_ref().is_some_and(|cluster| !cluster.profile.has_transaction_version_2());
         let differs = is_old && world.producers().any(|(_, producer)| producer.client.config().transactional_id.is_some());
