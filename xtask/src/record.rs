@@ -13,15 +13,15 @@ mod run;
 
 use crate::needs::{self, KAFKA_VERSION};
 use kafka_conversation::{Conversation, random};
-use kafka_lab::world::command;
+use kafka_lab::world::command::{self, Profile};
 use kafka_lab::world::error::ScenarioError;
 use kafka_lab::world::script::{Script, ScriptStep};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The last Kafka version that supports ZooKeeper, for `profile=3.9-zk`. The clients still use the jars of `needs::KAFKA_VERSION`.
-pub(crate) const VERSION_ZK: &str = "3.9.1";
+/// The last Kafka version that supports ZooKeeper, for `3.9-zk` and `3.9-kraft`. The clients still use the jars of `needs::KAFKA_VERSION`.
+pub(crate) const VERSION_3_9: &str = "3.9.1";
 
 /// A scenario that makes nodes load most of their classes. Running it creates the JVM class-data archives, which halve the nodes' startup
 /// time.
@@ -83,9 +83,8 @@ pub(crate) fn run(files: &[String]) -> Result<(), String> {
             fs::write(file, record_once(&paths, file, 1)?).map_err(|e| format!("{}: {e}", file.display()))?;
             continue;
         }
-        let has_zookeeper =
-            |step: &ScriptStep| matches!(&step.command, command::Command::Cluster(cluster) if cluster.profile.is_zookeeper());
-        prepare(&paths, read(file)?.steps.iter().any(has_zookeeper))?;
+        let is_old = |step: &ScriptStep| matches!(&step.command, command::Command::Cluster(cluster) if cluster.profile != Profile::Kafka44);
+        prepare(&paths, read(file)?.steps.iter().any(is_old))?;
         println!("recording {}", file.display());
         let (first, second) = std::thread::scope(|scope| {
             let first = scope.spawn(|| record_once(&paths, file, 1));
@@ -163,8 +162,8 @@ fn check_needs() -> Result<(), String> {
 }
 
 /// Downloads Kafka, compiles the client and creates the class-data archives. Skips each step whose output already exists.
-fn prepare(paths: &Paths, zookeeper: bool) -> Result<(), String> {
-    for version in [KAFKA_VERSION, VERSION_ZK].into_iter().take(if zookeeper { 2 } else { 1 }) {
+fn prepare(paths: &Paths, needs_3_9: bool) -> Result<(), String> {
+    for version in [KAFKA_VERSION, VERSION_3_9].into_iter().take(if needs_3_9 { 2 } else { 1 }) {
         needs::ensure_kafka(version)?;
     }
     let (source, class) = (paths.sources.join("Client.java"), paths.classes_dir().join("Client.class"));

@@ -2,7 +2,7 @@
 
 use super::client::JavaClient;
 use super::network::NamespaceNetwork;
-use super::{Paths, VERSION_ZK};
+use super::{Paths, VERSION_3_9};
 use crate::needs::{self, KAFKA_VERSION};
 use kafka_lab::world::command::{self, Configs, Profile, TruncationProtocol};
 use serde_json::{Value, json};
@@ -56,8 +56,8 @@ impl<'a> RealCluster<'a> {
         if folder.exists() {
             fs::remove_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
         }
-        if !matches!(asked.profile, Profile::Kafka44 | Profile::Kafka39Zk) {
-            return Err(format!("found profile={}, expected 4.4 or 3.9-zk", asked.profile));
+        if !matches!(asked.profile, Profile::Kafka44 | Profile::Kafka39Kraft | Profile::Kafka39Zk) {
+            return Err(format!("found profile={}, expected 4.4, 3.9-kraft or 3.9-zk", asked.profile));
         }
         if asked.elr.is_some() || asked.truncate != TruncationProtocol::default() {
             return Err("elr= and truncate= exist in the simulator only".to_string());
@@ -113,6 +113,11 @@ impl<'a> RealCluster<'a> {
         let config = json!({"bootstrap.servers": cluster.bootstrap, "request.timeout.ms": "15000", "default.api.timeout.ms": "30000"});
         cluster.admin = Some(JavaClient::start(cluster.client_process("admin")?, &json!({"role": "admin", "config": config}))?);
         Ok(cluster)
+    }
+
+    /// The Kafka version of the nodes.
+    fn version(&self) -> &'static str {
+        if self.asked.profile == Profile::Kafka44 { KAFKA_VERSION } else { VERSION_3_9 }
     }
 
     /// The id of the real node that runs a simulated broker or controller.
@@ -198,7 +203,7 @@ impl<'a> RealCluster<'a> {
     }
 
     fn format(&self, node: &str) -> Result<(), String> {
-        let mut tool = self.java_command(None, "format", KAFKA_VERSION, "-Xmx128m");
+        let mut tool = self.java_command(None, "format", self.version(), "-Xmx128m");
         tool.args(["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c"]).arg(self.folder.join(node).join("server.properties"));
         let found = tool.output().map_err(|e| format!("java: {e}"))?;
         if found.status.success() {
@@ -274,7 +279,7 @@ impl<'a> RealCluster<'a> {
         let log = File::options().create(true).append(true).open(folder.join("out.log"));
         let log = log.map_err(|e| format!("{}: {e}", folder.display()))?;
         let errors = log.try_clone().map_err(|e| format!("{}: {e}", folder.display()))?;
-        let mut java = self.java_command(Some(node), kind, if self.zk { VERSION_ZK } else { KAFKA_VERSION }, "-Xmx320m");
+        let mut java = self.java_command(Some(node), kind, self.version(), "-Xmx320m");
         java.arg(main).arg(folder.join("server.properties")).stdout(log).stderr(errors);
         self.nodes.insert(node.to_string(), java.spawn().map_err(|e| format!("starting {node}: {e}"))?);
         Ok(())
@@ -299,7 +304,7 @@ impl<'a> RealCluster<'a> {
         let text = commands.join("\n") + "\nquit\n";
         fs::write(&script, text).and_then(|()| File::open(&script)).map_err(|e| format!("{}: {e}", script.display())).and_then(|script| {
             let mut shell = Command::new("timeout");
-            let java = self.java_command(Some("admin"), "zk-shell", VERSION_ZK, "-Xmx64m");
+            let java = self.java_command(Some("admin"), "zk-shell", VERSION_3_9, "-Xmx64m");
             shell.arg("20").arg(java.get_program()).args(java.get_args()).stdin(script);
             let found = shell.args(["org.apache.zookeeper.ZooKeeperMain", "-server", &format!("{address}:2181")]).output();
             found.map(|found| String::from_utf8_lossy(&found.stdout).into_owned()).map_err(|e| format!("the ZooKeeper shell: {e}"))
