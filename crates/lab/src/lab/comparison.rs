@@ -222,7 +222,7 @@ impl Comparison {
                 entry.at > runs[side].until - GRACE_DURATION && matches!(entry.origin, Origin::Command(id) if changed[side].contains(&id))
             })
         };
-        let unsimulated: BTreeSet<_> = runs.iter().flat_map(|run| run.account.unsimulated_configs()).collect();
+        let unsimulated: BTreeSet<_> = runs.iter().flat_map(|run| run.unsimulated.iter().cloned()).collect();
         Comparison {
             unsimulated: (!unsimulated.is_empty()).then(|| Note::NotSimulated(unsimulated.into_iter().collect())),
             is_change_recent: is_recent(0) || is_recent(1),
@@ -250,6 +250,8 @@ pub struct RunDigest {
     /// The promises that the metrics count.
     promises: Vec<Promise>,
     account: ClientAccounting,
+    /// The configurations that the simulation ignores.
+    unsimulated: Vec<String>,
     /// The occurrences of each fact, keyed by the fact's text without times and counters.
     occurrences: BTreeMap<String, Vec<Occurrence>>,
     records: RecordIndex,
@@ -285,6 +287,7 @@ impl RunDigest {
         if self.next < facts.next_number() {
             return true;
         }
+        self.unsimulated = self.account.unsimulated_configs(world);
         let promises = promises(&run.commands()[..run.applied_count()]);
         if self.until != world.now || self.promises != promises {
             self.metrics = RunMetrics::new(&self.account.report(world), world, &promises);

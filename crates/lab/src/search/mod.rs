@@ -177,7 +177,7 @@ impl FaultSearch {
     pub fn new(question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
         let scenario = runner::run(&question.scenario);
         let (mut evidence, earlier) = (Evidence::of_scenario(&scenario), scenario.account());
-        evidence.unsimulated = earlier.unsimulated_in(&scenario.world);
+        evidence.unsimulated = earlier.unsimulated_configs(&scenario.world);
         let (application, promise) = (Application::new(&scenario, &question), &question.promise);
         let mut base = SearchRun::new(scenario.into_world()?, promise, application);
         // An answer is only about the state at the end of a run.

@@ -298,16 +298,11 @@ impl ClientAccounting {
         sorted.into_iter().map(|(_, count)| count).collect()
     }
 
-    /// The names of the configurations that were set, and that the simulation ignores.
-    pub(crate) fn unsimulated_configs(&self) -> Vec<String> {
-        self.unsimulated.iter().map(ToString::to_string).collect()
-    }
-
     /// The ignored configurations, plus `transaction.version=0` if `world` has a profile before 4.0 and a simulated transactional producer.
-    pub(crate) fn unsimulated_in(&self, world: &World) -> Vec<String> {
+    pub(crate) fn unsimulated_configs(&self, world: &World) -> Vec<String> {
         let is_old = world.created.as_ref().is_some_and(|cluster| !cluster.profile.has_transaction_version_2());
         let differs = is_old && world.producers().any(|(_, producer)| producer.client.config().transactional_id.is_some());
-        self.unsimulated_configs().into_iter().chain(differs.then(|| "transaction.version=0".to_owned())).collect()
+        self.unsimulated.iter().map(ToString::to_string).chain(differs.then(|| "transaction.version=0".to_owned())).collect()
     }
 
     /// Whether an internal topic has lost committed records.
@@ -326,7 +321,7 @@ impl ClientAccounting {
         notes.extend(self.coordinator_state.notes(world));
         let moving: Vec<_> = world.reassigning_partitions().collect();
         notes.extend((!moving.is_empty()).then_some(Note::Reassigning(moving)));
-        let unsimulated = self.unsimulated_in(world);
+        let unsimulated = self.unsimulated_configs(world);
         notes.extend((!unsimulated.is_empty()).then_some(Note::NotSimulated(unsimulated)));
         notes
     }
