@@ -87,8 +87,8 @@ fn a_record_that_an_election_brings_back_is_read_twice() {
 #[test]
 fn a_record_that_the_epoch_cache_has_forgotten_is_not_lost() {
     // Why: the log held epoch 2 and then epoch 0, and the judge asked only the cache.
-    let scenario = "cluster brokers=4 unclean.leader.election.enable=true truncate=kip101 · topic a replicas=2,4 · producer p1 · producer t \
-        · consumer c1 topics=a group=g · produce t a key=t value=t1 · produce t a key=t value=t2 · after 1ms reassign a-0 4,3 \
+    let scenario = "cluster brokers=4 seed=1 unclean.leader.election.enable=true truncate=kip101 · topic a replicas=2,4 · producer p1 \
+        · producer t · consumer c1 topics=a group=g · produce t a key=t value=t1 · produce t a key=t value=t2 · after 1ms reassign a-0 4,3 \
         · send p1 a key=k value=v3 · lose-disk 4 · pause 2 · wait 40s · resume 2 · kill 3 · start 3 · start 4 · wait 60s";
     assert_eq!(assert_verdict(scenario, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
     assert_verdict(scenario, "nothing-read-lost", (Kept, None));

@@ -130,9 +130,9 @@ fn logs_that_differ_lose_records_with_the_next_restart() {
 #[test]
 fn a_slow_link_leaves_a_gap_in_the_key_order() {
     // Why: a new partition accepts any initial sequence number from a producer. If the second record is stored first, the first record is
-    // rejected forever (KAFKA-15591).
-    let scenario =
-        "cluster brokers=3\ntopic logs replicas=3,1,2\nproducer p linger.ms=0\nproduce p logs value=old\nslow p 3 latency=20ms\nwait 3s\n";
+    // rejected forever (KAFKA-15591). The topic `other` gives the producer a fast connection for its metadata.
+    let scenario = "cluster brokers=3\ntopic logs replicas=3,1,2\ntopic other replicas=1,2,3\nproducer p linger.ms=0\n\
+        produce p logs value=old\nproduce p other value=old\nslow p 3 latency=20ms\nwait 3s\n";
     let meanwhile = [
         "send p logs value=new",
         "topic orders replicas=3,1,2 min.insync.replicas=2",

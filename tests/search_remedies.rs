@@ -130,9 +130,11 @@ fn a_remedy_for_a_rack_failure_adds_its_nodes_elsewhere() {
 
 #[test]
 fn a_remedy_that_only_changes_the_random_numbers_does_not_help() {
-    // Why: a producer whose only connection is to the paused leader learns of no other. A fourth broker just changed its first connection.
-    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p0 metadata.max.age.ms=5000\n\
-                    produce p0 orders key=z value=0\nproducer p1 metadata.max.age.ms=5000\nwait 2s\n";
+    // Why: a producer whose only connection is to the paused leader learns of no other. A fourth broker just changed which broker it
+    // connected to when broker 3 was killed.
+    let scenario = "cluster brokers=3 seed=2\ntopic orders replicas=1,2,3 min.insync.replicas=2\ntopic other replicas=3\n\
+                    producer p0 metadata.max.age.ms=5000\nproduce p0 other\nkill 3\nwait 1s\nstart 3\nwait 20s\n\
+                    produce p0 orders key=z value=0\nwait 2s\n";
     let (nodes, lasts) = (vec![NodeSelector::from("1".to_owned())], vec![FaultDuration::For(150 * SECOND)]);
     let sends = ["send p0 orders partition=0 key=k value=1", "after 10ms send p0 orders partition=0 key=k value=2"];
     let meanwhile = sends.map(|line| Command::parse(line).expect("a command")).into();

@@ -2,6 +2,7 @@
 
 use crate::stock_clients::{TestServer, batch, fetch, partition, produce, produce_to, seal};
 use crate::verdicts_of_pipelines::PIPELINE;
+use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::protocol::group::{GroupRequest, OffsetAndMetadata};
 use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
 use kafka_playground::lab::Lab;
@@ -836,9 +837,11 @@ fn a_report_says_that_an_old_profile_runs_the_new_transaction_protocol() {
 fn a_broker_gives_up_on_a_paused_controller_after_one_heartbeat_interval() {
     // Why: brokers waited for half of their own session timeout, and the next controller fenced them all. Kafka 4.4.0 fenced none.
     let restarts = String::from_iter((1..=3).map(|id| format!("stop {id} · start {id} broker.session.timeout.ms=45000 · ")));
-    let outcome = |profile: &str| {
-        let rest = "topic t replicas=1,2,3 · wait 9100ms · pause controller:active · wait 40s · promise online-within 5s";
-        run(&format!("cluster brokers=3 controllers=3 {profile} · {restarts}{rest}")).review().verdicts[0].outcome
+    let fences_a_broker = |profile: &str| {
+        let rest = "topic t replicas=1,2,3 · wait 9100ms · pause controller:active · wait 40s";
+        let lab = run(&format!("cluster brokers=3 controllers=3 {profile} · {restarts}{rest}"));
+        let mut since_pause = lab.facts().newest_first().take_while(|entry| !matches!(entry.fact, Fact::Paused));
+        since_pause.any(|entry| matches!(entry.fact, Fact::BrokerFenced { .. }))
     };
-    assert_eq!([outcome(""), outcome("profile=3.9-kraft")], [Kept, Broken]);
+    assert_eq!(["", "profile=3.9-kraft"].map(fences_a_broker), [false, true]);
 }

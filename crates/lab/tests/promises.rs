@@ -61,11 +61,11 @@ fn a_record_that_is_stored_twice_breaks_a_promise() {
 #[test]
 fn reordered_records_of_a_key_break_a_promise() {
     // Why: in-flight requests can be reordered. A newly elected leader can reject request 1, accept request 2, and then accept the retry of
-    // request 1.
+    // request 1. The topic `other` gives the producer a fast connection for its metadata.
     let scenario = |in_flight: u32| {
         format!(
             "cluster brokers=3\ntopic logs replicas=3,1,2\nproducer p1 linger.ms=0 enable.idempotence=false max.in.flight.requests.per.connection={in_flight}
-             produce p1 logs value=old\nslow p1 3 latency=20ms\nslow 3001 3 latency=35ms\nwait 3s\nsend p1 logs value=new
+             topic other replicas=1,2,3\nproduce p1 logs value=old\nproduce p1 other value=old\nslow p1 3 latency=20ms\nslow 3001 3 latency=35ms\nwait 3s\nsend p1 logs value=new
              topic orders replicas=3,1,2 min.insync.replicas=2\nsend p1 orders key=apple value=created\nwait 10ms
              send p1 orders key=apple value=paid\nwait 5s"
         )

@@ -62,6 +62,8 @@ pub(crate) struct CachedTopic {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct NodeState {
     connected: bool,
+    /// Whether the connection has only served to bootstrap. Kafka's client knows it under a negative node id, and never uses it again.
+    is_bootstrap: bool,
     in_flight: usize,
     /// The number of calls that failed with a lost connection. Each call is counted until its failure reply reaches the client.
     broken: usize,
@@ -191,6 +193,11 @@ impl ClientMetadata {
         self.nodes.get(&node).is_some_and(|state| state.connected)
     }
 
+    /// The brokers to which the client has a connection that it can use for a metadata request.
+    pub fn connected_brokers(&self) -> impl Iterator<Item = NodeId> {
+        self.nodes.iter().filter(|(_, state)| state.connected && !state.is_bootstrap).map(|(node, _)| *node)
+    }
+
     /// Whether a metadata request is waiting for its connection to open.
     pub(crate) fn awaits_connection(&self) -> bool {
         self.in_flight.is_some_and(|(_, node)| !self.is_connected(node))
@@ -247,14 +254,20 @@ impl ClientMetadata {
 
     /// Sends a request on the client's connection to `to`.
     pub(crate) fn call(&mut self, out: &mut Effects, to: NodeId, request: Request, timeout: Micros) -> CallId {
-        self.nodes.entry(to).or_default().in_flight += 1;
+        self.count_request(to);
         out.call(to, Channel::Data, request, timeout)
     }
 
     /// Sends a request that gets no response.
     pub(crate) fn send_one_way(&mut self, out: &mut Effects, to: NodeId, request: Request) -> CallId {
-        self.nodes.entry(to).or_default().in_flight += 1;
+        self.count_request(to);
         out.send_one_way(to, Channel::Data, request)
+    }
+
+    fn count_request(&mut self, to: NodeId) {
+        let state = self.nodes.entry(to).or_default();
+        state.in_flight += 1;
+        state.is_bootstrap = false;
     }
 
     /// Updates the connection state for the reply to a `call` or `send_one_way`. Must be called before any other handling of the reply.
@@ -290,6 +303,11 @@ impl ClientMetadata {
     pub(crate) fn on_connection_lost(&mut self, now: Micros, node: NodeId, why: CallError) {
         let state = self.nodes.entry(node).or_default();
         state.broken += std::mem::take(&mut state.in_flight);
+        // While an update waits for a connection, each lost one counts as a failed update. The backoff for metadata then outgrows that
+        // for reconnecting, so the client is always connecting to its old leader again when it picks a broker, and picks that one.
+        if self.awaits_connection() && self.in_flight.is_some_and(|(_, asked)| asked != node) {
+            self.attempts += 1;
+        }
         self.record_connection_failure(now, node, why);
     }
 
@@ -303,6 +321,7 @@ impl ClientMetadata {
             .filter_map(|node| {
                 let state = self.nodes.get(&node).cloned().unwrap_or_default();
                 let rank = match state {
+                    NodeState { connected: true, is_bootstrap: true, .. } => (2, 0),
                     NodeState { connected: true, in_flight, .. } => (0, in_flight as Micros),
                     NodeState { in_flight, .. } if in_flight > 0 => (1, 0),
                     // Among disconnected nodes, prefer the one whose backoff ended first.
@@ -428,6 +447,11 @@ impl ClientMetadata {
                 self.update_requested |= new.error.is_invalid_metadata();
             }
             topics.insert(topic.topic.clone(), CachedTopic { id: topic.topic_id, partitions });
+        }
+        // An application that sends right after creating its client learns the topic from a bootstrap server. One that waits opens another
+        // connection for that, but closes it later (`connections.max.idle.ms`). So neither has a spare connection for long.
+        if self.topics.is_empty() && !topics.is_empty() {
+            self.nodes.iter_mut().for_each(|(_, state)| state.is_bootstrap = state.connected);
         }
         self.topics = topics;
     }

@@ -21,9 +21,14 @@ impl Controller {
 
     fn handle_request(&mut self, now: Micros, request: &Request, out: &mut Effects) -> Result<Response, ErrorCode> {
         match request {
-            Request::BrokerRegistration(request) => self.register_broker(now, request),
+            Request::BrokerRegistration(request) => {
+                let answer = self.register_broker(now, request)?;
+                self.begin_session_checks(now, 0, out);
+                Ok(answer)
+            }
             Request::BrokerHeartbeat { broker, metadata_offset, want_fence, want_shut_down, offline_directories } => {
                 let answer = self.on_heartbeat(now, *broker, *metadata_offset, *want_fence, *want_shut_down)?;
+                self.begin_session_checks(now, 0, out);
                 self.on_directories_offline(broker.id, offline_directories);
                 Ok(answer)
             }

@@ -32,7 +32,15 @@ impl Controller {
         (self.settings.session_timeout / 8).max(MILLISECOND)
     }
 
-    pub(super) fn schedule_fence_check(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
+    /// Schedules the first check of the brokers' sessions after `pause`, unless the checks have begun
+    /// (`QuorumController.rescheduleMaybeFenceStaleBrokers`).
+    pub(super) fn begin_session_checks(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
+        if !std::mem::replace(&mut self.checks_sessions, true) {
+            self.schedule_fence_check(now, pause, out);
+        }
+    }
+
+    fn schedule_fence_check(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
         self.fence_timer_id += 1;
         self.set_timer(now + pause, ControllerTimer::FenceStaleBroker(self.fence_timer_id), out);
     }
@@ -48,6 +56,8 @@ impl Controller {
                 self.defer_fact(Fact::RegistrationRefused { broker, error });
                 return Err(error);
             }
+            // Before 4.0, only fencing removes a broker from its ISRs. It stays in them if nothing has noticed that its session expired.
+            _ if !self.checks_sessions => {}
             // An unregistered broker may still be in an ELR. Its previous epoch is no longer stored, so its shutdown counts as unclean.
             _ => {
                 let clean = known.is_some_and(|(_, stored)| stored == request.previous_epoch);

@@ -47,6 +47,8 @@ pub struct ControllerSettings {
     /// Whether the controller has two bugs of Kafka 4.1: a reassignment also waits for the retained replicas (KAFKA-19975), and the report
     /// of a replica's directory clears the ELR.
     pub is_4_1_or_older: bool,
+    /// Whether a new active controller checks the brokers' sessions at once. Before Kafka 4.0, it begins when a broker contacts it.
+    pub checks_sessions_at_once: bool,
     pub num_partitions: i32,
     pub default_replication_factor: i16,
     pub quorum: QuorumSettings,
@@ -128,6 +130,8 @@ pub struct Controller {
     /// The facts that were still deferred when this controller stopped leading. A successor may yet commit their records.
     unreported: Vec<UnreportedFact>,
     fence_timer_id: u32,
+    /// Whether the active controller has begun to check the brokers' sessions.
+    checks_sessions: bool,
 }
 
 impl Controller {
@@ -152,6 +156,7 @@ impl Controller {
             deferred: Vec::new(),
             unreported: Vec::new(),
             fence_timer_id: 0,
+            checks_sessions: false,
         };
         let record = MetadataRecord::Config { resource: ConfigResource::Broker(None), name: "min.insync.replicas".into(), value: min_isr };
         Rc::make_mut(&mut controller.image).apply(&record);
@@ -188,7 +193,10 @@ impl Controller {
                 self.contacts.insert(*id, contact);
             }
         }
-        self.schedule_fence_check(now, self.fence_interval(), out);
+        self.checks_sessions = false;
+        if self.settings.checks_sessions_at_once {
+            self.begin_session_checks(now, self.fence_interval(), out);
+        }
         if self.settings.auto_leader_rebalance_enable {
             self.set_timer(now + self.settings.leader_imbalance_check_interval, ControllerTimer::ElectPreferred(epoch), out);
         }

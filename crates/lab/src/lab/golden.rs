@@ -5,7 +5,7 @@ use crate::world::{World, canon};
 
 /// The expected result of [`golden_fingerprint`]. It changes with the simulation's rules and the canonical fact format, but never between
 /// two builds of the same source.
-pub const GOLDEN_FINGERPRINT: u64 = 0x9cf3_3613_1f26_eedc;
+pub const GOLDEN_FINGERPRINT: u64 = 0xbbca_de44_f2b3_86e1;
 
 pub const SCENARIO: &str = "\
 cluster brokers=5 racks=a,b,c seed=20240101 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=5000

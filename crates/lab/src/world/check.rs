@@ -236,7 +236,7 @@ impl Checker {
                 let id = entry.node.0;
                 memory.lost.push((id, cluster.brokers.get(&id).map_or(0, |b| b.incarnation)));
                 // Without an ELR, the controller ignores whether a shutdown was clean.
-                memory.may_lose |= cluster.created.as_ref().is_some_and(|c| c.elr == Some(false));
+                memory.may_lose |= cluster.created.as_ref().is_some_and(|c| !c.elr.unwrap_or(c.profile.has_elr()));
                 Ok(())
             }
             Fact::HighWatermarkAdvanced { to, .. } => {

@@ -124,6 +124,11 @@ impl Profile {
         matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
     }
 
+    /// Whether a new controller fences silent brokers although no broker has contacted it (since 4.0).
+    pub(crate) fn checks_sessions_at_once(self) -> bool {
+        matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
+    }
+
     /// Whether the high watermark stops advancing while the ISR is smaller than `min.insync.replicas` (since 3.7).
     pub(crate) fn min_isr_gates_high_watermark(self) -> bool {
         !matches!(self, Profile::Kafka34Kraft | Profile::Kafka23Zk)

@@ -18,7 +18,7 @@ use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use serde::{Deserialize, Serialize};
 
 /// The format version. Increase it whenever a type in the state changes; `tests/stored.rs` checks this.
-const VERSION: u8 = 34;
+const VERSION: u8 = 35;
 /// The maximum decompressed size, so that a short shared URL cannot exhaust memory.
 const MAX_UNPACKED_BYTES: usize = 256 << 20;
 /// The compression level. A higher level would shrink the text further, but take ten times as long.

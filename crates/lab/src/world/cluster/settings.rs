@@ -104,6 +104,7 @@ pub(super) fn controller_settings(config: &Config, cluster: &NewCluster) -> Cont
         elr_enabled: cluster.elr.unwrap_or(cluster.profile.has_elr()) && !cluster.profile.is_zookeeper(),
         bump_leader_epoch_on_isr_shrink: cluster.profile.bumps_leader_epoch_on_isr_shrink(),
         is_4_1_or_older: cluster.profile != Profile::Kafka44,
+        checks_sessions_at_once: cluster.profile.checks_sessions_at_once(),
         num_partitions: config.int("num.partitions"),
         default_replication_factor: config.int("default.replication.factor") as i16,
         quorum: QuorumSettings {
