@@ -676,12 +676,16 @@ fn transactions_also_come_while_the_brokers_return_to_a_controller() {
 #[test]
 fn an_expired_session_leaves_read_once_untested() {
     // Why: the search found nothing. With the same cut at another time, the consumer lost its session and read a record again.
-    let scenario = "cluster brokers=3 seed=6 · topic t replicas=1,2,3 min.insync.replicas=2 · producer p \
-        · consumer c group=g topics=t session.timeout.ms=10000 auto.offset.reset=earliest · wait 15s"
-        .replace(" · ", "\n");
-    let nodes = ["1", "3001"].map(|node| NodeSelector::from(node.to_owned())).to_vec();
-    let outcome = search(SearchSpec { nodes, ..of_node(&scenario, Promise::ReadOnce, FaultKind::Cut, "1", 15) }).outcome();
-    assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::SessionAtRisk { faults: vec!["cut 1 3001".into()] }));
+    // That happens in one run in forty, if broker 1 is the coordinator, as with these seeds.
+    for seed in [6, 38, 102] {
+        let scenario = format!(
+            "cluster brokers=3 seed={seed}\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\n\
+             consumer c group=g topics=t session.timeout.ms=10000 auto.offset.reset=earliest\nwait 15s\n"
+        );
+        let nodes = ["1", "3001"].map(|node| NodeSelector::from(node.to_owned())).to_vec();
+        let outcome = search(SearchSpec { nodes, ..of_node(&scenario, Promise::ReadOnce, FaultKind::Cut, "1", 15) }).outcome();
+        assert_eq!(outcome, SearchOutcome::NotTested(NotTestedReason::SessionAtRisk { faults: vec!["cut 1 3001".into()] }), "{seed}");
+    }
 }
 
 #[test]
@@ -712,4 +716,16 @@ fn a_fault_can_strike_at_the_end_of_a_long_transaction() {
         assert!(matches!(found, SearchOutcome::NotTested(NotTestedReason::LongTransaction { .. })), "{found:?}");
     }
     assert_eq!(outcome(60_000, Promise::ReadWithin(60 * SECOND)), SearchOutcome::Kept);
+}
+
+#[test]
+fn a_producer_can_miss_the_new_leader_if_the_whole_rack_of_the_old_one_is_cut_off() {
+    // Why: a quarter of Kafka's producers gave up after two minutes, because they asked the rack's other broker for metadata. Ours had kept
+    // the connection over which it bootstrapped, so the search found nothing, and also cleared a shorter request timeout.
+    for producer in ["producer q", "producer q request.timeout.ms=12500"] {
+        let scenario =
+            format!("cluster brokers=6 racks=a,b,c\ntopic t replicas=2,3,1 min.insync.replicas=2\n{producer}\nproduce q t\nwait 10s\n");
+        let spec = SearchSpec { promise: Promise::WriteWithin(180 * SECOND), ..spec(&scenario, &[FaultKind::Isolate], 1) };
+        assert_eq!(search(spec).outcome(), SearchOutcome::Broken, "{producer}");
+    }
 }

@@ -603,7 +603,8 @@ fn a_row_counts_the_wait_for_a_first_position() {
          consumer c topics=t group=g auto.offset.reset=earliest\nwait 1s\n",
     );
     let failure = BrokerFailure { mode: FailureMode::PowerLoss, duration: Some(120 * SECOND) };
-    for broker in [2, 3] {
+    // Broker 1 is the leader, and broker 3 the coordinator.
+    for broker in [1, 3] {
         assert!(seconds(&tally_of(&outcome(&lab, failure, &[broker]).report, "g").unread) > 30, "{broker}");
     }
 }
@@ -705,4 +706,29 @@ fn the_assumed_traffic_reaches_the_weakest_of_many_partitions() {
     while table.advance([0], 100_000) {}
     let impact = table.rows[0].outcome.clone().expect("an outcome");
     assert!(impact.report.clients.iter().any(|client| seconds(&client.tally.longest_ack_wait) > 60), "{:?}", impact.report.clients);
+}
+
+#[test]
+fn some_producers_give_up_if_the_rack_of_its_leader_is_cut_off() {
+    // Why: so did 47 of 180 producers on Kafka 4.4.0, but only one in sixty here, and the row showed a wait of 31 s without a mark.
+    let cut_off = BrokerFailure { mode: FailureMode::CutOff, duration: None };
+    let impacts = Vec::from_iter((1..=150).map(|seed| {
+        let cluster = format!("cluster brokers=6 racks=a,b,c seed={seed}\ntopic t replicas=2,3,1 min.insync.replicas=2");
+        outcome(&run_scenario(&format!("{cluster}\nproducer q\nrate q t 1/s\nwait 10s\n")), cut_off, &[2, 5])
+    }));
+    let failed = impacts.iter().filter(|impact| seconds(&tally_of(&impact.report, "q").longest_ack_wait) >= 120).count();
+    assert!((8..=50).contains(&failed), "{failed} of 150");
+    assert!(impacts.iter().all(|impact| describe_loss_doubt(Lang::En, impact).is_some()));
+}
+
+#[test]
+fn a_row_is_in_doubt_if_a_group_could_not_commit() {
+    // Why: the consumer kept reading, so the row showed no harm although all its commits failed.
+    let lab = run_scenario(
+        "cluster brokers=4 offsets.topic.num.partitions=1\ntopic orders replicas=1,2,3\n\
+         topic __consumer_offsets replicas=1,2,4 min.insync.replicas=3\nproducer p\nrate p orders 5/s\nconsumer c topics=orders group=g\nwait 20s\n",
+    );
+    let doubt = |broker| describe_loss_doubt(Lang::En, &outcome(&lab, BrokerFailure::default(), &[broker])).map(|doubt| doubt.text());
+    assert!(doubt(4).is_some_and(|doubt| doubt.contains("can store no commit")));
+    assert_eq!(doubt(3), None);
 }

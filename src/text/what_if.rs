@@ -128,6 +128,20 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "%0|은 여기서 프로듀서가 기다린 시간보다 훨씬 오래 오프라인이거나 최소 ISR에 못 미칩니다. 다른 쓰기는 더 오래 기다릴 수 있습니다.",
             &[Arg::Code(partition)],
         ))
+    } else if let Some(partition) = &outcome.blocked_coordinator {
+        Some(say(
+            lang,
+            "%0 would be below its minimum ISR. Its coordinator can store no commit during that time.",
+            "%0|은 최소 ISR에 못 미치게 됩니다. 그동안 이 파티션의 코디네이터는 커밋을 저장할 수 없습니다.",
+            &[Arg::Code(partition)],
+        ))
+    } else if let Some(client) = &outcome.metadata_risk {
+        Some(say(
+            lang,
+            "The wait of %0 depends on chance: it can take minutes to find a new leader if it asks another failed broker for metadata.",
+            "%0의 대기 시간은 우연에 달려 있습니다. 장애가 난 다른 브로커에 메타데이터를 요청하면 새 리더를 찾는 데 몇 분이 걸릴 수 있습니다.",
+            &[Arg::Name(client)],
+        ))
     } else {
         let (en, ko) =
             ("Not tested: the harm that may follow after the measurement.", "확인하지 못함: 측정이 끝난 뒤에 생길 수 있는 피해.");

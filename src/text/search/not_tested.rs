@@ -200,8 +200,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::SessionAtRisk { faults } => say(
             lang,
-            "after “%0”, a consumer’s session expired, or a request timed out that can outlast it. With other timing, its group may read records again",
-            "‘%0’ 뒤에 컨슈머의 세션이 만료됐거나, 세션보다 오래 걸릴 수 있는 요청이 타임아웃됨. 타이밍이 다르면 그룹이 레코드를 다시 읽을 수 있음",
+            "after “%0”, a consumer’s session expired or came close to it, or a request timed out that can outlast it. With other timing, its group may read records again",
+            "‘%0’ 뒤에 컨슈머의 세션이 만료됐거나 만료될 뻔했거나, 세션보다 오래 걸릴 수 있는 요청이 타임아웃됨. 타이밍이 다르면 그룹이 레코드를 다시 읽을 수 있음",
             &[Arg::Text(&format_list(faults))],
         ),
         NotTestedReason::ShareSessionLost { faults } => say(
@@ -284,8 +284,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
         ),
         NotTestedReason::DelayNearTimeout => say(
             lang,
-            "a link or a disk is so slow that other traffic may cause a timeout, and remove a replica from the ISR",
-            "링크나 디스크가 너무 느려 트래픽이 다르면 타임아웃이 나고 복제본이 ISR에서 빠질 수 있음",
+            "a link or a disk is so slow that other traffic may cause a timeout, which fences a broker or removes a replica from the ISR",
+            "링크나 디스크가 너무 느려 트래픽이 다르면 타임아웃이 나서 브로커가 차단되거나 복제본이 ISR에서 빠질 수 있음",
             &[],
         ),
         NotTestedReason::KeysIgnored { producer } => say(

@@ -18,7 +18,7 @@ use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::protocol::{CallError, Request};
-use crate::kafka::record::{RecordId, TopicPartition};
+use crate::kafka::record::{OFFSETS_TOPIC, RecordId, TopicPartition};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
@@ -101,8 +101,10 @@ pub(super) struct SearchRun {
     pub(super) risky_resets: u32,
     /// Whether a partition was assigned to a consumer while another one of its group still had it.
     has_had_two_owners: bool,
-    /// Whether a request or the session of a live group member has timed out, and one request can outlast that session.
+    /// Whether a live group member can lose its session with other timing.
     pub(super) can_lose_session: bool,
+    /// When a partition of `__consumer_offsets` last got a new leader.
+    coordinator_elected_at: Option<Micros>,
     /// Whether a share consumer has lost a leader, or its connection to one.
     pub(super) has_lost_share_session: bool,
     /// Whether a running leader has let a share consumer's request time out, as it does while it can't write the group's state.
@@ -175,6 +177,7 @@ impl SearchRun {
             risky_resets: 0,
             has_had_two_owners: false,
             can_lose_session: false,
+            coordinator_elected_at: None,
             has_lost_share_session: false,
             has_stalled_share_fetch: false,
             has_unclean_race: false,
@@ -265,7 +268,7 @@ impl SearchRun {
         for entry in &facts {
             self.risky_resets += u32::from(self.is_risky_reset(entry));
             self.has_had_two_owners |= self.is_second_owner(&entry.fact);
-            self.can_lose_session |= self.is_session_at_risk(entry);
+            self.can_lose_session |= self.is_session_at_risk(entry) || self.is_late_resignation(entry);
             self.has_lost_share_session |= self.ends_share_session(entry);
             self.has_stalled_share_fetch |= self.is_stalled_share_fetch(entry);
             self.has_unclean_race |= unclean_race::can_break(&self.promise) && unclean_race::shows_in(&self.world, &entry.fact);
@@ -275,6 +278,7 @@ impl SearchRun {
             self.retries.on_fact(&self.world, entry);
             self.shortened_logs.on_fact(entry);
             match &entry.fact {
+                Fact::LeaderElected { partition, .. } if *partition.topic == *OFFSETS_TOPIC => self.coordinator_elected_at = Some(entry.at),
                 Fact::OffsetsCommitted { group, offsets, .. } if self.follows_readers => {
                     for (partition, offset) in offsets {
                         self.milestones.committed.insert((group.clone(), partition.clone()), *offset);
@@ -316,6 +320,21 @@ impl SearchRun {
             durations::session_timeouts(world, config, member.group.as_ref())
                 .iter()
                 .any(|session| *session <= config.client.request_timeout)
+        })
+    }
+
+    /// A former coordinator answers heartbeats until it learns of its successor, where the member's session runs out meanwhile. TCP's
+    /// retransmissions can almost double that time.
+    fn is_late_resignation(&self, TraceEntry { node, fact, at, .. }: &TraceEntry) -> bool {
+        let (Fact::BecameFollower { partition, .. }, Some(elected_at)) = (fact, self.coordinator_elected_at) else { return false };
+        let world = &self.world;
+        let mut members = world.consumers().filter(|(id, of)| world.is_up(**id) && of.client.member_id().is_some()).map(|(_, of)| of);
+        members.any(|of| {
+            of.client.membership().is_some_and(|membership| membership.coordinator == Some(*node))
+                && of.group.as_ref().and_then(|group| world.coordinator_partition(OFFSETS_TOPIC, group)).as_ref() == Some(partition)
+                && durations::session_timeouts(world, of.client.config(), of.group.as_ref())
+                    .iter()
+                    .any(|session| at - elected_at > session / 2)
         })
     }
 

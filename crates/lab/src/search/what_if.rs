@@ -7,7 +7,7 @@ use super::run::causes_election_race;
 use super::traffic::{after, has_stream, stream_commands, streaming_producers};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
 use crate::kafka::fact::Fact;
-use crate::kafka::record::{TopicPartition, is_internal};
+use crate::kafka::record::{OFFSETS_TOPIC, TopicPartition, is_internal};
 use crate::lab::Lab;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
@@ -135,6 +135,10 @@ pub struct FailureImpact {
     pub unpositioned: Option<TopicPartition>,
     /// A partition that may lose records with other timing, for example if the wrong replica is back first when the failure ends.
     pub timing_risk: Option<TopicPartition>,
+    /// A client that loses a leader and may then ask another silent broker for metadata. Chance decides how long it waits.
+    pub metadata_risk: Option<Rc<str>>,
+    /// The partition of a running group's offsets, if its ISR was too small for more than a second.
+    pub blocked_coordinator: Option<TopicPartition>,
 }
 
 /// A row of the "What if" table: a set of nodes that fail together.
@@ -216,6 +220,7 @@ pub struct Fork {
     no_acks: Option<Rc<str>>,
     unpositioned: Option<TopicPartition>,
     timing_risk: Option<TopicPartition>,
+    metadata_risk: Option<Rc<str>>,
 }
 
 /// Whether a majority of the controllers is running outside of `nodes`. Always true with ZooKeeper.
@@ -255,6 +260,24 @@ fn find_timing_risk(base: &World, world: &World, failure: BrokerFailure, failed:
     })
 }
 
+/// Finds a client that uses one of the `failed` brokers, and that may send its next metadata request to another one. It prefers a broker to
+/// which it is connected (`NetworkClient.leastLoadedNode`).
+fn find_metadata_risk(base: &World, failure: BrokerFailure, failed: &[i32]) -> Option<Rc<str>> {
+    let is_silent = matches!(failure.mode, FailureMode::PowerLoss | FailureMode::CutOff);
+    let is_short = failure.duration.is_some_and(|lasts| lasts <= base.session_timeout() + SECOND);
+    let (silent, spared): (Vec<i32>, _) = base.member_brokers().partition(|id| failed.contains(id));
+    if !is_silent || is_short || silent.len() < 2 || spared.is_empty() {
+        return None;
+    }
+    let producers = base.producers().map(|(node, of)| (*node, of.client.metadata()));
+    let mut clients = producers.chain(base.consumers().map(|(node, of)| (*node, of.client.metadata())));
+    let (node, _) = clients.find(|(node, metadata)| {
+        let (lost, kept): (Vec<NodeId>, _) = metadata.connected_brokers().partition(|broker| silent.contains(&broker.0));
+        base.is_up(*node) && (lost.len() > 1 || (lost.len() == 1 && kept.is_empty()))
+    })?;
+    Some(base.name(node).to_string().into())
+}
+
 impl Fork {
     pub fn new(base: &World, earlier_run: Option<EarlierRun>, failure: BrokerFailure, nodes: &[i32]) -> Fork {
         let (mut world, account) = (base.clone(), ClientAccounting::begin_after(base, earlier_run));
@@ -288,6 +311,7 @@ impl Fork {
         let mut fork = Fork {
             unpositioned: account.partition_without_position(base),
             timing_risk: find_timing_risk(base, &world, failure, nodes),
+            metadata_risk: find_metadata_risk(base, failure, nodes),
             world,
             account,
             settles_at,
@@ -322,7 +346,6 @@ impl Fork {
                 self.untested.push(partition.clone());
             }
             if let Fact::IsrChanged { partition, from, to } = entry.fact
-                && !is_internal(&partition.topic)
                 && let Some(state) = self.world.metadata().and_then(|image| image.partition(&partition))
             {
                 let required = self.world.required_isr_size(&partition.topic, state.replicas.len());
@@ -355,12 +378,14 @@ impl Fork {
                         healed,
                         is_unfinished,
                         untested: self.untested.clone(),
-                        below_min_isr: self.below_min_isr.keys().cloned().collect(),
+                        below_min_isr: self.below_min_isr.keys().filter(|partition| !is_internal(&partition.topic)).cloned().collect(),
                         has_election_race: self.has_election_race,
                         early_acks: self.early_acks.clone(),
                         no_acks: self.no_acks.clone(),
                         unpositioned: self.unpositioned.clone(),
                         timing_risk: self.timing_risk.clone(),
+                        metadata_risk: self.metadata_risk.clone(),
+                        blocked_coordinator: self.blocked_coordinator(),
                     });
                 }
                 continue;
@@ -370,10 +395,19 @@ impl Fork {
         None
     }
 
+    fn time_below_min_isr(&self, partition: &TopicPartition) -> Micros {
+        self.below_min_isr.get(partition).map_or(0, |time| time.end.min(self.world.now) - time.start)
+    }
+
+    fn blocked_coordinator(&self) -> Option<TopicPartition> {
+        let groups = self.world.consumers().filter(|(node, _)| self.world.is_up(**node)).filter_map(|(_, of)| of.group.as_ref());
+        let mut partitions = groups.filter_map(|group| self.world.coordinator_partition(OFFSETS_TOPIC, group));
+        partitions.find(|partition| self.time_below_min_isr(partition) > SECOND)
+    }
+
     fn unwritable_longer_than(&self, limit: Micros) -> Vec<TopicPartition> {
         let (now, needs_isr) = (self.world.now, self.world.producers().any(|(_, producer)| producer.client.config().acks < 0));
-        let is_refusing =
-            |partition: &_| needs_isr && self.below_min_isr.get(partition).is_some_and(|time| time.end.min(now) - time.start > limit);
+        let is_refusing = |partition: &_| needs_isr && self.time_below_min_isr(partition) > limit;
         let partitions = self.world.user_topics().flat_map(|topic| self.world.partitions(topic));
         partitions.filter(|partition| self.account.longest_outage(partition, now) > limit || is_refusing(partition)).collect()
     }

@@ -62,7 +62,8 @@ pub struct Membership {
     pub(crate) is_leader: bool,
     /// The assignor that the coordinator chose.
     pub protocol: Option<Rc<str>>,
-    pub(crate) coordinator: Option<NodeId>,
+    /// The broker that the member takes for its coordinator.
+    pub coordinator: Option<NodeId>,
     /// The time at which the next automatic commit is due.
     pub(super) commit_at: Micros,
     /// Whether the consumer subscribes to topics. A consumer with manually assigned partitions uses the group only to store offsets.
