@@ -253,8 +253,14 @@ fn breaks_promise(spec: &SearchSpec, (base, account): &(World, ClientAccounting)
             world.step();
         }
         world.idle_to(at);
-        // One fault can make another impossible.
-        line.into_iter().for_each(|line| _ = world.apply(&Command::parse(line).expect("a command")));
+        let Some(line) = line else { break };
+        let mut apply = |line: &str| world.apply(&Command::parse(line).expect("a command"));
+        // One fault can make another impossible. But a broker that is still shutting down must not stay down for good.
+        if apply(line).is_err()
+            && let Some(broker) = line.strip_prefix("start ")
+        {
+            _ = apply(&format!("on Stopped from={broker} {line}"));
+        }
     }
     RunReview::new(std::slice::from_ref(&spec.promise), &account, &world).verdicts[0].outcome == Outcome::Broken
 }
