@@ -880,3 +880,14 @@ fn a_broker_keeps_a_rack_without_synonyms() {
     let text = format!("{LAGGING}All configs for broker 1 are:\n  broker.rack=east sensitive=false synonyms={{}}\n");
     assert!(assert_builds(&read_without_errors(&text)).contains("east"));
 }
+
+#[test]
+fn a_rack_is_not_dropped_in_silence() {
+    // Why: the lines were marked as understood, but the cluster had no racks, so the search tried no rack failure.
+    let topic = "Topic: t PartitionCount: 1 ReplicationFactor: 2 Configs:\n  Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n";
+    let files = "broker.id=1\nbroker.rack=a\nnode.id=1\nbroker.rack=b\nbroker.id=2\n";
+    let with_ids = read_without_errors(&format!("{topic}{files}"));
+    assert_eq!(Vec::from_iter(with_ids.brokers.iter().map(|broker| broker.rack.as_deref())), [Some("a"), Some("b")]);
+    let without_ids = read_without_errors(&format!("{topic}broker.rack=a\nbroker.rack=b\n"));
+    assert!(without_ids.remarks.contains(&ImportNote::UnknownRacks { brokers: vec![1, 2] }));
+}

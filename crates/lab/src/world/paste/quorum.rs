@@ -140,6 +140,8 @@ impl PastedCluster {
                 return Ok(true);
             }
             "node.id" => new.id = Some(Part { text, ..value }.broker()?),
+            // With -1, ZooKeeper generates the id.
+            "broker.id" if of.is_none() && text != "-1" => new.id = Some(Part { text, ..value }.broker()?),
             "process.roles" => new.roles = Some(text.into()).filter(|_| !text.is_empty()),
             // A scenario separates racks with commas.
             "broker.rack" => new.rack = Some(text.replace(',', ";").into()).filter(|_| !text.is_empty()),
@@ -147,7 +149,7 @@ impl PastedCluster {
         }
         // The lines of a file come in any order, so the next file begins where a name is repeated.
         let continues = |last: &&mut NodeProperties| {
-            let is_same_node = if of.is_some() { last.id == of } else { last.id.is_none() || new.id.is_none() };
+            let is_same_node = last.id == new.id || (of.is_none() && (last.id.is_none() || new.id.is_none()));
             is_same_node && (last.roles.is_none() || new.roles.is_none()) && (last.rack.is_none() || new.rack.is_none())
         };
         match self.properties.last_mut().filter(continues) {
@@ -221,7 +223,8 @@ impl PastedCluster {
         } else if without_rack.len() < self.brokers.len() && self.controller_racks.iter().any(|rack| rack.is_empty()) {
             self.remark(ImportNote::UnknownControllerRacks);
         }
-        if (1..self.brokers.len()).contains(&without_rack.len()) {
+        let has_rack_without_id = properties.iter().any(|node| node.id.is_none() && node.rack.is_some());
+        if !without_rack.is_empty() && (without_rack.len() < self.brokers.len() || has_rack_without_id) {
             self.remark(ImportNote::UnknownRacks { brokers: without_rack });
         }
         if !are_voters_listed && !self.combined.is_empty() && !without_roles.is_empty() {
