@@ -845,3 +845,19 @@ fn a_broker_gives_up_on_a_paused_controller_after_one_heartbeat_interval() {
     };
     assert_eq!(["", "profile=3.9-kraft"].map(fences_a_broker), [false, true]);
 }
+
+#[test]
+fn a_kept_promise_names_the_records_that_a_joining_group_has_passed() {
+    // Why: the first record was acknowledged after the consumer's start and never read, but the report only said "none skipped".
+    let report_with = |reset: &str, promise: &str| {
+        report(&run(&format!(
+            "cluster brokers=3 · topic t replicas=1,2,3 · producer p · consumer c topics=t group=g auto.offset.reset={reset} · wait 1s \
+             · produce p t value=a · wait 20s · produce p t value=b · wait 2s · promise {promise}"
+        )))
+    };
+    for promise in ["read-all", "read-within 5s"] {
+        let text = report_with("latest", promise);
+        assert!(text.starts_with("All promises kept") && text.contains("Not checked: records such as t-0@0"), "{text}");
+        assert!(!report_with("earliest", promise).contains("Not checked"));
+    }
+}

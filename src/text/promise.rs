@@ -60,6 +60,8 @@ pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(Nod
         (None, _) => nothing_to_check_template(&verdict.promise),
     };
     let mut sentences = vec![fill_template(lang, template, verdict.records, verdict.worst.as_ref(), &name)];
+    let passed = finding_template(Finding::PassedWhileJoining, true, false);
+    sentences.extend(verdict.passed_while_joining.as_ref().map(|first| fill_template(lang, passed, 0, Some(first), &name)));
     sentences.extend(verdict.again.as_ref().map(|most| describe_reread(lang, most, name)));
     if verdict.missing_without_ack > 0 {
         let (en, ko) = finding_template(Finding::MissingWithoutAck, false, false);
@@ -389,6 +391,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
         Finding::Undelivered => (
             "Group %3 acquired %0 record|s that none of its members received; the first is %1.",
             "그룹 %3|이 획득했지만 어느 멤버도 받지 못한 레코드가 %0개입니다. 첫 레코드는 %1입니다.",
+        ),
+        Finding::PassedWhileJoining => (
+            "Not checked: records such as %1 that were written while %3 was joining. Its first position came after them.",
+            "%3|이 참여하는 동안 쓰인 %1 등의 레코드는 검사하지 않았습니다. 첫 읽기 위치가 이 레코드들 뒤였습니다.",
         ),
         Finding::LateStart => (
             "Group %3 had started before %1 was written, but began to read that partition only %2 later, and after that record.",

@@ -24,7 +24,8 @@ use std::ops::RangeInclusive;
 
 /// If a random run broke the promise, each remedy gets as many random runs as the search was given, but at most this many.
 const MAX_RANDOM_RUNS: usize = 10_000;
-/// How many other seeds the found run is repeated with, if a remedy seems to help. A client's first connection, for example, is random.
+/// How many other seeds the found run is repeated with, if a remedy seems to help. The broker that a client asks for metadata, for example, is
+/// random.
 const OTHER_SEEDS: u64 = 30;
 /// Each seed needs a run of the whole scenario, which is slow in a large cluster.
 const OTHER_SEEDS_OF_LARGE_CLUSTER: u64 = 3;

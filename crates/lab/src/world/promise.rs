@@ -39,6 +39,8 @@ pub struct PromiseVerdict {
     /// For a kept [`Promise::EffectOnce`], no transaction has committed their offsets. For a kept [`Promise::ReadAll`], they are too new.
     /// For a kept [`Promise::KeyOrder`], they are duplicates.
     pub unchecked: u64,
+    /// For a kept [`Promise::ReadAll`] or [`Promise::ReadWithin`], a record that a reader passed because it was still joining.
+    pub passed_while_joining: Option<WorstCase>,
     /// For [`Promise::Answer`], the output of `describe` at the end of the run.
     pub answer: Vec<String>,
 }
@@ -99,6 +101,10 @@ impl Promise {
                 Promise::KeyOrder if outcome == Outcome::Kept => findings.count(Finding::StoredTwice),
                 _ => 0,
             },
+            passed_while_joining: findings
+                .worst(Finding::PassedWhileJoining)
+                .filter(|_| outcome == Outcome::Kept && matches!(self, Promise::ReadAll | Promise::ReadWithin(_)))
+                .cloned(),
             answer: Vec::new(),
         };
         if let Promise::Answer { what, answer: expected } = self {

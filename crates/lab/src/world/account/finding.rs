@@ -149,6 +149,8 @@ pub enum Finding {
     FetchedAndLost,
     /// A group's first position in a partition came long after records had been written for the running group, and passed over them.
     LateStart,
+    /// A reader's first position passed over records that were written while it was joining. That alone breaks no promise.
+    PassedWhileJoining,
     /// A consumer has never had a position in partitions that it subscribes to and that have records.
     NeverStarted,
     /// Acknowledged records belong to a transaction that is still open.

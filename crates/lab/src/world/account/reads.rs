@@ -640,7 +640,9 @@ impl ClientAccounting {
             self.tallies.findings.add(*finding, u64::from(is_late), Some(wait.clone()));
         }
         if let Some((offset, stored)) = of.history.first_stored_after(reader.since).filter(|(offset, _)| *offset < to) {
-            self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase::of_wait(partition, offset, client, stored.at..at, None));
+            let wait = WorstCase::of_wait(partition, offset, client, stored.at..at, None);
+            self.tallies.findings.add(Finding::PassedWhileJoining, 1, Some(wait.clone()));
+            self.tallies.findings.add_wait(Finding::ReadDelay, wait);
             self.add_start_stall(client, partition, stored.at..at);
         }
     }
