@@ -861,3 +861,24 @@ fn a_kept_promise_names_the_records_that_a_joining_group_has_passed() {
         assert!(!report_with("earliest", promise).contains("Not checked"));
     }
 }
+
+#[test]
+fn an_outdated_admin_request_that_removes_records_is_no_all_clear() {
+    // Why: a paused or cut-off broker forwarded it after the operator had gone on. The records were gone, as on Kafka 4.4.0, and the report
+    // said "none lost".
+    let start = "cluster brokers=3 · topic t replicas=2,3 · producer p · produce p t value=old";
+    let purges = ["delete t · topic t replicas=2,3", "config t retention.ms=1000 · config t retention.ms=604800000"];
+    for purge in purges {
+        for (fault, repair) in [("pause 1", "resume 1"), ("cut 1 3001", "heal")] {
+            let scenario = format!("{start} · {fault} · {purge} · produce p t value=paid count=3 · {repair} · wait 60s");
+            assert_verdict(&scenario, "nothing-lost", (NotTested, Some(Finding::OutdatedRemoval)));
+        }
+        assert_verdict(&format!("{start} · {purge} · produce p t value=paid count=3 · wait 60s"), "nothing-lost", (Kept, None));
+    }
+    // A request that is late, but still the latest, does what was asked for. Two requests can also be on their way at once.
+    for lines in
+        ["pause 1 · config t retention.ms=1000 · resume 1", "after 1ms config t retention.ms=1000 · after 2ms config t retention.ms=2000"]
+    {
+        assert_verdict(&format!("{start} · {lines} · wait 60s"), "nothing-lost", (Kept, None));
+    }
+}

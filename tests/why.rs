@@ -143,7 +143,7 @@ kinds! { Fact, FACTS, fact_name:
     SharePositionLoaded ShareRecordsDelivered TransactionBegun OffsetsRequested OffsetsConfirmed Subscribed CommitRequested CommitConfirmed TransactionsInitialized EpochBumpedSilently ConsumerStarted OffsetsLookedUp ReadsForGroup ResetRequested TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
     BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
     BrokerFenced DirectoriesOffline BrokerUnfenced ShutdownStarted SessionEnded BrokerNodeExists ControllerElected ControllerResigned
-    BrokerUnregistered LeaderElected IsrChanged TopicCreated TopicDeleted PartitionsAdded ConfigChanged ConfigNotSimulated AdminRefused Started
+    BrokerUnregistered LeaderElected IsrChanged TopicCreated TopicDeleted PartitionsAdded ConfigChanged ConfigNotSimulated AdminRefused AdminRequestOutdated Started
     Killed StopRequested ProcessKilled SessionsExpired Stopped Connected Disconnected PowerLost DiskLost DataLost DirectoryFailed DiskSlowed Paused Resumed LinkCut LinkSlowed LinkHealed ConnectionLost FaultInjected
 }
 
@@ -161,6 +161,14 @@ const SCENES: &[&str] = &[
      outside 1 request 0 DeleteGroups BwoBZw
      wait 1s
      outside 1 request 1 OffsetFetch BwgBZwABAQEBdAA
+     wait 1s",
+    // A paused broker forwards a deletion after the topic was created again.
+    "cluster brokers=2 seed=1
+     topic t replicas=2
+     pause 1
+     delete t
+     topic t replicas=2
+     resume 1
      wait 1s",
     // A deleted topic takes its committed offsets with it.
     "cluster brokers=1 seed=1

@@ -452,6 +452,11 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             "%0 설정을 받았지만, 시뮬레이션하지 않는 설정이라 효과 없음",
             &[Code(&format!("{name}={value}"))],
         ),
+        Fact::AdminRequestOutdated { resource } => controller(
+            "has carried out an outdated request for %0, which a later one had replaced",
+            "%0에 대해, 나중 요청으로 대체된 옛 요청을 실행",
+            &[Code(resource)],
+        ),
         Fact::AdminRefused { request, error, config } => {
             let (voice, mut said) = controller("refuses %0: %1", "%0 거부: %1", &[Code(request), Code(&error.name())]);
             if let Some(wrong) = config {

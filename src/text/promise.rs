@@ -340,6 +340,10 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "The beginning of this run was discarded. Use --keep 1000h to record all of it.",
             "이 실행의 앞부분은 삭제되었습니다. 전체를 기록하려면 --keep 1000h를 사용하세요.",
         ),
+        Finding::OutdatedRemoval => (
+            "A delayed admin request deleted a topic that had been created again, or restored an earlier retention. Any record that it removes was meant to stay.",
+            "지연된 관리 요청이 다시 만든 토픽을 삭제했거나 이전 보존 설정을 되살렸습니다. 이 때문에 삭제되는 레코드가 있다면 남아 있어야 했던 것입니다.",
+        ),
         Finding::OmittedFromStream => (
             "`rate` left out %0 record|s, because the simulation's limit of 20,000 waiting records per producer was reached. Use a lower rate.",
             "프로듀서마다 대기할 수 있는 레코드가 20,000개라는 시뮬레이션 한도에 걸려 `rate`가 레코드 %0개를 보내지 않았습니다. 전송 속도를 낮추세요.",

@@ -352,6 +352,9 @@ pub enum Fact {
     ConfigNotSimulated { name: Rc<str>, value: Rc<str> },
     /// An admin request was rejected. `config` is set if an invalid configuration was the reason.
     AdminRefused { request: Api, error: ErrorCode, config: Option<Rc<ConfigError>> },
+    /// The preceding deletion or change of retention came from a request that a later one had replaced. `resource` is named as in
+    /// `ConfigChanged`. No real node knows this.
+    AdminRequestOutdated { resource: Rc<str> },
     // ---- hosts and links
     /// A process started.
     Started,
@@ -632,6 +635,7 @@ impl Fact {
             | Fact::ConfigChanged { .. }
             | Fact::ConfigNotSimulated { .. }
             | Fact::AdminRefused { .. }
+            | Fact::AdminRequestOutdated { .. }
             | Fact::Started
             | Fact::Stopped
             | Fact::Connected

@@ -53,7 +53,7 @@ impl Controller {
 }
 
 /// The name of a resource as it appears in facts.
-pub(crate) fn resource_name(resource: &ConfigResource) -> Rc<str> {
+pub fn resource_name(resource: &ConfigResource) -> Rc<str> {
     match resource {
         ConfigResource::Topic(name) | ConfigResource::Group(name) => name.clone(),
         ConfigResource::Broker(None) => "brokers".into(),

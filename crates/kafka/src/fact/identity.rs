@@ -155,6 +155,7 @@ impl Fact {
             | Fact::PartitionsAdded { topic: _, from: _, to: _ }
             | Fact::ConfigChanged { resource: _, name: _, value: _ }
             | Fact::ConfigNotSimulated { name: _, value: _ }
+            | Fact::AdminRequestOutdated { resource: _ }
             | Fact::AdminRefused { request: _, error: _, config: _ }
             | Fact::Started
             | Fact::Killed

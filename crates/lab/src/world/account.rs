@@ -516,6 +516,10 @@ impl ClientAccounting {
                 }
             }
             Fact::ProcessKilled => _ = self.killed.remove(&node),
+            Fact::AdminRequestOutdated { resource } => {
+                let case = WorstCase::of_record(&TopicPartition::new(resource, 0), -1, Some(when), at);
+                self.tallies.findings.add(Finding::OutdatedRemoval, 1, Some(case));
+            }
             Fact::ConfigNotSimulated { name, .. } => _ = self.unsimulated.insert(name.clone()),
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
             Fact::PowerLost | Fact::Paused => self.has_silent_failure |= (0..FIRST_CONTROLLER).contains(&node.0),

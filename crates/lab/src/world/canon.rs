@@ -258,6 +258,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::ConfigChanged { resource, name, value: Some(value) } => write!(f, "ConfigChanged resource={resource} {name}={value}"),
         Fact::ConfigChanged { resource, name, value: None } => write!(f, "ConfigChanged resource={resource} default={name}"),
         Fact::ConfigNotSimulated { name, value } => write!(f, "ConfigNotSimulated {name}={value}"),
+        Fact::AdminRequestOutdated { resource } => write!(f, "AdminRequestOutdated resource={resource}"),
         Fact::AdminRefused { request, error, config } => {
             let _ = write!(f, "AdminRefused request={request} error={error}");
             config.as_ref().map_or(Ok(()), |config| write!(f, " config={}={}", config.name, config.found))

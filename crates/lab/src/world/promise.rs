@@ -163,6 +163,7 @@ impl Promise {
             Promise::NothingReadLost => (
                 &[F::LostAfterRead],
                 &[
+                    F::OutdatedRemoval,
                     F::UncertainLoss,
                     F::LostInCompaction,
                     F::DeletedAfterCompaction,
@@ -179,6 +180,7 @@ impl Promise {
             Promise::ReadAll => (
                 &[F::Skipped],
                 &[
+                    F::OutdatedRemoval,
                     F::PossibleSkip,
                     F::PassedEqualRecord,
                     F::RemovedUnread,
@@ -202,6 +204,7 @@ impl Promise {
             Promise::EffectOnce => (
                 &[F::EffectTwice, F::NoEffect, F::SkippedInput, F::LostOutput, F::AbortedOutputCommitted],
                 &[
+                    F::OutdatedRemoval,
                     F::MissingFromCommit,
                     F::SilentAbort,
                     F::UncertainLoss,
@@ -259,6 +262,7 @@ impl Promise {
             Promise::ReadWithin(_) => (
                 &[F::Skipped, F::SkippedWithoutGroup, F::ReadDelay],
                 &[
+                    F::OutdatedRemoval,
                     F::PossibleSkip,
                     F::PassedEqualRecord,
                     F::UncertainLoss,

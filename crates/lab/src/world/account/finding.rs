@@ -205,6 +205,8 @@ pub enum Finding {
     BeginningDiscarded,
     /// A stream left records out, so the run had less load than its scenario asks for.
     OmittedFromStream,
+    /// An admin request that a later one had replaced deleted a topic, or changed its retention. Nobody wanted what that removes.
+    OutdatedRemoval,
 }
 
 impl Finding {
@@ -212,7 +214,8 @@ impl Finding {
     pub(crate) const RUN_DOUBTS: [Finding; 3] = [Finding::BeginningDiscarded, Finding::OmittedFromStream, Finding::DivergedReplicas];
 
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
-    pub(crate) const LOSS_DOUBTS: [Finding; 11] = [
+    pub(crate) const LOSS_DOUBTS: [Finding; 12] = [
+        Finding::OutdatedRemoval,
         Finding::MissingFromCommit,
         Finding::SilentAbort,
         Finding::UncertainLoss,

@@ -7,6 +7,7 @@ mod client;
 mod disk;
 mod fault;
 mod health;
+mod late_requests;
 mod links;
 mod metadata_loss;
 mod node;
@@ -129,6 +130,7 @@ pub struct Cluster {
     pub(crate) omitted_stream_records: u64,
     /// The links that were healed or on which a request was struck, each with the end of that fault. A backoff can last much longer.
     pub(crate) disturbed_links: SortedMap<(NodeId, NodeId), Micros>,
+    requested_removals: late_requests::RequestedRemovals,
     /// The facts that have not been passed to the observers yet.
     #[serde(skip)]
     unreported_facts: Vec<TraceEntry>,
@@ -175,6 +177,7 @@ impl Default for Cluster {
             network: Network::default(),
             fact_count: 0,
             disturbed_links: SortedMap::new(),
+            requested_removals: Default::default(),
             unreported_facts: Vec::new(),
             admin: AdminClient::default(),
             node_configs: SortedMap::new(),

@@ -54,6 +54,7 @@ impl Cluster {
                 self.attempt_contact(client, broker);
                 let told = self.outside_mut(client).map(|node| node.on_request(now, connection, request)).unwrap_or_default();
                 told.into_iter().for_each(|fact| self.add_fact(client, fact));
+                self.note_requested_removals(request);
                 // Real clients enforce their own timeouts, and close the connection when one expires.
                 let timeout = Some(NO_TIMEOUT).filter(|_| !matches!(**request, Request::Produce { acks: 0, .. }));
                 self.network.call(now, &mut self.network_rng, client, broker, connection, *call as u64, request.clone(), timeout);

@@ -74,6 +74,7 @@ impl Hash for Cluster {
             fact_count: _,
             omitted_stream_records: _,
             disturbed_links: _,
+            requested_removals: _,
             unreported_facts: _,
             replies: _,
             cause: _,

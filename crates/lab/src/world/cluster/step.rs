@@ -228,6 +228,13 @@ impl Cluster {
     }
 
     fn apply_effect(&mut self, node: NodeId, process: u64, origin: Origin, effect: Effect) {
+        // A broker only forwards the requests of clients.
+        if let Effect::Call { request, .. } = &effect
+            && matches!(**request, Request::Admin(_))
+            && !self.brokers.contains_key(&node.0)
+        {
+            self.note_requested_removals(request);
+        }
         let (now, rng) = (self.now, &mut self.network_rng);
         match effect {
             Effect::Call { call, to, channel, request, timeout } => {
@@ -269,8 +276,12 @@ impl Cluster {
         if let Fact::LinkHealed { from, to } = fact {
             self.disturbed_links.insert((from, to), self.now);
         }
+        let outdated = self.requested_removals.on_fact(&fact);
         self.fact_count += 1;
         self.unreported_facts.push(TraceEntry { step: self.step, at: self.now, node, cause: self.cause, origin: self.origin, fact });
+        if let Some(outdated) = outdated {
+            self.add_fact(node, outdated);
+        }
     }
 }
 
