@@ -57,8 +57,8 @@ fn overwritten_records_that_the_next_leader_has_kept_are_not_called_lost() {
 #[test]
 fn the_leader_of_a_deleted_topic_overwrites_nothing() {
     // Why: it appends in the same epoch as the leader of the new topic, whose records were then called lost.
-    let scenario = "cluster brokers=3 · topic t replicas=1 · producer q acks=0 · produce q t value=old · wait 1s · cut 1 3001 · delete t \
-        · topic t replicas=2,3 · producer p · produce p t value=new count=5 · produce q t value=stale · wait 1s · heal · wait 20s · stop 2 · wait 20s";
+    let scenario = "cluster brokers=3 · topic t replicas=3 · producer q acks=0 · produce q t value=old · wait 1s · cut 3 3001 · delete t \
+        · topic t replicas=2,1 · producer p · produce p t value=new count=5 · produce q t value=stale · wait 1s · heal · wait 20s · stop 2 · wait 20s";
     assert_eq!(assert_verdict(scenario, "nothing-lost", (Kept, None)), 5);
 }
 
