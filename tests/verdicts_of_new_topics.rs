@@ -116,9 +116,9 @@ fn no_record_of_a_new_topic_waits_for_a_consumer_with_assign_that_reads_another(
 #[test]
 fn a_record_that_is_deleted_with_its_topic_is_not_lost() {
     // Why: a leader acknowledges records until it learns of the deletion, and those were called lost.
-    let start = "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=1,2,3 · producer p acks=1 · produce p t value=first";
-    for end in ["wait 20s", "topic t replicas=2,3 · produce p t value=new count=3 · wait 20s"] {
-        let after_deletion = format!("{start} · cut 1 3001 · delete t · produce p t value=late · heal · wait 5s · {end}");
+    let start = "cluster brokers=3 auto.create.topics.enable=false · topic t replicas=3,2,1 · producer p acks=1 · produce p t value=first";
+    for end in ["wait 20s", "topic t replicas=2,1 · produce p t value=new count=3 · wait 20s"] {
+        let after_deletion = format!("{start} · cut 3 3001 · delete t · produce p t value=late · heal · wait 5s · {end}");
         assert_verdict(&after_deletion, "nothing-lost", (Kept, None));
     }
     let with_late_ack = format!(
@@ -127,7 +127,7 @@ fn a_record_that_is_deleted_with_its_topic_is_not_lost() {
     );
     assert_verdict(&with_late_ack, "nothing-lost", (Kept, None));
     // The new topic has taken the name, so the producer has every reason to expect its record there.
-    let after_creation = format!("{start} · cut 1 3001 · delete t · topic t replicas=2,3 · produce p t value=late · heal · wait 20s");
+    let after_creation = format!("{start} · cut 3 3001 · delete t · topic t replicas=2,1 · produce p t value=late · heal · wait 20s");
     assert_eq!(assert_verdict(&after_creation, "nothing-lost", (Broken, Some(Finding::Lost))), 1);
 }
 
