@@ -118,7 +118,8 @@ pub(crate) fn read_scenario(file: &str) -> io::Result<String> {
     if file != "-" {
         // A report writes a long link to a file.
         let text = std::fs::read_to_string(file)?;
-        return Ok(text.trim().strip_prefix('#').and_then(|link| link::decode(link).ok()).map_or(text, |link| link.scenario));
+        let fragment = text.trim().split_once('#').filter(|(url, _)| !url.contains(char::is_whitespace));
+        return Ok(fragment.and_then(|(_, link)| link::decode(link).ok()).map_or(text, |link| link.scenario));
     }
     let mut text = String::new();
     io::stdin().read_to_string(&mut text)?;

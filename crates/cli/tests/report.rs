@@ -48,8 +48,11 @@ fn a_long_link_goes_to_a_file() {
     let (_, said) = run("report", &format!("{ONE_REPLICA}{writes}lose-disk 1\n"));
     assert!(said.lines().all(|line| line.len() < 300), "{said}");
     let (_, file) = said.trim_end().rsplit_once("URL: ").unwrap();
-    let (_, replayed) = run("report", &fs::read_to_string(file).unwrap());
-    assert!(replayed.contains("299 records lost"), "{replayed}");
+    // The page copies a link together with its own URL.
+    for url in ["", "http://127.0.0.1:8080/lab.html"] {
+        let (_, replayed) = run("report", &format!("{url}{}", fs::read_to_string(file).unwrap()));
+        assert!(replayed.contains("299 records lost"), "{url}: {replayed}");
+    }
 }
 
 #[test]
