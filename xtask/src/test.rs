@@ -144,29 +144,19 @@ fn page(times: &Times) -> Vec<Check> {
 pub fn lint() -> Result<(), String> {
     build::ensure_target(build::WASM_TARGET)?;
     provide_linters()?;
-    let for_the_pages = [
-        "clippy",
-        "--quiet",
-        "--bin",
-        "app",
-        "--bin",
-        "front",
-        "--target",
-        WASM_TARGET,
-        "--profile",
-        QUICK_PROFILE,
-        "--",
-        "-D",
-        "warnings",
-    ];
-    let mut doc = build::cargo();
-    doc.args(["doc", "--quiet", "--no-deps", "--lib"]).env("RUSTDOCFLAGS", "-D warnings");
+    // Cargo locks its build folder. With a folder of their own, the lints can run while another command builds.
+    let lint = |what, arguments: &str| {
+        let mut cargo = build::cargo();
+        cargo.args(arguments.split(' ')).env("CARGO_TARGET_DIR", build::target_dir().join("lint")).env("RUSTDOCFLAGS", "-D warnings");
+        check(what, || step(what, &mut cargo))
+    };
+    let for_the_pages = format!("clippy --quiet --bin app --bin front --target {WASM_TARGET} --profile {QUICK_PROFILE} -- -D warnings");
     let checks = thread::scope(|scope| {
-        let pages = scope.spawn(|| cargo("lints for the browser", &for_the_pages));
+        let pages = scope.spawn(|| lint("lints for the browser", &for_the_pages));
         [
-            cargo("format", &["fmt", "--all", "--check"]),
-            cargo("native lints", &["clippy", "--quiet", "--all-targets", "--test", "browser", "--all-features", "--", "-D", "warnings"]),
-            check("API documentation", || step("API documentation", &mut doc)),
+            lint("format", "fmt --all --check"),
+            lint("native lints", "clippy --quiet --all-targets --test browser --all-features -- -D warnings"),
+            lint("API documentation", "doc --quiet --no-deps --lib"),
             pages.join().unwrap_or_else(|panic| resume_unwind(panic)),
         ]
     });
