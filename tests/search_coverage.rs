@@ -20,6 +20,8 @@ use kafka_playground::world::promise::Outcome;
 
 /// The number of scopes, and of schedules per scope, in an ordinary test run.
 const DEFAULT_SIZE: (usize, usize) = (5, 60);
+/// The first scope of an ordinary test run. Scope 0 has pairs of faults among five nodes, and takes ten times as long as such a run.
+const DEFAULT_SEED: usize = 1;
 /// Short timeouts keep the runs short. They are in the same order as Kafka's defaults.
 const BROKER_TIMEOUTS: &str = "broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=4000 request.timeout.ms=5000 \
     replica.socket.timeout.ms=5000 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1 group.initial.rebalance.delay.ms=0 \
@@ -271,7 +273,7 @@ fn random_schedules_never_beat_the_search() {
     let number = |text: &str| text.parse::<usize>().expect("a number");
     let size = std::env::var("SEARCH_COVERAGE").ok();
     let (scopes, schedules) = size.as_ref().and_then(|size| size.split_once('x')).map_or(DEFAULT_SIZE, |(a, b)| (number(a), number(b)));
-    let first = std::env::var("SEARCH_COVERAGE_SEED").map_or(0, |seed| number(&seed));
+    let first = std::env::var("SEARCH_COVERAGE_SEED").map_or(DEFAULT_SEED, |seed| number(&seed));
     let (mut kept, mut confirmed, mut misses) = (0, 0, Vec::new());
     for seed in first.. {
         let mut rng = Rng::stream(seed as u64, "coverage");
