@@ -1,10 +1,10 @@
 //! Tests that a remedy changes what it names, and that its cost is measured where the harm is.
 
-use crate::search_verdicts::{remedies, remedy, search, spec};
+use crate::search_verdicts::{remedies, remedy, search, spec, try_remedy};
 use kafka_playground::search::availability::{AckWaits, Situation};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
-use kafka_playground::search::report::SearchSpec;
+use kafka_playground::search::report::{SearchReport, SearchSpec};
 use kafka_playground::search::trials::RemedyResult;
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
@@ -25,9 +25,9 @@ fn the_cost_of_a_remedy_includes_the_records_that_fail() {
 fn a_remedy_that_adds_brokers_changes_only_what_it_names() {
     // Why: a third broker also gave the transaction log a third replica, and the replicas of the user's topic got the credit.
     let scenario = "cluster brokers=2\ntopic t replicas=1,2\nproducer p transactional.id=x\nwait 10s\n";
-    let all = remedies(&search(SearchSpec { promise: Promise::WriteWithin(30 * SECOND), ..spec(scenario, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "replication.factor=3 brokers=3").helps(), Some(false));
-    assert_eq!(remedy(&all, "transaction.state.log.replication.factor=3 replication.factor=3 brokers=3").helps(), Some(true));
+    let report = search(SearchSpec { promise: Promise::WriteWithin(30 * SECOND), ..spec(scenario, &[FaultKind::Kill], 1) });
+    assert_eq!(try_remedy(&report, "replication.factor=3 brokers=3").helps(), Some(false));
+    assert_eq!(try_remedy(&report, "transaction.state.log.replication.factor=3 replication.factor=3 brokers=3").helps(), Some(true));
 }
 
 #[test]
@@ -36,8 +36,8 @@ fn a_remedy_that_adds_a_broker_leaves_the_internal_topics_in_place() {
     let scenario = "cluster brokers=3 transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1\n\
                     topic t replicas=1,2,3 min.insync.replicas=2\nproducer p transactional.id=x\nbegin p\nproduce p t value=0\ncommit p\n";
     let (promise, lasts) = (Promise::WriteWithin(25 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
-    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Stop], 1) }));
-    assert_eq!(remedy(&all, "replication.factor=4 brokers=4").replay, SearchOutcome::Broken);
+    let report = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Stop], 1) });
+    assert_eq!(try_remedy(&report, "replication.factor=4 brokers=4").replay, SearchOutcome::Broken);
 }
 
 #[test]
@@ -166,13 +166,17 @@ fn a_remedy_with_a_new_rack_names_the_internal_topics_that_it_moves_there() {
     // Why: with only the named changes, the group's coordinator still fails with the old rack.
     let scenario = "cluster brokers=3 racks=a,a,a\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
     let (promise, lasts) = (Promise::ReadWithin(30 * SECOND), vec![FaultDuration::For(150 * SECOND)]);
-    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) }));
-    let rollout = describe_remedy_rollout(Lang::En, remedy(&all, "replication.factor=4 brokers=4 racks=a,a,a,new-4"));
+    let report = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Kill], 1) });
+    let rollout = describe_remedy_rollout(Lang::En, &try_remedy(&report, "replication.factor=4 brokers=4 racks=a,a,a,new-4"));
     assert_eq!(rollout.as_deref(), Some("A running cluster needs a reassignment of __consumer_offsets, t."));
 }
 
+fn search_for(scenario: &str, promise: Promise, kind: FaultKind, seconds: i64) -> SearchReport {
+    search(SearchSpec { promise, lasts: vec![FaultDuration::For(seconds * SECOND)], ..spec(scenario, &[kind], 1) })
+}
+
 fn remedies_for(scenario: &str, promise: Promise, kind: FaultKind, seconds: i64) -> Vec<RemedyResult> {
-    remedies(&search(SearchSpec { promise, lasts: vec![FaultDuration::For(seconds * SECOND)], ..spec(scenario, &[kind], 1) }))
+    remedies(&search_for(scenario, promise, kind, seconds))
 }
 
 #[test]
@@ -194,8 +198,8 @@ fn a_remedy_says_what_its_setting_alone_does_not_do() {
     let flushed = remedies_for(&pasted, Promise::ReadOnce, FaultKind::PowerLoss, 1);
     assert_eq!(rollout(&flushed, "flush.messages=1"), "Change the configuration of __consumer_offsets too.");
     let slow = format!("cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\n{clients}");
-    let faster = remedies_for(&slow, Promise::ReadWithin(20 * SECOND), FaultKind::Isolate, 50);
-    assert!(remedy(&faster, "request.timeout.ms=10000").rollout.changes_all_clients);
+    let report = search_for(&slow, Promise::ReadWithin(20 * SECOND), FaultKind::Isolate, 50);
+    assert!(try_remedy(&report, "request.timeout.ms=10000").rollout.changes_all_clients);
 }
 
 #[test]
@@ -223,8 +227,8 @@ fn more_replicas_use_a_broker_that_was_added_after_the_topic() {
 fn a_broker_for_an_internal_topic_gets_a_rack_of_its_own() {
     // Why: it silently joined the first rack, which then held two of the three replicas.
     let scenario = "cluster brokers=2 racks=a,b\ntopic t replication=2\nproducer p transactional.id=t\nwait 2s\n";
-    let all = remedies_for(scenario, Promise::WriteWithin(30 * SECOND), FaultKind::Kill, 50);
-    assert_eq!(remedy(&all, "transaction.state.log.replication.factor=3 brokers=3 racks=a,b,new-3").helps(), Some(true));
+    let report = search_for(scenario, Promise::WriteWithin(30 * SECOND), FaultKind::Kill, 50);
+    assert_eq!(try_remedy(&report, "transaction.state.log.replication.factor=3 brokers=3 racks=a,b,new-3").helps(), Some(true));
 }
 
 #[test]
@@ -351,12 +355,12 @@ fn a_remedy_does_not_stop_the_consumers() {
     // Why: before Kafka 3.7, a higher default for the minimum ISR blocks `__consumer_offsets`. A short timeout ends every waiting fetch.
     let scenario = "cluster brokers=3 profile=3.4-kraft min.insync.replicas=1 offsets.topic.replication.factor=1\ntopic t replicas=1,2,3\n\
         producer p acks=1\nconsumer c topics=t group=g\nwait 8s\n";
-    let all = remedies(&search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) }));
-    assert_eq!(remedy(&all, "acks=all min.insync.replicas=2").rollout.spared_topics, ["__consumer_offsets"]);
+    let report = search(SearchSpec { lasts: vec![FaultDuration::For(SECOND)], ..spec(scenario, &[FaultKind::Stop], 1) });
+    assert_eq!(try_remedy(&report, "acks=all min.insync.replicas=2").rollout.spared_topics, ["__consumer_offsets"]);
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nconsumer c topics=t group=g fetch.max.wait.ms=15000\nwait 8s\n";
     let (promise, lasts) = (Promise::WriteWithin(20 * SECOND), vec![FaultDuration::For(50 * SECOND)]);
-    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut], 1) }));
-    remedy(&all, "request.timeout.ms=5000 fetch.max.wait.ms=500");
+    let report = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut], 1) });
+    try_remedy(&report, "request.timeout.ms=5000 fetch.max.wait.ms=500");
 }
 
 #[test]
@@ -402,8 +406,8 @@ fn a_remedy_for_a_time_is_searched_with_other_seeds() {
     // Why: with the default seed, the producer happened to be connected to the leader. Otherwise, two connection timeouts break the promise.
     let scenario = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nwait 3s\n";
     let (promise, lasts) = (Promise::WriteWithin(25 * SECOND), vec![FaultDuration::For(32 * SECOND)]);
-    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut, FaultKind::Isolate], 1) }));
-    assert!(remedy(&all, "replica.lag.time.max.ms=12500 request.timeout.ms=6250").breaking_seed.is_some());
+    let report = search(SearchSpec { promise, lasts, ..spec(scenario, &[FaultKind::Cut, FaultKind::Isolate], 1) });
+    assert!(try_remedy(&report, "replica.lag.time.max.ms=12500 request.timeout.ms=6250").breaking_seed.is_some());
 }
 
 #[test]
@@ -420,8 +424,8 @@ fn more_replicas_keep_the_move_of_a_reassigned_leader() {
     // Why: the topic was created on the reassignment's target. The leader never moved, and the remedy seemed to save the run.
     let scenario = "cluster brokers=5 seed=3\ntopic t partitions=1 replication=1\nproducer p1 retries=0 enable.idempotence=false\n\
         rate p1 t 50/s\nslow 5 1 latency=100ms\nwait 1s\nreassign t-0 1\nafter 2s rate p1 off\n";
-    let all = remedies_for(scenario, Promise::WriteWithin(30 * SECOND), FaultKind::Pause, 1);
-    assert_eq!(remedy(&all, "replication.factor=3").helps(), Some(false));
+    let report = search_for(scenario, Promise::WriteWithin(30 * SECOND), FaultKind::Pause, 1);
+    assert_eq!(try_remedy(&report, "replication.factor=3").helps(), Some(false));
 }
 
 #[test]
@@ -449,9 +453,9 @@ fn a_remedy_gives_more_replicas_to_the_later_topics_that_need_them() {
         ("topic t replicas=1\nafter 1s topic q replication=3", "t"),
         ("topic t replicas=1\ntopic u replicas=2\nafter 30s reassign u-0 1,2,3", "t, u"),
     ] {
-        let all =
-            remedies_for(&format!("cluster brokers=4\n{topics}\nproducer p\n"), Promise::OnlineWithin(30 * SECOND), FaultKind::Kill, 50);
-        let more_replicas = remedy(&all, "replication.factor=3");
+        let report =
+            search_for(&format!("cluster brokers=4\n{topics}\nproducer p\n"), Promise::OnlineWithin(30 * SECOND), FaultKind::Kill, 50);
+        let more_replicas = &try_remedy(&report, "replication.factor=3");
         assert_eq!(more_replicas.helps(), Some(true), "{topics}");
         let rollout = describe_remedy_rollout(Lang::En, more_replicas);
         assert_eq!(rollout, Some(format!("A running cluster needs a reassignment of {reassigned}.")));
@@ -504,8 +508,8 @@ fn a_follower_that_blocks_the_producer_anyway_does_not_hide_the_cost_for_another
     let scenario = "cluster brokers=3 racks=a,a,b combined=2\ntopic t replicas=1,2,3 min.insync.replicas=2\n\
                     producer p delivery.timeout.ms=35000\nstop 3\nafter 10s start 3\nwait 1s\n";
     let lasts = vec![FaultDuration::For(15 * SECOND)];
-    let all = remedies(&search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) }));
-    let waits = &remedy(&all, "min.insync.replicas=3").waits;
+    let report = search(SearchSpec { lasts, ..spec(scenario, &[FaultKind::PowerLoss], 1) });
+    let waits = &try_remedy(&report, "min.insync.replicas=3").waits;
     let follower_down = waits.iter().find(|of| of.situation == Situation::FollowerDown).expect("a measurement");
     assert!(follower_down.without < 10 * SECOND && follower_down.with > 30 * SECOND && follower_down.more_failed > 20, "{waits:?}");
 }

@@ -1,6 +1,6 @@
 //! Tests how the search tries its remedies, and when it says that one helps.
 
-use crate::search_verdicts::{ONE_REPLICA, SAFE, UNCLEAN, found_faults, remedies, remedy, search, spec};
+use crate::search_verdicts::{ONE_REPLICA, SAFE, UNCLEAN, found_faults, remedies, remedy, search, spec, try_remedy};
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::availability::Situation;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
@@ -197,14 +197,14 @@ fn a_remedy_cannot_hide_the_weak_point_from_the_faults() {
     // Why: new controllers were in no rack, and a new broker was not among the named nodes, so neither could fail.
     let sites = "cluster brokers=4 racks=a,a,b,b combined=1\ntopic t replicas=1,3/3,1\nproducer p\nwait 8s\n";
     let (promise, lasts) = (Promise::OnlineWithin(30 * SECOND), vec![FaultDuration::For(40 * SECOND)]);
-    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(sites, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "controllers=3 controller-racks=a,b,new-1 instead of combined=1").helps(), Some(true));
+    let report = search(SearchSpec { promise, lasts, ..spec(sites, &[FaultKind::Kill], 1) });
+    assert_eq!(try_remedy(&report, "controllers=3 controller-racks=a,b,new-1 instead of combined=1").helps(), Some(true));
 
     let offsets = "cluster brokers=3 offsets.topic.replication.factor=1\ntopic t replicas=1,2,3\nproducer p\n\
                    consumer c topics=t group=g auto.offset.reset=earliest\nwait 8s\n";
     let nodes = ["1", "2", "3"].map(|name| NodeSelector::from(name.to_owned())).into();
-    let all = remedies(&search(SearchSpec { promise: Promise::ReadOnce, nodes, ..spec(offsets, &[FaultKind::LoseDisk], 1) }));
-    assert_eq!(remedy(&all, "replication.factor=4 brokers=4").helps(), Some(false));
+    let report = search(SearchSpec { promise: Promise::ReadOnce, nodes, ..spec(offsets, &[FaultKind::LoseDisk], 1) });
+    assert_eq!(try_remedy(&report, "replication.factor=4 brokers=4").helps(), Some(false));
 }
 
 #[test]

@@ -46,6 +46,16 @@ pub(crate) fn remedy<'a>(all: &'a [RemedyResult], setting: &str) -> &'a RemedyRe
     all.iter().find(|result| result.setting == setting).unwrap_or_else(|| panic!("{setting} is not among {all:#?}"))
 }
 
+/// Completes the trial of only one remedy. Searching again with each of the others can take minutes.
+pub(crate) fn try_remedy(report: &SearchReport, setting: &str) -> RemedyResult {
+    let mut all = RemedyTrials::new(report, Shard::ALL).expect("a search");
+    while all.results().iter().all(|result| result.setting != setting) && all.advance(100_000) {}
+    let shard = Shard { index: remedy(&all.results(), setting).index as u64, of: u64::MAX };
+    let mut one = RemedyTrials::new(report, shard).expect("a search");
+    while one.advance(100_000) {}
+    remedy(&one.results(), setting).clone()
+}
+
 #[test]
 fn a_search_that_rests_on_nothing_is_no_all_clear() {
     // Why: each of these once said "No loss found".
@@ -182,8 +192,8 @@ fn a_site_fails_with_its_controllers() {
         assert_eq!(found_faults(&search(SearchSpec { promise, ..spec(sites, &[FaultKind::Kill], 1) })), ["kill rack a"]);
     }
     let (promise, lasts) = (Promise::OnlineWithin(30 * SECOND), vec![FaultDuration::For(40 * SECOND)]);
-    let all = remedies(&search(SearchSpec { promise, lasts, ..spec(sites, &[FaultKind::Kill], 1) }));
-    assert_eq!(remedy(&all, "controllers=3 controller-racks=a,b,new-1").helps(), Some(true));
+    let report = search(SearchSpec { promise, lasts, ..spec(sites, &[FaultKind::Kill], 1) });
+    assert_eq!(try_remedy(&report, "controllers=3 controller-racks=a,b,new-1").helps(), Some(true));
 }
 
 #[test]
