@@ -20,7 +20,7 @@ use kafka_playground::world::promise::Outcome;
 
 /// The number of scopes, and of schedules per scope, in an ordinary test run.
 const DEFAULT_SIZE: (usize, usize) = (5, 60);
-/// The first scope of an ordinary test run. Scope 0 has pairs of faults among five nodes, and takes ten times as long as such a run.
+/// The first scope of an ordinary test run. Scope 0 has pairs of faults among five nodes, and takes minutes to search.
 const DEFAULT_SEED: usize = 1;
 /// Short timeouts keep the runs short. They are in the same order as Kafka's defaults.
 const BROKER_TIMEOUTS: &str = "broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=4000 request.timeout.ms=5000 \
