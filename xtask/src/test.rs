@@ -97,8 +97,10 @@ fn check(what: &'static str, run: impl FnOnce() -> Result<(), String>) -> Check 
     Check { what, seconds: start.elapsed().as_secs(), result }
 }
 
-fn cargo(what: &'static str, arguments: &[&str]) -> Check {
-    check(what, || step(what, build::cargo().args(arguments)))
+/// Runs the examples in the API documentation.
+fn doctests() -> Check {
+    let what = "examples in the documentation";
+    check(what, || step(what, build::cargo().args(["test", "--doc"])))
 }
 
 /// Each test's duration in seconds, and its name.
@@ -173,7 +175,7 @@ pub fn run(native: bool) -> Result<(), String> {
     // The page has its own build folders, so Cargo can build for both targets at once.
     let checks = thread::scope(|scope| {
         let page = scope.spawn(|| if native { Vec::new() } else { page(&times) });
-        let mut checks = vec![tests("native tests", &["--tests"], &times), cargo("examples in the documentation", &["test", "--doc"])];
+        let mut checks = vec![tests("native tests", &["--tests"], &times), doctests()];
         checks.extend(page.join().unwrap_or_else(|panic| resume_unwind(panic)));
         checks
     });
