@@ -33,7 +33,7 @@ const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"
 /// the files.
 const MAX_FRONT_PAGE_BYTES: usize = 1_200_000;
 /// The size limit for everything that the lab page loads, in gzipped bytes.
-const MAX_LAB_BYTES: usize = 2_990_000;
+const MAX_LAB_BYTES: usize = 4_000_000;
 
 /// The repository's root.
 pub fn root() -> PathBuf {

@@ -26,6 +26,7 @@ use std::process::ExitCode;
 const USAGE: &str = "\
 cargo xtask serve [--port N] [--no-open] [--watch] [--release]   build the page and serve it on 127.0.0.1
 cargo xtask serve --kafka [-- ARGUMENT...]                       and a cluster for real clients behind it, as `kafka-playground serve ARGUMENT...`
+cargo xtask site [--release] [--out FOLDER]                      only build the page, in target/page for the browser tests
 cargo xtask dist [--page]                                        build the optimised static site in dist/, and a program that has it inside
 cargo xtask package [--quick] [--test]                           build the wheel, npm packages, jars and image in target/packages/
 cargo xtask test [--native]                                      run all tests; --native: only those that need no browser
@@ -115,6 +116,11 @@ fn run(given: &[String]) -> Result<(), String> {
             } else {
                 serve::serve_without_cluster(&options)
             }
+        }
+        "site" => {
+            let given = Arguments::read(rest, &["--release"], &["--out"])?;
+            let profile = if given.has("--release") { build::SITE_PROFILE } else { build::QUICK_PROFILE };
+            build::build_site(&given.value("--out").map_or_else(build::quick_site_dir, Into::into), profile, build::DEV_PROFILE)
         }
         "dist" => {
             let given = Arguments::read(rest, &["--page"], &[])?;
