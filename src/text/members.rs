@@ -24,8 +24,8 @@ pub fn tile_label(lang: Lang, tile: &MemberTile) -> String {
     match tile {
         tile if !tile.up => say(lang, "%0 has stopped", "%0 종료됨", &args),
         tile if tile.reads.is_empty() => say(lang, "%0 has no partition", "%0|은 맡은 파티션이 없음", &args),
-        tile if tile.is_lag_growing() => say(lang, "%0, partitions: %1, lag %2 and growing", "%0: 파티션 %1개, 랙 %2, 늘어나는 중", &args),
-        _ => say(lang, "%0, partitions: %1, lag %2", "%0: 파티션 %1개, 랙 %2", &args),
+        tile if tile.is_lag_growing() => say(lang, "%0, partitions: %1, lag %2 and growing", "%0: 파티션 %1개, lag %2, 늘어나는 중", &args),
+        _ => say(lang, "%0, partitions: %1, lag %2", "%0: 파티션 %1개, lag %2", &args),
     }
     .text()
 }
@@ -36,7 +36,7 @@ pub fn category_label(lang: Lang, glance: MemberCategory) -> String {
         MemberCategory::Partitions(0) => lang.pick("idle: no partition", "유휴: 파티션 없음").to_owned(),
         MemberCategory::Partitions(1) => lang.pick("with one partition", "파티션 1개").to_owned(),
         MemberCategory::Partitions(count) => say(lang, "with %0 partition|s", "파티션 %0개", &[Arg::Text(&count)]).text(),
-        MemberCategory::LagGrowing => lang.pick("lag grows", "랙이 늘어남").to_owned(),
+        MemberCategory::LagGrowing => lang.pick("lag grows", "lag이 늘어남").to_owned(),
     }
 }
 

@@ -124,7 +124,7 @@ pub fn replica_aria_label(
 
 /// The accessible name of a consumer's lag.
 pub fn lag_aria_label(lang: Lang, lag: i64) -> String {
-    say(lang, "lag %0", "랙 %0", &[Arg::Text(&lag)]).text()
+    say(lang, "lag %0", "lag %0", &[Arg::Text(&lag)]).text()
 }
 
 /// The label "3 records waiting", for a group that has unread records but no members.

@@ -130,7 +130,7 @@ terms! {
     Rebalance "rebalance" "리밸런스" ["rebalancing" "rebalances" "리밸런스"]
         "The members of a consumer group divide the partitions again, for instance because one has joined or left."
         "컨슈머 그룹의 멤버들이 파티션을 다시 나누는 것입니다. 멤버가 들어오거나 나가면 일어납니다.",
-    Lag "lag" "랙" ["lag" "랙"]
+    Lag "lag" "lag" ["lag"]
         "How many committed records a consumer still has to read."
         "컨슈머가 아직 읽지 않은, 커밋된 레코드의 개수입니다.",
 }
