@@ -179,7 +179,8 @@ pub fn build_binary(profile: &str) -> Result<PathBuf, String> {
 pub fn build_binary_with_page(site: &Path, profile: &str, target: Option<&str>) -> Result<PathBuf, String> {
     target.into_iter().try_for_each(ensure_target)?;
     let mut cargo = cargo();
-    cargo.args(["build", "--bin", "kafka-playground", "--features", "kafka-playground-cli/page", "--profile", profile]).env("PAGE", site);
+    // With other features than the build without the page, Cargo keeps both, and does not recompile one after the other.
+    cargo.args(["build", "--bin", "kafka-playground", "--no-default-features", "--profile", profile]).env("PAGE", site);
     run_command("compiling the binary with the page embedded", cargo.args(target.map(|target| format!("--target={target}"))))?;
     let name = format!("kafka-playground{}", std::env::consts::EXE_SUFFIX);
     let built = target_dir().join(target.unwrap_or_default()).join(profile_dir(profile)).join(&name);

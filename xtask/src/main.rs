@@ -7,12 +7,14 @@ mod docs;
 #[allow(dead_code)] // the browser tests use the rest
 #[path = "../../tests/browser/driver.rs"]
 mod driver;
+mod install;
 mod mutants;
 mod needs;
 mod package;
 mod pictures;
 #[cfg(feature = "record")]
 mod record;
+mod script_lints;
 mod serve;
 #[allow(dead_code)] // the browser tests use the rest
 #[path = "../../tests/browser/server.rs"]
@@ -30,7 +32,8 @@ cargo xtask site [--release] [--out FOLDER]                      only build the 
 cargo xtask dist [--page]                                        build the optimised static site in dist/, and a program that has it inside
 cargo xtask package [--quick] [--test]                           build the wheel, npm packages, jars and image in target/packages/
 cargo xtask test [--native]                                      run all tests; --native: only those that need no browser
-cargo xtask lint                                                 check the format, lints and API documentation
+cargo xtask lint [--scripts]                                     check the format, lints and API documentation; --scripts: only Python and JavaScript
+cargo xtask install-test [--program FILE]                        install the last commit with `cargo install --git`, and use it in a browser
 cargo xtask clients [NAME... | --all]                            test stock clients' features, and run them through broker faults
 cargo xtask clients [NAME...] --kafka | --bootstrap HOST:PORT    test their features against a real broker, or yours
 cargo xtask clients --failures | --speed | --franz-tests         test rebalances and data loss; measure them; run franz-go's own tests
@@ -132,7 +135,8 @@ fn run(given: &[String]) -> Result<(), String> {
             Ok(())
         }
         "test" => test::run(Arguments::read(rest, &["--native"], &[])?.has("--native")),
-        "lint" => Arguments::read(rest, &[], &[]).and_then(|_| test::lint()),
+        "lint" => test::lint(Arguments::read(rest, &["--scripts"], &[])?.has("--scripts")),
+        "install-test" => install::run(Arguments::read(rest, &[], &["--program"])?.value("--program")),
         "clients" => clients::run(rest),
         "examples" => clients::examples::run(rest),
         "package" => package::run(rest),

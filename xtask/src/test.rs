@@ -3,6 +3,7 @@
 
 use crate::build::{self, QUICK_PROFILE, WASM_TARGET, run_command as step};
 use crate::driver::{Browser, Options};
+use crate::script_lints;
 use std::env;
 use std::io::{BufRead, BufReader};
 use std::panic::resume_unwind;
@@ -142,8 +143,13 @@ fn page(times: &Times) -> Vec<Check> {
     [site].into_iter().chain(tests).collect()
 }
 
-/// Checks the formatting, Clippy's lints for the native and wasm targets, and the links in the API documentation.
-pub fn lint() -> Result<(), String> {
+/// Lints Python and JavaScript. Unless `only_scripts`, also checks the formatting, Clippy's lints for the native and wasm targets, and the
+/// links in the API documentation.
+pub fn lint(only_scripts: bool) -> Result<(), String> {
+    let scripts = [check("ruff", script_lints::ruff), check("mypy", script_lints::mypy), check("ESLint", script_lints::eslint)];
+    if only_scripts {
+        return summarize(&scripts);
+    }
     build::ensure_target(build::WASM_TARGET)?;
     provide_linters()?;
     // Cargo locks its build folder. With a folder of their own, the lints can run while another command builds.
@@ -162,7 +168,7 @@ pub fn lint() -> Result<(), String> {
             pages.join().unwrap_or_else(|panic| resume_unwind(panic)),
         ]
     });
-    summarize(&checks)
+    summarize(&Vec::from_iter(scripts.into_iter().chain(checks)))
 }
 
 /// Runs all tests, even if some fail, and prints the results at the end. If `native` is true, skips the tests that need a browser.

@@ -1,5 +1,5 @@
-# Runs one shard of `kafka-playground search` in each pod. Put your scenario into the ConfigMap, set `image` to an image that contains
-# `kafka-playground`, and set both `completions` and SHARES to the number of shards. Then:
+# Runs one shard of `kafka-playground search` in each pod. Put your scenario into the ConfigMap, set `image` to the image that
+# `cargo xtask package` builds, and set both `completions` and SHARES to the number of shards. Then:
 #
 #   kubectl apply --filename kubernetes.yaml
 #   kubectl wait --for=condition=complete --timeout=1h job/search
@@ -29,23 +29,37 @@ spec:
   template:
     spec:
       restartPolicy: Never
+      # The program's image has no shell, so this provides a static one.
+      initContainers:
+        - name: shell
+          image: busybox:1.37-musl
+          command: [cp, /bin/sh, /tools/sh]
+          volumeMounts:
+            - name: tools
+              mountPath: /tools
       containers:
         - name: search
           image: kafka-playground
           env:
+            - name: PATH
+              value: /
             - name: SHARES
               value: "20"
             - name: SCENARIO
               value: /scenario/scenario.txt
           # Exit code 1 means that the search found data loss, or that this shard alone is no all-clear. It must not fail the pod.
           command:
-            - sh
+            - /tools/sh
             - -c
             - kafka-playground search "$SCENARIO" --faults 2 --shard "$((JOB_COMPLETION_INDEX + 1))/$SHARES" --json || [ $? = 1 ]
           volumeMounts:
             - name: scenario
               mountPath: /scenario
+            - name: tools
+              mountPath: /tools
       volumes:
+        - name: tools
+          emptyDir: {}
         - name: scenario
           configMap:
             name: search

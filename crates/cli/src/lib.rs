@@ -23,12 +23,12 @@ use std::panic;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// See, break and understand Apache Kafka: a deterministic simulation.
+/// See, break and understand Apache Kafka: a deterministic simulation. Without a command, opens the playground in your browser.
 #[derive(Parser)]
 #[command(name = "kafka-playground", version, disable_help_subcommand = true, max_term_width = 140, after_help = AFTER_HELP)]
 struct Cli {
     #[command(subcommand)]
-    command: Command,
+    command: Option<Command>,
 }
 
 const AFTER_HELP: &str = "\
@@ -63,6 +63,8 @@ enum Command {
     #[cfg(any(test, feature = "dev-tools"))]
     #[command(flatten)]
     DevTool(dev_tools::DevTool),
+    #[command(hide = true)]
+    Watchdog(serve::WatchdogArgs),
     /// List the scenario commands with an example each, or explain one command
     Help {
         command: Option<String>,
@@ -85,19 +87,21 @@ pub fn main() -> ExitCode {
     }));
     let mut out = BufWriter::new(IgnoreClosedPipe(io::stdout().lock()));
     let code = match Cli::parse().command {
-        Command::Run(run) => run.run(&mut out),
-        Command::Serve(serve) => serve.run(&mut out),
-        Command::Explore(explore) => explore.run(&mut out),
-        Command::Incident(options) => options.print(&mut out),
-        Command::Report(options) => options.print(&mut out),
-        Command::Compare(compare) => compare.print(&mut out),
-        Command::Lost { file } => lost::print(&file, &mut out),
-        Command::Link { file } => run::print_link(&file, &mut out),
-        Command::Question(command) => command.run(&mut out),
-        Command::Search(search) => search.run(&mut out),
+        None => serve::site::run(&mut out),
+        Some(Command::Watchdog(watchdog)) => watchdog.run(),
+        Some(Command::Run(run)) => run.run(&mut out),
+        Some(Command::Serve(serve)) => serve.run(&mut out),
+        Some(Command::Explore(explore)) => explore.run(&mut out),
+        Some(Command::Incident(options)) => options.print(&mut out),
+        Some(Command::Report(options)) => options.print(&mut out),
+        Some(Command::Compare(compare)) => compare.print(&mut out),
+        Some(Command::Lost { file }) => lost::print(&file, &mut out),
+        Some(Command::Link { file }) => run::print_link(&file, &mut out),
+        Some(Command::Question(command)) => command.run(&mut out),
+        Some(Command::Search(search)) => search.run(&mut out),
         #[cfg(any(test, feature = "dev-tools"))]
-        Command::DevTool(tool) => tool.run(&mut out),
-        Command::Help { command } => {
+        Some(Command::DevTool(tool)) => tool.run(&mut out),
+        Some(Command::Help { command }) => {
             let lines = help(Lang::En, &format!("help {}", command.unwrap_or_default())).unwrap_or_default();
             lines.iter().try_for_each(|line| writeln!(out, "{line}")).map(|()| EXIT_SUCCESS)
         }

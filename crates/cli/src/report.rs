@@ -146,7 +146,8 @@ pub(crate) fn write_suite(file: &Path, suite: TestSuite) -> io::Result<()> {
     report.add_test_suite(suite);
     // The schema that Jenkins validates against does not allow `skipped` on the root element.
     let text = report.to_string().map_err(io::Error::other)?.replacen(&format!(r#" skipped="{}""#, report.skipped), "", 1);
-    write_file(file, &text)
+    // XML forbids these two as well as the control characters, which `quick_junit` removes.
+    write_file(file, &text.replace(['\u{fffe}', '\u{ffff}'], ""))
 }
 
 /// Removes the result file of an earlier run, so that it can't stand for a run that ends with an error.

@@ -83,8 +83,12 @@ fn a_kubernetes_job_searches_everything() {
     let manifest = fs::read_to_string(deploy().join("kubernetes.yaml")).unwrap();
     let command =
         manifest.lines().find_map(|line| line.trim().strip_prefix("- ").filter(|item| item.starts_with("kafka-playground "))).unwrap();
+    // The image contains only the program. So the shell must come from a volume, and the command can use no other program.
+    let own_shell = manifest.lines().map(str::trim).skip_while(|line| *line != "command:").nth(1).unwrap().trim_start_matches("- ");
+    assert!(manifest.contains(&format!("[cp, /bin/sh, {own_shell}]")), "{own_shell}");
+    let command = format!("PATH=${{PATH%%:*}}; {command}");
     let index = |task: usize| [("JOB_COMPLETION_INDEX", task.to_string()), ("SHARES", SHARD_COUNT.to_string())];
-    let logs = run((0..SHARD_COUNT).map(|task| shell(&folder, &["-c", command], &index(task))));
+    let logs = run((0..SHARD_COUNT).map(|task| shell(&folder, &["-c", &command], &index(task))));
     fs::write(folder.join("results.json"), logs).unwrap();
     assert_merge_equals_full_search(&folder, "results.json");
 }

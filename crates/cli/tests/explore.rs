@@ -465,3 +465,18 @@ fn a_client_of_the_application_is_not_spared_in_silence() {
     let (code, said) = run(&folder, &options, test);
     assert!(code == Some(2) && said.contains("add that to --client): the client seed"), "{said}");
 }
+
+#[test]
+fn a_crash_fails_the_run_where_the_process_cannot_be_found() {
+    // Why: on macOS and Windows, `kill` only closed the connections, and the run passed. Without the table of sockets, Linux is like them.
+    let folder = folder("no-owners");
+    fs::write(folder.join("faults.txt"), "cluster brokers=1\ntopic orders replicas=1\non Produce from=app after 50ms kill app").unwrap();
+    let hide = "mount -t tmpfs none /proc/$$/net";
+    let in_namespace = |script: &str| Command::new("unshare").args(["-rm", "sh", "-c", script, PROGRAM]).current_dir(&folder).output();
+    if !in_namespace(hide).is_ok_and(|output| output.status.success()) {
+        return eprintln!("This machine allows no user namespace, so nothing was tested.");
+    }
+    let output = in_namespace(&format!("{hide}; exec $0 serve faults.txt -- sh -c 'sh write app; sleep 1'")).unwrap();
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.code() == Some(1) && said.starts_with("The process of app could not be ended"), "{said}");
+}

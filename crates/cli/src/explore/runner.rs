@@ -70,11 +70,14 @@ impl Runner {
         *is_free.wait_while(free, |free| *free == 0).unwrap_or_else(PoisonError::into_inner) -= 1;
         let _slot = Slot(&self.free_slots);
 
-        let folder = tempfile::Builder::new().prefix("kafka-playground-").tempdir()?;
+        let mut folder = tempfile::Builder::new();
+        #[cfg(unix)]
+        folder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+        let folder = folder.prefix("kafka-playground-").tempdir()?;
         let player =
             open_for_clients(&format!("{}{}", self.setup, lines.join("\n"))).map_err(|error| io::Error::other(error.to_string()))?;
-        let mut live =
-            LiveCluster::start(&player.lab, &ServerOptions { listener: self.listener.clone(), page: Some(0), ..Default::default() })?;
+        let (listener, token) = (self.listener.clone(), self.listener.new_token()?);
+        let mut live = LiveCluster::start(&player.lab, &ServerOptions { listener, token, page: Some(0), ..Default::default() })?;
         let test = live.start_test(&ProcessOptions { folder: Some(folder.path().to_owned()), ..self.processes.clone() })?;
         let (limit, ids_end) = (Instant::now() + self.run_limit, player.lab.commands().len() as u64 + 1);
         test.activity.fault_ids = ids_end.saturating_sub(lines.len() as u64)..ids_end;

@@ -22,10 +22,12 @@ const REPLAY_HINT: &str = "To replay it, give the server the option --save FILE,
 #[derive(Clone)]
 pub(super) struct PromiseChecks {
     /// The promises that the scenario and later commands have declared.
-    pub(super) promises: Vec<Promise>,
+    promises: Vec<Promise>,
     pub(super) account: ClientAccounting,
     /// The faults and unreadable lines that the test sent and the cluster refused. A test may ignore the HTTP status.
     refused: Vec<(String, Option<LineError>)>,
+    /// Whether the test has told a simulated producer to write. It then needs no client of its own to use the cluster.
+    has_test_written: bool,
 }
 
 /// The result of a run for the test that uses it.
@@ -33,14 +35,31 @@ pub(super) struct PromiseChecks {
 pub(crate) enum RunOutcome {
     Passed,
     Failed,
-    /// No client connected, and nothing was promised.
+    /// The test has neither connected nor written, so its clients may have used another cluster.
     Unused,
 }
 
 impl PromiseChecks {
     /// Begins with the run in `lab`, which the cluster continues.
     pub(super) fn new(lab: &Lab) -> PromiseChecks {
-        PromiseChecks { promises: promises(lab.commands()), account: lab.account_since(&World::new()), refused: Vec::new() }
+        PromiseChecks {
+            promises: promises(lab.commands()),
+            account: lab.account_since(&World::new()),
+            refused: Vec::new(),
+            has_test_written: false,
+        }
+    }
+
+    /// Records a command that the cluster has accepted while it serves.
+    pub(super) fn on_command(&mut self, command: &Command) {
+        match command {
+            Command::Promise(promise) => self.promises.push(promise.clone()),
+            Command::Produce { .. } | Command::Send { .. } | Command::Rate { .. } => self.has_test_written = true,
+            Command::After { command, .. } | Command::On { command, .. } if !matches!(**command, Command::Promise(_)) => {
+                self.on_command(command)
+            }
+            _ => {}
+        }
     }
 
     /// Records a line of the test that should have injected a fault.
@@ -112,14 +131,17 @@ impl PromiseChecks {
         _ = writeln!(recording, "{}", world.when());
 
         let review = self.review(&world);
+        let is_unused = !review.report.coverage.has_external_clients && !self.has_test_written;
         let is_idle = |verdict: &PromiseVerdict| verdict.outcome == Outcome::NotTested && verdict.finding.is_none();
         let outcome = match review.has_passed() {
+            true if is_unused => RunOutcome::Unused,
             true => RunOutcome::Passed,
             false if self.promises.is_empty() && review.unapplied.is_empty() && review.verdicts.iter().all(is_idle) => RunOutcome::Unused,
             false => RunOutcome::Failed,
         };
         let lab = matches!(outcome, RunOutcome::Failed).then(|| report::replay(&recording)).flatten();
-        let text = format_report(Lang::En, &review, &world, &lab.map(|lab| review.causes(&lab)).unwrap_or_default(), None);
+        let failure = is_unused.then_some("No client connected to the cluster");
+        let text = format_report(Lang::En, &review, &world, &lab.map(|lab| review.causes(&lab)).unwrap_or_default(), failure);
         // A link would need a file, and a test must leave none behind.
         (outcome, if review.count(Outcome::Broken) > 0 { text + REPLAY_HINT } else { text })
     }

@@ -48,6 +48,25 @@ const MIN_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum time for which the cluster pauses after the system clock is set back.
 const MAX_CLOCK_PAUSE_DURATION: Micros = SECOND;
 
+/// The environment variables that get the brokers' addresses. Quarkus reads the second one. Spring prefers each more specific property to
+/// the common one, so any that is left out could keep the address of a real cluster.
+const BOOTSTRAP_VARIABLES: [&str; 14] = [
+    "BOOTSTRAP_SERVERS",
+    "KAFKA_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_PROPERTIES_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_ADMIN_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_ADMIN_PROPERTIES_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_CONSUMER_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_CONSUMER_PROPERTIES_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_PRODUCER_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_PRODUCER_PROPERTIES_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_STREAMS_BOOTSTRAP_SERVERS",
+    "SPRING_KAFKA_STREAMS_PROPERTIES_BOOTSTRAP_SERVERS",
+    "SPRING_CLOUD_STREAM_KAFKA_BINDER_BROKERS",
+    "SPRING_CLOUD_STREAM_KAFKA_STREAMS_BINDER_BROKERS",
+];
+
 /// A message to the simulation thread.
 pub(crate) enum ServerInput {
     /// A client has connected. Its first request follows.
@@ -217,10 +236,9 @@ impl LiveCluster {
         })
     }
 
-    /// The environment variables with which an application finds the cluster. Quarkus reads `KAFKA_BOOTSTRAP_SERVERS`.
+    /// The environment variables with which an application finds the cluster.
     pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
-        let names = ["BOOTSTRAP_SERVERS", "KAFKA_BOOTSTRAP_SERVERS", "SPRING_KAFKA_BOOTSTRAP_SERVERS"];
-        let brokers = names.into_iter().map(|name| (name, self.ports.all_addresses()));
+        let brokers = BOOTSTRAP_VARIABLES.into_iter().map(|name| (name, self.ports.all_addresses()));
         brokers.chain([("PLAYGROUND_URL", self.page.clone())]).chain(self.token.clone().map(|token| ("PLAYGROUND_TOKEN", token))).collect()
     }
 
@@ -558,9 +576,7 @@ impl LiveCluster {
         let id = self.world.apply(command).map_err(LineError::Refused)?;
         self.recording.append_line(&line);
         self.forward_responses();
-        if let (Some(checks), Command::Promise(promise)) = (&mut self.checks, command) {
-            checks.promises.push(promise.clone());
-        }
+        self.checks.iter_mut().for_each(|checks| checks.on_command(command));
         Ok(id)
     }
 

@@ -16,6 +16,7 @@ mod records;
 mod release;
 pub(crate) mod security;
 pub(crate) mod server;
+pub(crate) mod site;
 pub(crate) mod test;
 mod web;
 
@@ -28,8 +29,8 @@ use kafka_playground::world::command::Command;
 use kafka_playground::world::error::ScenarioError;
 use live::{LiveCluster, ServerInput, ServerOptions, wall_clock};
 use ports::{Advertised, ListenerOptions};
-pub(crate) use process::{ProcessOptions, parse_app};
-use security::{SecurityArgs, random_text};
+pub(crate) use process::{ProcessOptions, WatchdogArgs, parse_app};
+use security::SecurityArgs;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -39,6 +40,8 @@ use web::page;
 
 /// The default network latency between brokers. A lower latency would not increase the cluster's speed.
 const DEFAULT_LATENCY: Micros = 200;
+
+const DEFAULT_PAGE_PORT: u16 = 8080;
 
 const ADDRESSES: &str = "Addresses";
 
@@ -62,7 +65,7 @@ pub(crate) struct ServeArgs {
     /// The first broker's port; the other brokers use the following ports. 0 picks any free ports [default: 9092, or 0 for a test]
     #[arg(long, help_heading = ADDRESSES)]
     port: Option<u16>,
-    /// The web page's port; if it is in use, the next free port is used. 0 picks any free port [default: 8080, or 0 with --json]
+    /// The web page's port; if it is in use, the next free port is used. 0 picks any free port [default: 8080, or 0 for a test]
     #[arg(long, value_name = "PORT", help_heading = ADDRESSES)]
     page: Option<u16>,
     /// The address to listen on. Beyond 127.0.0.1, the page and all other HTTP requests need the token
@@ -72,7 +75,7 @@ pub(crate) struct ServeArgs {
     /// The address that clients are told, for a container or a forwarded port. Brokers beyond the listed ports get the following ones
     #[arg(long, value_name = "HOST[:PORT,…]", help_heading = ADDRESSES)]
     advertise: Option<Advertised>,
-    /// The secret that HTTP requests must present [default: a random one, if --listen needs it]
+    /// The secret that HTTP requests must present [default: a random one with --user, --tls-client-ca, or --listen beyond loopback]
     #[arg(long, env = "PLAYGROUND_TOKEN", hide_env_values = true, help_heading = ADDRESSES)]
     token: Option<String>,
     /// Check the promises. The report is served at /report, and printed on exit
@@ -140,6 +143,9 @@ impl ServeArgs {
             console::start(live.inputs.clone(), self.json);
             self.print_addresses(&live, &options, out)?;
         } else {
+            if page::is_embedded() {
+                eprintln!("The cluster's page is at {}", self.page_url(&live, &options));
+            }
             live.start_test(&ProcessOptions { test: self.command.clone(), app: self.app.clone(), folder: None })?;
         }
         if !self.listen.is_loopback() && !options.listener.security.identifies_clients {
@@ -163,21 +169,29 @@ impl ServeArgs {
         let own_address = (!self.listen.is_unspecified()).then(|| self.listen.to_string());
         let security = self.security.load(&Vec::from_iter(self.advertise.iter().map(|of| of.host.clone()).chain(own_address)))?;
         let first_port = self.port.unwrap_or(if is_test { 0 } else { 9092 });
+        let listener = ListenerOptions { host: self.listen, first_port, advertised: self.advertise.clone(), security };
         let is_plain =
             |token: &str| !token.is_empty() && token.chars().all(|letter| letter.is_ascii_alphanumeric() || "-._~".contains(letter));
         let token = match &self.token {
             Some(token) if is_plain(token) => Some(token.clone()),
             Some(_) => return Err(io::Error::other("expected a token of letters, digits and the characters - . _ ~")),
-            None => (!self.listen.is_loopback()).then(random_text).transpose()?,
+            None => listener.new_token()?,
         };
         Ok(ServerOptions {
-            listener: ListenerOptions { host: self.listen, first_port, advertised: self.advertise.clone(), security },
-            page: Some(self.page.unwrap_or(if self.json { 0 } else { 8080 })),
+            listener,
+            // The application under test may need the default port itself.
+            page: Some(self.page.unwrap_or(if is_test { 0 } else { DEFAULT_PAGE_PORT })),
             token,
             save: self.save.clone(),
             // Promises are checked over the whole run, so that needs all history.
             keep: (!is_test && !self.report).then_some(self.keep),
         })
+    }
+
+    fn page_url(&self, live: &LiveCluster, options: &ServerOptions) -> String {
+        // The user can learn a generated token in no other way. A given one is never printed.
+        let query = options.token.as_ref().filter(|_| self.token.is_none()).map(|token| format!("/?token={token}")).unwrap_or_default();
+        format!("{}{query}", live.page)
     }
 
     fn print_addresses(&self, live: &LiveCluster, options: &ServerOptions, out: &mut impl Write) -> io::Result<()> {
@@ -189,13 +203,11 @@ impl ServeArgs {
             });
             return writeln!(out, "{addresses}").and_then(|()| out.flush());
         }
-        // The user can learn a generated token in no other way. A given one is never printed.
-        let query = options.token.as_ref().filter(|_| self.token.is_none()).map(|token| format!("/?token={token}")).unwrap_or_default();
-        writeln!(out, "bootstrap.servers={}\npage={}{query}", live.ports.bootstrap_address(), live.page)?;
+        writeln!(out, "bootstrap.servers={}\npage={}", live.ports.bootstrap_address(), self.page_url(live, options))?;
         if protocol != "PLAINTEXT" {
             writeln!(out, "security.protocol={protocol}")?;
         }
-        if !page::IS_EMBEDDED {
+        if !page::is_embedded() {
             writeln!(out, "{}", page::NOT_EMBEDDED_MESSAGE)?;
         }
         live.print_usage_hints(out)

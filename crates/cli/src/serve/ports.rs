@@ -2,13 +2,13 @@
 
 use super::connection;
 use super::live::ServerInput;
-use super::security::Security;
+use super::security::{Security, random_text};
 use kafka_playground::kafka::broker::BrokerState;
 use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
 use std::str::FromStr;
 use std::sync::mpsc::Sender;
 use std::time::Duration;
@@ -19,6 +19,9 @@ use tokio::time::sleep;
 
 /// The delay before retrying a failed `bind` or `accept`.
 const RETRY_BACKOFF: Duration = Duration::from_millis(500);
+
+/// Windows takes seconds to refuse a connection, whereas a program on this machine accepts one at once.
+const PROBE_TIMEOUT: Duration = Duration::from_millis(50);
 
 /// The value of `--advertise`: the address that clients are told, if it differs from the one that the brokers listen on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,6 +63,13 @@ pub(crate) struct ListenerOptions {
     pub(crate) first_port: u16,
     pub(crate) advertised: Option<Advertised>,
     pub(crate) security: Security,
+}
+
+impl ListenerOptions {
+    /// Makes a token for HTTP requests, unless everybody who can reach the server is meant to use it.
+    pub(crate) fn new_token(&self) -> io::Result<Option<String>> {
+        (!self.host.is_loopback() || self.security.identifies_clients).then(random_text).transpose()
+    }
 }
 
 impl Default for ListenerOptions {
@@ -126,7 +136,8 @@ impl BrokerPorts {
             // Kafka opens its port at the end of startup (`SocketServer.enableRequestProcessing`). Until then, its metadata is incomplete.
             let is_starting = world.is_up(NodeId(*id)) && broker.state == BrokerState::Starting;
             let is_open = !world.network.refuses(NodeId(*id)) && !is_starting;
-            let acceptor = || Acceptor { broker: *id, security: self.options.security.clone(), inputs: self.inputs.clone() };
+            let profile = world.created.as_ref().map(|cluster| cluster.profile).unwrap_or_default();
+            let acceptor = || Acceptor { broker: *id, security: self.options.security.for_profile(profile), inputs: self.inputs.clone() };
             match self.ports.get_mut(id) {
                 Some(port) if port.listener.is_some() == is_open => {}
                 Some(port) if is_open => {
@@ -151,6 +162,7 @@ impl BrokerPorts {
         let ListenerOptions { host, first_port, .. } = self.options;
         let bind = |number| -> io::Result<_> {
             let address = SocketAddr::new(host, number);
+            ensure_unused(address)?;
             // Other systems don't let a listener share the port with such a socket.
             let reservation = cfg!(target_os = "linux").then(|| reserve(address)).transpose()?;
             let address = reservation.as_ref().map_or(Ok(address), TcpSocket::local_addr)?;
@@ -160,6 +172,19 @@ impl BrokerPorts {
             Some(last) if first_port != 0 => (last..u16::MAX).map(|last| bind(last + 1)).find(Result::is_ok).unwrap_or_else(|| bind(0)),
             _ => bind(first_port).map_err(|error| io::Error::new(error.kind(), format!("port {first_port}: {error}"))),
         }
+    }
+}
+
+/// Fails if another program serves this port. Only Linux refuses to bind 127.0.0.1 beside a listener on all addresses. Elsewhere, the
+/// clients of a killed broker would reach that program, which may be a real broker.
+pub(super) fn ensure_unused(address: SocketAddr) -> io::Result<()> {
+    if cfg!(target_os = "linux") || address.port() == 0 { Ok(()) } else { ensure_no_answer(address) }
+}
+
+fn ensure_no_answer(address: SocketAddr) -> io::Result<()> {
+    match TcpStream::connect_timeout(&SocketAddr::new(connectable_host(address.ip()), address.port()), PROBE_TIMEOUT) {
+        Ok(_) => Err(io::ErrorKind::AddrInUse.into()),
+        Err(_) => Ok(()),
     }
 }
 
@@ -207,5 +232,22 @@ impl Acceptor {
                 }
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_port_on_which_a_program_answers_is_in_use() -> io::Result<()> {
+        // Why: on macOS, the server started on top of a real broker.
+        let socket = reserve((Ipv4Addr::LOCALHOST, 0).into())?;
+        let address = socket.local_addr()?;
+        ensure_no_answer(address)?;
+        let runtime = tokio::runtime::Runtime::new()?;
+        let _listener = runtime.block_on(async { socket.listen(1) })?;
+        assert_eq!(ensure_no_answer(address).map_err(|error| error.kind()), Err(io::ErrorKind::AddrInUse));
+        Ok(())
     }
 }

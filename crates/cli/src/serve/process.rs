@@ -5,8 +5,11 @@
 //! that has connected so far counts as the test. A runner with a process for each test file shows only afterwards: what connects next is
 //! another program, and not the same one again.
 
+mod cleanup;
 mod system;
 
+use cleanup::Watchdog;
+pub(crate) use cleanup::WatchdogArgs;
 use kafka_playground::kafka::fact::Fact;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -17,8 +20,8 @@ use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-pub(super) use system::Signal;
 use system::{Pid, ProcessTree, Socket};
+pub(super) use system::{Signal, shows_socket_owners};
 use tokio::process::{Child, Command};
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
@@ -28,8 +31,6 @@ const RUN_VARIABLE: &str = "PLAYGROUND_RUN";
 const RESTART_DELAY: Duration = Duration::from_millis(200);
 /// Finding the owner of a connection is slow, and a test can open thousands.
 const MAX_OWNER_LOOKUPS: usize = 100;
-/// A process can start another one while it is being killed, so the search is repeated.
-const MAX_KILL_ROUNDS: usize = 50;
 
 /// The programs of a test run.
 #[derive(Clone)]
@@ -42,7 +43,15 @@ pub(crate) struct ProcessOptions {
 
 /// Splits the value of `--app` into words, as a shell would.
 pub(crate) fn parse_app(text: &str) -> Result<Vec<String>, String> {
-    shlex::split(text).filter(|words| !words.is_empty()).ok_or_else(|| "expected a command, such as \"python app.py\"".to_owned())
+    split_words(text, cfg!(windows))
+        .filter(|words| !words.is_empty())
+        .ok_or_else(|| "expected a command, such as \"python app.py\"".to_owned())
+}
+
+/// In Windows, a backslash separates the parts of a path, and escapes nothing. NUL stands in for it, because no argument contains NUL.
+fn split_words(text: &str, is_windows: bool) -> Option<Vec<String>> {
+    let words = shlex::split(&if is_windows { text.replace('\\', "\0") } else { text.to_owned() })?;
+    Some(words.iter().map(|word| word.replace('\0', "\\")).collect())
 }
 
 impl Signal {
@@ -104,6 +113,8 @@ pub(super) struct Processes {
     supervisor: Option<AbortHandle>,
     paused: BTreeMap<Rc<str>, BTreeSet<Pid>>,
     queued_signals: Vec<(Pid, Signal)>,
+    /// `None` if the program can't start itself, as in a root folder without `/proc`.
+    _watchdog: Option<Watchdog>,
 }
 
 impl Processes {
@@ -118,6 +129,7 @@ impl Processes {
         let (marker, shared) = (format!("{RUN_VARIABLE}={run}"), Arc::<Mutex<Shared>>::default());
         let has_app = options.app.is_some();
         let mut processes = Processes {
+            _watchdog: Watchdog::start(&marker, options.folder.as_deref()).ok(),
             marker,
             has_app,
             shared: shared.clone(),
@@ -224,7 +236,7 @@ impl Processes {
     /// Describes an application that took no part in the run. Only Linux shows who owns a connection.
     pub(super) fn failed_app_start(&self) -> Option<String> {
         let shared = lock(&self.shared);
-        if !self.has_app || !shared.app_clients.is_empty() || !cfg!(target_os = "linux") {
+        if !self.has_app || !shared.app_clients.is_empty() || !shows_socket_owners() {
             return None;
         }
         match shared.app_failure {
@@ -263,16 +275,10 @@ impl Processes {
     pub(super) fn kill_all(&mut self) {
         self.supervisor.take().iter().for_each(AbortHandle::abort);
         lock(&self.shared).is_over = true;
-        for _ in 0..MAX_KILL_ROUNDS {
-            let (tree, shared) = (ProcessTree::read(), lock(&self.shared));
-            let left = tree.family(tree.with_variable(&self.marker).chain(shared.test).chain(shared.app));
-            left.iter().chain(&shared.test).for_each(|pid| system::send(*pid, Signal::Kill));
-            drop(shared);
-            if left.is_empty() {
-                return;
-            }
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        cleanup::kill_all(&self.marker, || {
+            let shared = lock(&self.shared);
+            shared.test.into_iter().chain(shared.app).collect()
+        });
     }
 }
 
@@ -284,7 +290,8 @@ impl Drop for Processes {
 
 fn command(words: &[String], options: &ProcessOptions, variables: &[(&str, String)]) -> io::Result<Command> {
     let [program, arguments @ ..] = words else { return Err(io::Error::other("no command was given")) };
-    let mut command = Command::new(program);
+    // On Windows, `Command` finds only `.exe` files, but `mvn` and `npm` are `.cmd` files.
+    let mut command = Command::new(which::which(program).unwrap_or_else(|_| program.into()));
     command.args(arguments).envs(variables.iter().cloned()).kill_on_drop(true);
     if let Some(folder) = &options.folder {
         let (temporary, output) = (folder.join("tmp"), File::options().create(true).append(true).open(folder.join("output.txt"))?);
@@ -322,5 +329,18 @@ async fn supervise(mut child: Child, mut command: Command, shared: Arc<Mutex<Sha
             return;
         };
         (shared.app, shared.was_app_restarted, child) = (next.id(), true, next);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_windows_path_keeps_its_backslashes() {
+        // Why: `--app "python src\app.py"` started `python srcapp.py`.
+        let words = split_words(r#""C:\Program Files\java" -jar target\app.jar '\\host\share'"#, true);
+        assert_eq!(words.expect("words"), [r"C:\Program Files\java", "-jar", r"target\app.jar", r"\\host\share"]);
+        assert_eq!(split_words(r"python my\ app.py", false).expect("words"), ["python", "my app.py"]);
     }
 }

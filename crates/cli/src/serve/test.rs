@@ -1,7 +1,7 @@
 //! A test run: starts the user's test command against the cluster, and checks the promises after it exits.
 
 use super::activity::Activity;
-use super::process::{ProcessOptions, Processes, Signal};
+use super::process::{ProcessOptions, Processes, Signal, shows_socket_owners};
 use crate::{EXIT_CHECK_FAILED, EXIT_SUCCESS, report};
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::sim::Micros;
@@ -106,8 +106,11 @@ impl TestCommandRun {
         let (was_app_restarted, failed_start) = (self.processes.was_app_restarted(), self.processes.failed_app_start());
         let (has_app_finished, app_clients) = (self.processes.has_app_finished(), self.processes.app_clients());
         let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
+        // Where owners are known, a client without a process to signal is the test's own, for which closed connections are the crash.
+        let not_crashed = unreached.keys().next().filter(|_| !shows_socket_owners());
+        let not_crashed = not_crashed.map(|client| format!("The process of {client} could not be ended: that needs Linux with /proc"));
         let failure = match status.filter(|_| !was_stopped) {
-            Some(status) if status.success() => failed_start,
+            Some(status) if status.success() => failed_start.or(not_crashed),
             Some(status) => Some(format!("The command failed: {status}")),
             None => Some("The command did not finish".to_owned()),
         };

@@ -16,7 +16,10 @@ fn start_in_shell(script: &str) -> (Child, String) {
     let mut shell = shell.spawn().expect("a shell");
     let line = BufReader::new(shell.stdout.take().expect("stdout is piped")).lines().next().expect("a line").expect("text");
     let addresses: Value = serde_json::from_str(&line).expect("JSON");
-    assert_eq!(addresses["env"]["SPRING_KAFKA_BOOTSTRAP_SERVERS"], addresses["bootstrap_servers"]);
+    // Spring prefers the address of a kind of client to the common one.
+    for client in ["", "PRODUCER_", "CONSUMER_", "STREAMS_", "ADMIN_PROPERTIES_"] {
+        assert_eq!(addresses["env"][format!("SPRING_KAFKA_{client}BOOTSTRAP_SERVERS")], addresses["bootstrap_servers"], "{client}");
+    }
     (shell, addresses["brokers"]["1"].as_str().expect("an address").to_owned())
 }
 
@@ -94,4 +97,26 @@ fn beyond_loopback_every_http_request_needs_the_token() {
     assert_eq!(status(&format!("GET /?token={token}"), ("Accept", "*/*")), 303);
     assert_eq!(status("POST /command", ("Authorization", &format!("Bearer {token}"))), 200);
     assert_eq!(status("POST /command", ("Cookie", &format!("a=b; playground-token-8080={token}"))), 200);
+}
+
+#[test]
+fn a_run_does_not_pass_before_the_test_has_used_the_cluster() {
+    // Why: the scenario's own records kept every promise, while the application wrote to another cluster.
+    let cluster =
+        ServerProcess::start_with("unused-report", "topic orders\nproducer seed\nproduce seed orders", &["--page", "0", "--report"]);
+    let (status, text) = request(&cluster, "GET /report", "");
+    assert!(status == 422 && text.starts_with("No client connected"), "{text}");
+    assert!(metadata(&cluster.bootstrap).is_some());
+    assert_eq!(request(&cluster, "GET /report", "").0, 200);
+}
+
+#[test]
+fn the_page_works_behind_a_proxy_that_adds_tls() {
+    // Why: the page loaded, and each of its commands was refused.
+    let cluster = ServerProcess::start("proxy", "");
+    let status = |headers: &[(&str, &str)]| send(&cluster, "POST /command", headers, "describe brokers").0;
+    assert_eq!(status(&[("Host", "localhost:8443"), ("Origin", "https://localhost:8443")]), 200);
+    for (site, expected) in [("same-origin", 200), ("same-site", 403), ("cross-site", 403)] {
+        assert_eq!(status(&[("Host", &cluster.http_address), ("Origin", "https://kafka.example"), ("Sec-Fetch-Site", site)]), expected);
+    }
 }

@@ -1,6 +1,7 @@
 //! Tests logins and damaged handshakes with raw requests. `cargo xtask clients --security` tests them with real clients.
 
 use crate::cluster::{ServerProcess, exchange};
+use crate::web::request;
 use kafka_wire::{MetadataRequest, Request, Response, SaslAuthenticateRequest, SaslHandshakeRequest};
 use std::fs;
 use std::io::{Read, Write};
@@ -121,13 +122,54 @@ fn a_generated_authority_is_kept_and_overwrites_nothing() {
         }
     });
     let before = root();
+    #[cfg(unix)]
+    for secret in ["ca.key", "client.key", "client.p12"] {
+        let permissions = fs::metadata(folder.join(secret)).expect("the file").permissions();
+        assert_eq!(std::os::unix::fs::PermissionsExt::mode(&permissions) & 0o077, 0, "only its owner can read {secret}");
+    }
     let cluster =
         ServerProcess::start_with("authority", "", &["--page", "0", "--tls", &path(""), "--tls-client-ca", &path("truststore.p12")]);
     assert!(!is_served(&mut connect(&cluster)));
     cluster.assert_prints("the TLS handshake failed");
+    assert!(cluster.http_address.contains("/?token="));
 
     fs::remove_file(folder.join("ca.key")).expect("the key");
     let refused =
         Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(["serve", "--json", "--tls", &path("")]).output().expect("a run");
     assert_eq!((refused.status.code(), root()), (Some(2), before));
+}
+
+#[test]
+fn http_needs_the_token_if_the_brokers_need_a_login() {
+    // Why: every user of the machine could read the records over HTTP, without a password.
+    let mut cluster = ServerProcess::start_with("login-token", "topic orders", &USERS);
+    cluster.http_address = cluster.http_address.split_once("/?token=").expect("a generated token").0.to_owned();
+    for path in ["GET /records/orders", "GET /run", "POST /command"] {
+        assert_eq!(request(&cluster, path, "kill 1").0, 401, "{path}");
+    }
+}
+
+#[test]
+fn the_profile_decides_whether_a_repeated_nonce_is_accepted() {
+    // Why: librdkafka before 2.6.1 sends it, and can log in to Kafka 3.9 but not to Kafka 4.
+    use base64::prelude::{BASE64_STANDARD, Engine};
+    use ring::{digest, hmac, pbkdf2};
+    for (profile, error) in [("4.4", 58), ("3.9-kraft", 0)] {
+        let cluster = ServerProcess::start_with("nonce", &format!("cluster brokers=1 profile={profile}"), &USERS);
+        let mut socket = connect(&cluster);
+        assert_eq!(handshake(&mut socket, "SCRAM-SHA-256", 1), Some(0));
+        let mut send = |token: String| match exchange(&mut socket, SaslAuthenticateRequest { auth_bytes: token.into() }.into(), 2) {
+            Some(Response::SaslAuthenticate(response)) => response,
+            other => panic!("{other:?}"),
+        };
+        let challenge = String::from_utf8_lossy(&send("n,,n=bob,r=own".to_owned()).auth_bytes).into_owned();
+        let fields = Vec::from_iter(challenge.split(',').map(|field| &field[2..]));
+        let (salt, mut salted) = (BASE64_STANDARD.decode(fields[1]).expect("a salt"), [0; 32]);
+        pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, fields[2].parse().expect("iterations"), &salt, b"builder", &mut salted);
+        let sign = |key: &[u8], text: &str| hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), text.as_bytes());
+        let (key, last) = (sign(&salted, "Client Key"), format!("c=biws,r=own{}", fields[0]));
+        let signature = sign(digest::digest(&digest::SHA256, key.as_ref()).as_ref(), &format!("n=bob,r=own,{challenge},{last}"));
+        let proof = Vec::from_iter(key.as_ref().iter().zip(signature.as_ref()).map(|(key, signature)| key ^ signature));
+        assert_eq!(send(format!("{last},p={}", BASE64_STANDARD.encode(proof))).error_code, error, "{profile}");
+    }
 }

@@ -1,8 +1,9 @@
-//! Reads processes and their sockets from Linux's `/proc`, and sends signals. On other systems, no process is found.
+//! Lists processes, finds the owners of sockets in Linux's `/proc`, and sends signals.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
+use sysinfo::{Process, ProcessRefreshKind, ProcessStatus, ProcessesToUpdate, System, UpdateKind};
 
 /// A socket in the state TIME_WAIT has no inode.
 const CLOSED_SOCKET: &str = "socket:[0]";
@@ -32,26 +33,40 @@ pub(super) fn send(pid: Pid, signal: Signal) {
     _ = kill(nix::unistd::Pid::from_raw(pid.cast_signed()), signal);
 }
 
-/// Only the test command is known here, and it is only ever killed.
+/// Here, processes are only ever killed, at the end of a run.
 #[cfg(not(unix))]
 pub(super) fn send(pid: Pid, _: Signal) {
     _ = std::process::Command::new("taskkill").args(["/F", "/T", "/PID", &pid.to_string()]).output();
 }
 
+/// Lists the running processes, with these details. A zombie has already exited.
+fn with_processes<T>(details: ProcessRefreshKind, read: impl FnOnce(BTreeMap<Pid, &Process>) -> T) -> T {
+    let mut system = System::new();
+    system.refresh_processes_specifics(ProcessesToUpdate::All, true, details.without_tasks());
+    let running = system.processes().values().filter(|process| process.status() != ProcessStatus::Zombie);
+    read(running.map(|process| (process.pid().as_u32(), process)).collect())
+}
+
+/// The processes that were started with this `NAME=value` in their environment.
+pub(super) fn with_variable(variable: &str) -> Vec<Pid> {
+    with_processes(ProcessRefreshKind::nothing().with_environ(UpdateKind::Always), |all| {
+        all.into_iter().filter(|(_, process)| process.environ().iter().any(|one| one == variable)).map(|(pid, _)| pid).collect()
+    })
+}
+
 /// The parent of every running process.
-pub(super) struct ProcessTree(BTreeMap<Pid, Pid>);
+pub(super) struct ProcessTree(BTreeMap<Pid, Option<Pid>>);
 
 impl ProcessTree {
     pub(super) fn read() -> ProcessTree {
-        let with_parent = |entry: fs::DirEntry| {
-            let pid = entry.file_name().to_str()?.parse().ok()?;
-            // The format is `pid (name) state parent …`, and the name may contain anything. A zombie has already exited.
-            let stat = String::from_utf8_lossy(&fs::read(entry.path().join("stat")).ok()?).into_owned();
-            let mut fields = stat.rsplit_once(") ")?.1.split(' ');
-            fields.next().filter(|state| *state != "Z")?;
-            Some((pid, fields.next()?.parse().ok()?))
-        };
-        ProcessTree(fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(with_parent).collect())
+        with_processes(ProcessRefreshKind::nothing(), |all| {
+            // On Windows, an orphan keeps the id of its parent, which a later process can get.
+            let parent = |child: &Process| {
+                let id = child.parent()?.as_u32();
+                (all.get(&id)?.start_time() <= child.start_time()).then_some(id)
+            };
+            ProcessTree(all.iter().map(|(pid, process)| (*pid, parent(process))).collect())
+        })
     }
 
     /// The running processes among `roots`, and all their descendants.
@@ -60,17 +75,16 @@ impl ProcessTree {
         let mut open: Vec<Pid> = roots.into_iter().filter(|pid| self.0.contains_key(pid)).collect();
         while let Some(pid) = open.pop() {
             if family.insert(pid) {
-                open.extend(self.0.iter().filter(|(_, parent)| **parent == pid).map(|(child, _)| child));
+                open.extend(self.0.iter().filter(|(_, parent)| **parent == Some(pid)).map(|(child, _)| child));
             }
         }
         family
     }
+}
 
-    /// The processes that were started with this `NAME=value` in their environment.
-    pub(super) fn with_variable(&self, variable: &str) -> impl Iterator<Item = Pid> {
-        let has_it = move |all: Vec<u8>| all.split(|byte| *byte == 0).any(|one| one == variable.as_bytes());
-        self.0.keys().copied().filter(move |pid| fs::read(format!("/proc/{pid}/environ")).is_ok_and(has_it))
-    }
+/// Whether this system shows which process has a socket open. A fault of a client reaches its process only then.
+pub(in crate::serve) fn shows_socket_owners() -> bool {
+    fs::exists("/proc/net/tcp").unwrap_or(false)
 }
 
 /// Those of `candidates` that have one of these sockets open.

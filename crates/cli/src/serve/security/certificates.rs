@@ -62,9 +62,9 @@ fn prepare_folder(folder: &Path, password: &str) -> Result<Issuer<'static, KeyPa
 fn read_or_create(folder: &Path, name: &str, content: impl FnOnce() -> Result<Vec<u8>>) -> Result<Vec<u8>> {
     let path = folder.join(name);
     if !path.exists() {
-        // Only its owner can read an ordinary temporary file. A client in a container may run as another user.
+        // Only its owner can read an ordinary temporary file. The certificates are public.
         let mut file = match name {
-            AUTHORITY_KEY_FILE => NamedTempFile::new_in(folder)?,
+            AUTHORITY_KEY_FILE | "client.key" | "client.p12" => NamedTempFile::new_in(folder)?,
             _ => Builder::new().make_in(folder, |path| File::create_new(path))?,
         };
         file.write_all(&content()?)?;

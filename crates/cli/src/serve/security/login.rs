@@ -2,6 +2,7 @@
 
 use super::random_text;
 use super::scram::{ClientFirst, Credential, Exchange, Hash};
+use kafka_playground::world::command::Profile;
 use kafka_wire::{ApiKey, Bytes, Request, RequestHeader, Response, SaslAuthenticateResponse, SaslHandshakeResponse};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -63,6 +64,7 @@ enum State {
 
 pub(in crate::serve) struct Login {
     users: Arc<Users>,
+    profile: Profile,
     state: State,
     mechanism: &'static str,
     /// The user and the mechanism of the first login. Re-authentication must not change them.
@@ -72,8 +74,8 @@ pub(in crate::serve) struct Login {
 }
 
 impl Login {
-    pub(super) fn new(users: Arc<Users>) -> Login {
-        Login { users, state: State::Handshake, mechanism: "", first: None, bare_handshake: None }
+    pub(super) fn new(users: Arc<Users>, profile: Profile) -> Login {
+        Login { users, profile, state: State::Handshake, mechanism: "", first: None, bare_handshake: None }
     }
 
     pub(in crate::serve) fn is_complete(&self) -> bool {
@@ -142,7 +144,7 @@ impl Login {
         let invalid = || format!("Authentication failed during {phase} due to invalid credentials with SASL mechanism {mechanism}");
         match mem::replace(&mut self.state, State::Handshake) {
             State::ScramProof { user, exchange } => {
-                let server_final = exchange.verify(token).ok_or_else(invalid)?;
+                let server_final = exchange.verify(token, self.profile).ok_or_else(invalid)?;
                 self.complete(&user).map(|()| server_final)
             }
             _ if mechanism == "PLAIN" => self.complete(self.check_plain(token)?).map(|()| String::new()),

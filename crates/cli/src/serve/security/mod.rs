@@ -7,6 +7,7 @@ mod tls;
 
 use super::span;
 use kafka_playground::sim::Micros;
+use kafka_playground::world::command::Profile;
 use login::Users;
 pub(super) use login::{Login, LoginReply, MAX_LOGIN_FRAME_BYTES};
 use std::io;
@@ -49,6 +50,7 @@ pub(crate) struct SecurityArgs {
 pub(crate) struct Security {
     pub(super) tls: Option<TlsAcceptor>,
     users: Option<Arc<Users>>,
+    profile: Profile,
     /// Whether clients need a password or a certificate.
     pub(super) identifies_clients: bool,
 }
@@ -65,11 +67,16 @@ impl SecurityArgs {
         let tls = identity.map(|identity| tls::acceptor(identity, self.tls_client_ca.as_deref(), password)).transpose()?;
         let lifetime = self.reauth.map(|micros| Duration::from_micros(micros.unsigned_abs()));
         let users = (!self.user.is_empty()).then(|| Users::new(&self.user, lifetime).map(Arc::new)).transpose()?;
-        Ok(Security { identifies_clients: users.is_some() || self.tls_client_ca.is_some(), tls, users })
+        Ok(Security { identifies_clients: users.is_some() || self.tls_client_ca.is_some(), tls, users, ..Default::default() })
     }
 }
 
 impl Security {
+    /// The same settings for a broker of this release.
+    pub(super) fn for_profile(&self, profile: Profile) -> Security {
+        Security { profile, ..self.clone() }
+    }
+
     /// Whether clients need TLS or SASL.
     pub(crate) fn is_enabled(&self) -> bool {
         self.tls.is_some() || self.users.is_some()
@@ -87,7 +94,7 @@ impl Security {
 
     /// The SASL state of a new connection, if clients have to log in.
     pub(super) fn new_login(&self) -> Option<Login> {
-        self.users.clone().map(Login::new)
+        self.users.clone().map(|users| Login::new(users, self.profile))
     }
 }
 

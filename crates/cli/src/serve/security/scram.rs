@@ -1,8 +1,9 @@
 //! The server's side of the SCRAM exchange (RFC 5802), as Kafka's `ScramSaslServer` speaks it. `ring` does the hashing.
 //!
-//! General SASL libraries do not fit: Kafka applies no SASLprep, and accepts the repeated nonce that librdkafka sent before 2.6.1.
+//! General SASL libraries do not fit: Kafka applies no SASLprep, and its releases check the nonce in different ways.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use kafka_playground::world::command::Profile;
 use ring::{digest, hmac, pbkdf2};
 use std::num::NonZeroU32;
 use subtle::ConstantTimeEq;
@@ -52,11 +53,16 @@ pub(super) struct ClientFirst<'a> {
 
 impl<'a> ClientFirst<'a> {
     pub(super) fn parse(message: &'a str) -> Option<ClientFirst<'a>> {
+        // Kafka's grammar (`ScramMessages`) allows only ASCII, and `=` in a name only as an escape.
+        let message = Some(message).filter(|message| message.is_ascii() && !message.contains('\0'))?;
+        let is_name =
+            |name: &&str| !name.is_empty() && name.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
         let (authorization_id, bare) = message.strip_prefix("n,")?.split_once(',')?;
-        let authorization_id = if authorization_id.is_empty() { "" } else { authorization_id.strip_prefix("a=")? };
+        let authorization_id = if authorization_id.is_empty() { "" } else { authorization_id.strip_prefix("a=").filter(is_name)? };
         let mut fields = bare.split(',');
-        let user = fields.next()?.strip_prefix("n=")?.replace("=2C", ",").replace("=3D", "=");
-        let nonce = fields.next()?.strip_prefix("r=").filter(|nonce| !nonce.is_empty())?;
+        let user = fields.next()?.strip_prefix("n=").filter(is_name)?.replace("=2C", ",").replace("=3D", "=");
+        let nonce =
+            fields.next()?.strip_prefix("r=").filter(|nonce| !nonce.is_empty() && nonce.bytes().all(|byte| byte.is_ascii_graphic()))?;
         Some(ClientFirst { authorization_id, user, nonce, bare })
     }
 
@@ -78,10 +84,17 @@ pub(super) struct Exchange {
 
 impl Exchange {
     /// Checks the client's final message, `c=BINDING,r=NONCE[,EXTENSIONS],p=PROOF`. Returns the server's final message if it is right.
-    pub(super) fn verify(&self, message: &str) -> Option<String> {
+    pub(super) fn verify(&self, message: &str, profile: Profile) -> Option<String> {
         let Credential { stored_key, server_key, .. } = &self.credential;
         let (without_proof, proof) = message.rsplit_once(",p=")?;
-        without_proof.strip_prefix("c=")?.split(',').nth(1)?.strip_prefix("r=").filter(|nonce| nonce.ends_with(&self.nonce))?;
+        let accepts = |nonce: &&str| match profile {
+            Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40 => *nonce == self.nonce,
+            // librdkafka before 2.6.1 repeats its own part of the nonce.
+            Profile::Kafka39Kraft | Profile::Kafka39Zk | Profile::Kafka38Kraft => nonce.ends_with(&self.nonce),
+            // These releases do not check it (CVE-2024-56128).
+            Profile::Kafka34Kraft | Profile::Kafka23Zk => true,
+        };
+        without_proof.strip_prefix("c=")?.split(',').nth(1)?.strip_prefix("r=").filter(accepts)?;
         let signed = format!("{},{without_proof}", self.messages);
         let signature = hmac::sign(&hmac::Key::new(server_key.algorithm(), stored_key.as_ref()), signed.as_bytes());
         let proof = BASE64_STANDARD.decode(proof).ok().filter(|proof| proof.len() == signature.as_ref().len())?;
@@ -95,19 +108,41 @@ impl Exchange {
 mod tests {
     use super::*;
 
+    // Python's `hashlib` computed these values.
+    const PROOF: &str = "c=biws,r=clientserver,p=CFQgWvxVZUYSi1mqsHDXP722uJHKDtyvcbmFOCc757A=";
+    const REPEATED_NONCE: &str = "c=biws,r=clientclientserver,p=fq42i15nFoerTde0f8y8jVIw/ilqJFxVVkFmtaZOtGc=";
+
+    fn exchange(password: &str, nonce: &str) -> Exchange {
+        let first = ClientFirst::parse("n,,n=user,r=client").expect("a valid message");
+        first.challenge(&Credential::new(Hash::Sha256, password, "salt"), nonce).0
+    }
+
     #[test]
     fn a_proof_fits_only_its_own_exchange() {
-        // Why: an eavesdropper must not be able to log in by repeating a proof. Python's `hashlib` computed these values.
-        let first = ClientFirst::parse("n,,n=user,r=client").expect("a valid message");
-        let exchange = |password, nonce| first.challenge(&Credential::new(Hash::Sha256, password, "salt"), nonce).0;
-        let (proof, repeated_nonce) = (
-            "c=biws,r=clientserver,p=CFQgWvxVZUYSi1mqsHDXP722uJHKDtyvcbmFOCc757A=",
-            "c=biws,r=clientclientserver,p=fq42i15nFoerTde0f8y8jVIw/ilqJFxVVkFmtaZOtGc=",
-        );
-        assert_eq!(exchange("pencil", "server").verify(proof).as_deref(), Some("v=U796hJH+W+NKXETWiomkC9FpsLHJPykLpJJtSzkgu/I="));
-        assert!(exchange("pencil", "server").verify(repeated_nonce).is_some());
-        assert_eq!(exchange("pencil", "other").verify(proof), None);
-        assert_eq!(exchange("pen", "server").verify(proof), None);
-        assert_eq!(exchange("pencil", "server").verify("c=biws,r=clientserver,p="), None);
+        // Why: an eavesdropper must not be able to log in by repeating a proof.
+        for profile in [Profile::Kafka44, Profile::Kafka23Zk] {
+            let server_final = exchange("pencil", "server").verify(PROOF, profile);
+            assert_eq!(server_final.as_deref(), Some("v=U796hJH+W+NKXETWiomkC9FpsLHJPykLpJJtSzkgu/I="));
+            assert_eq!(exchange("pencil", "other").verify(PROOF, profile), None);
+            assert_eq!(exchange("pen", "server").verify(PROOF, profile), None);
+            assert_eq!(exchange("pencil", "server").verify("c=biws,r=clientserver,p=", profile), None);
+        }
+    }
+
+    #[test]
+    fn kafka_4_refuses_a_repeated_nonce() {
+        // Why: librdkafka before 2.6.1 logged in here, and then could not in production.
+        let exchange = exchange("pencil", "server");
+        let profiles = [Profile::Kafka44, Profile::Kafka40, Profile::Kafka39Kraft, Profile::Kafka23Zk];
+        assert_eq!(profiles.map(|profile| exchange.verify(REPEATED_NONCE, profile).is_some()), [false, false, true, true]);
+    }
+
+    #[test]
+    fn the_first_message_must_fit_kafkas_grammar() {
+        // Why: a user whose name is not ASCII logged in here, but can't on a real broker.
+        assert_eq!(ClientFirst::parse("n,,n=a=2Cb=3D,r=x").map(|first| first.user).as_deref(), Some("a,b="));
+        for message in ["n,,n=철수,r=x", "n,,n=a=b,r=x", "n,,n=,r=x", "n,a=,n=a,r=x", "n,,n=a,r=x y"] {
+            assert!(ClientFirst::parse(message).is_none(), "{message}");
+        }
     }
 }

@@ -59,13 +59,17 @@ fn rejection_reason(guard: &Guard, headers: &HeaderMap) -> Option<String> {
     if guard.token.is_none() && !host.parse::<Authority>().is_ok_and(|host| is_known(host.host())) {
         return Some(format!("found the host {host:?}, expected localhost, an IP address or the host of --advertise"));
     }
-    let origin = header(ORIGIN.as_str());
-    if let Some(origin) = origin.filter(|origin| *origin != format!("http://{host}")) {
-        return Some(format!("found the origin {origin}, expected http://{host}"));
+    // A proxy may add TLS and replace the Host header. The browser's own verdict holds then too, and no page can forge it.
+    if header("sec-fetch-site").is_some_and(|site| site == "same-origin") {
+        return None;
+    }
+    let is_own = |origin: &str| ["http", "https"].iter().any(|scheme| origin == format!("{scheme}://{host}"));
+    if let Some(origin) = header(ORIGIN.as_str()).filter(|origin| !is_own(origin)) {
+        return Some(format!("found the origin {origin}, expected http://{host} or https://{host}"));
     }
     // Browsers request images and scripts without an Origin header, so also check Sec-Fetch-Site. Following a link from another site is
     // allowed.
-    let is_from_elsewhere = header("sec-fetch-site").is_some_and(|site| !matches!(&*site, "same-origin" | "none"));
+    let is_from_elsewhere = header("sec-fetch-site").is_some_and(|site| site != "none");
     let is_link = header("sec-fetch-mode").is_some_and(|mode| mode == "navigate");
     (is_from_elsewhere && !is_link).then(|| format!("found a cross-site request, expected one from http://{host}"))
 }

@@ -6,7 +6,7 @@ mod run;
 
 use super::checks::RunOutcome;
 use super::live::ServerInput;
-use super::ports::ListenerOptions;
+use super::ports::{ListenerOptions, ensure_unused};
 use axum::Router;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -15,12 +15,17 @@ use axum::routing::{get, post};
 use axum::serve::ListenerExt;
 use guard::Guard;
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::mpsc::Sender;
+use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tower_http::compression::{CompressionLayer, CompressionLevel};
+
+/// A client connects in the background, so a short test can end first. A report on an unused cluster waits this often for it.
+const MAX_UNUSED_RETRIES: usize = 20;
+const UNUSED_RETRY_BACKOFF: Duration = Duration::from_millis(100);
 
 /// The shared state of the HTTP handlers: a channel to the simulation thread.
 #[derive(Clone)]
@@ -57,7 +62,9 @@ pub(super) fn serve(
         .route("/command", post(command))
         .route("/report", get(report))
         .route("/records/{topic}", get(records))
-        .fallback(get(page::file).layer(CompressionLayer::new().quality(CompressionLevel::Fastest)))
+        .route("/", get(page::live_lab).layer(compression()))
+        .route("/lab.html", get(page::live_lab).layer(compression()))
+        .fallback(get(page::file).layer(compression()))
         .layer(middleware::from_fn_with_state(guard, guard::check))
         .with_state(ClusterHandle { inputs });
     // Disable Nagle's algorithm: events are small and should be sent immediately.
@@ -66,9 +73,25 @@ pub(super) fn serve(
     Ok(port)
 }
 
-async fn bind(host: IpAddr, mut port: u16) -> io::Result<TcpListener> {
+/// Serves the site without a cluster, until the process ends.
+pub(super) async fn serve_site(listener: TcpListener) -> io::Result<()> {
+    axum::serve(listener, Router::new().fallback(get(page::file).layer(compression()))).await
+}
+
+fn compression() -> CompressionLayer {
+    CompressionLayer::new().quality(CompressionLevel::Fastest)
+}
+
+/// Listens on `port`, or on the next free port.
+pub(super) async fn bind(host: IpAddr, mut port: u16) -> io::Result<TcpListener> {
     loop {
-        match TcpListener::bind((host, port)).await {
+        let address = SocketAddr::new(host, port);
+        match async {
+            ensure_unused(address)?;
+            TcpListener::bind(address).await
+        }
+        .await
+        {
             Err(error) if error.kind() == io::ErrorKind::AddrInUse && port < u16::MAX => port += 1,
             done => return done,
         }
@@ -88,7 +111,13 @@ async fn command(State(cluster): State<ClusterHandle>, line: String) -> Result<S
 /// Handles `GET /report`: responds with the report that the run would get if it ended now.
 async fn report(State(cluster): State<ClusterHandle>) -> Result<TextResponse, TextResponse> {
     let unchecked = || bad_request("this cluster does not check promises; start it with --report".to_owned());
-    let (outcome, text) = cluster.ask(ServerInput::Report).await?.ok_or_else(unchecked)?;
+    let mut retries = 0..MAX_UNUSED_RETRIES;
+    let (outcome, text) = loop {
+        match cluster.ask(ServerInput::Report).await?.ok_or_else(unchecked)? {
+            (RunOutcome::Unused, _) if retries.next().is_some() => tokio::time::sleep(UNUSED_RETRY_BACKOFF).await,
+            report => break report,
+        }
+    };
     let status = match outcome {
         RunOutcome::Passed => StatusCode::OK,
         RunOutcome::Failed => StatusCode::CONFLICT,
