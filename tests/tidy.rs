@@ -460,11 +460,22 @@ fn the_packages_have_the_version_of_the_program() {
     let version = env!("CARGO_PKG_VERSION");
     for (file, count) in [
         ("python/pyproject.toml", 1),
-        ("node/package.json", 5),
+        ("node/package.json", 6),
         ("java/pom.xml", 1),
         ("java/junit/pom.xml", 1),
         ("java/program/pom.xml", 1),
     ] {
         assert_eq!(read(&format!("packages/{file}")).matches(version).count(), count, "{file}");
     }
+}
+
+#[test]
+fn a_checkout_on_windows_has_the_same_bytes() {
+    // Why: Git for Windows converts line endings by default. With another dictionary, no link from another system opens.
+    let checked_out = |setting: &str| {
+        let arguments = ["-c", setting, "cat-file", "--filters", "HEAD:crates/lab/src/lab/link-1.txt"];
+        std::process::Command::new("git").args(arguments).current_dir(root()).output().expect("git").stdout
+    };
+    let on_linux = checked_out("core.autocrlf=false");
+    assert!(on_linux.contains(&b'\n') && checked_out("core.autocrlf=true") == on_linux);
 }

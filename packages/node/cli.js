@@ -4,5 +4,6 @@ const { spawn } = require("node:child_process");
 const { signals } = require("node:os").constants;
 
 const child = spawn(require("./program.js")(), process.argv.slice(2), { stdio: "inherit" });
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
+// On Windows, the console sends Ctrl-C to the program too, and `kill` would end it before it has written its report.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.platform === "win32" || child.kill(signal));
 child.on("exit", (code, signal) => process.exit(code ?? 128 + signals[signal]));

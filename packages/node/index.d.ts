@@ -18,7 +18,7 @@ export interface StoredRecord {
 }
 
 export interface Report {
-  /** Whether a promise is broken or was not tested, or a fault never struck. */
+  /** Whether a promise is broken or was not tested, a fault never struck, or no client connected. */
   failed: boolean;
   text: string;
 }

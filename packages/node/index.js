@@ -11,6 +11,7 @@ class KafkaCluster {
   #child;
   #exited;
   #token;
+  #origin;
 
   static async start(settings = {}) {
     const { scenario = "", options = [] } = typeof settings === "string" ? { scenario: settings } : settings;
@@ -30,7 +31,8 @@ class KafkaCluster {
   }
 
   constructor(child, exited, { bootstrap_servers, url, token, env }) {
-    [this.#child, this.#exited, this.#token] = [child, exited, token];
+    [this.#child, this.#exited, this.#token, this.#origin] = [child, exited, token, url];
+    if (token) url += `/?token=${token}`;
     Object.assign(this, { bootstrapServers: bootstrap_servers, brokers: bootstrap_servers.split(","), url, env });
   }
 
@@ -53,7 +55,7 @@ class KafkaCluster {
 
   async report() {
     const { status, text } = await this.#request("/report", undefined, [200, 409, 422]);
-    return { failed: status === 409, text };
+    return { failed: status !== 200, text };
   }
 
   async verify() {
@@ -73,7 +75,7 @@ class KafkaCluster {
 
   async #request(path, body, accepted = [200]) {
     const headers = this.#token ? { authorization: `Bearer ${this.#token}` } : {};
-    const response = await fetch(this.url + path, { method: body === undefined ? "GET" : "POST", body, headers });
+    const response = await fetch(this.#origin + path, { method: body === undefined ? "GET" : "POST", body, headers });
     const text = await response.text();
     if (!accepted.includes(response.status)) throw new Error(`${body ?? path}: ${text.trim()}`);
     return { status: response.status, text };
@@ -82,7 +84,7 @@ class KafkaCluster {
 
 function withKafka(settings, test) {
   if (!test) [settings, test] = [{}, settings];
-  return async (...context) => {
+  const wrapped = async (...context) => {
     const kafka = await KafkaCluster.start(settings);
     try {
       try {
@@ -96,6 +98,9 @@ function withKafka(settings, test) {
       await kafka.close();
     }
   };
+  // Vitest finds the fixtures of `test.extend` in the source of a test's parameters. Show it those that follow the cluster.
+  wrapped.toString = () => (test.length < 2 ? "() => {}" : test.toString().replace(/\(\s*(\{[^}]*\}|[^,]*)\s*,/, "("));
+  return wrapped;
 }
 
 module.exports = { KafkaCluster, withKafka };

@@ -6,9 +6,9 @@ use crate::build::{self, run_command, with_path};
 use crate::{Arguments, needs};
 use serde_json::json;
 use std::env::consts::{ARCH, EXE_SUFFIX, OS};
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{env, fs};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const LICENSES: [&str; 2] = ["LICENSE-APACHE", "LICENSE-MIT"];
@@ -24,7 +24,7 @@ struct Platform {
 }
 
 /// A static program runs with glibc and with musl.
-const PLATFORMS: [Platform; 4] = [
+const PLATFORMS: [Platform; 5] = [
     Platform { name: "linux-x64", rust: ("linux", "x86_64"), node: ("linux", "x64"), wheel: "manylinux2014_x86_64.musllinux_1_1_x86_64" },
     Platform {
         name: "linux-arm64",
@@ -32,6 +32,7 @@ const PLATFORMS: [Platform; 4] = [
         node: ("linux", "arm64"),
         wheel: "manylinux2014_aarch64.musllinux_1_1_aarch64",
     },
+    Platform { name: "macos-x64", rust: ("macos", "x86_64"), node: ("darwin", "x64"), wheel: "macosx_10_12_x86_64" },
     Platform { name: "macos-arm64", rust: ("macos", "aarch64"), node: ("darwin", "arm64"), wheel: "macosx_11_0_arm64" },
     Platform { name: "windows-x64", rust: ("windows", "x86_64"), node: ("win32", "x64"), wheel: "win_amd64" },
 ];
@@ -130,8 +131,17 @@ impl Packager {
             "description": format!("The program of kafka-playground for {name}."), "preferUnplugged": true,
         });
         with_path(&folder, fs::write(folder.join("package.json"), format!("{manifest:#}\n")))?;
+        let folders = [folder, self.stage_sources("node")?];
+        // npm accepts a package from a workflow only if it names the workflow's repository.
+        if let (Ok(server), Ok(repository)) = (env::var("GITHUB_SERVER_URL"), env::var("GITHUB_REPOSITORY")) {
+            for folder in &folders {
+                let mut npm = tool("npm");
+                npm.args(["pkg", "set", "repository.type=git", &format!("repository.url=git+{server}/{repository}.git"), "--prefix"]);
+                run_command("naming the repository", npm.arg(folder))?;
+            }
+        }
         let mut npm = tool("npm");
-        npm.args(["pack", "--loglevel=error", "--pack-destination"]).arg(&self.out).arg(folder).arg(self.stage_sources("node")?);
+        npm.args(["pack", "--loglevel=error", "--pack-destination"]).arg(&self.out).args(folders);
         run_command("packing the npm packages", &mut npm)
     }
 

@@ -38,6 +38,16 @@
       </dependencies>
     </profile>
     <profile>
+      <id>macos-x64</id>
+      <activation><os><family>mac</family><arch>x86_64</arch></os></activation>
+      <dependencies>
+        <dependency>
+          <groupId>${project.groupId}</groupId><artifactId>kafka-playground-program</artifactId><version>${project.version}</version>
+          <classifier>macos-x64</classifier><scope>runtime</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>macos-arm64</id>
       <activation><os><family>mac</family><arch>aarch64</arch></os></activation>
       <dependencies>

@@ -27,6 +27,11 @@
             <configuration><classifier>linux-arm64</classifier><classesDirectory>${programs}/linux-arm64</classesDirectory></configuration>
           </execution>
           <execution>
+            <id>macos-x64</id>
+            <goals><goal>jar</goal></goals>
+            <configuration><classifier>macos-x64</classifier><classesDirectory>${programs}/macos-x64</classesDirectory></configuration>
+          </execution>
+          <execution>
             <id>macos-arm64</id>
             <goals><goal>jar</goal></goals>
             <configuration><classifier>macos-arm64</classifier><classesDirectory>${programs}/macos-arm64</classesDirectory></configuration>

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import signal
 import subprocess
 import sys
 from base64 import b64decode
@@ -32,7 +33,7 @@ class Record(NamedTuple):
 
 class Report(NamedTuple):
     failed: bool
-    """Whether a promise is broken or was not tested, or a fault never struck."""
+    """Whether a promise is broken or was not tested, a fault never struck, or no client connected."""
     text: str
 
 
@@ -73,6 +74,8 @@ class KafkaCluster:
 
     def _use(self, env: dict[str, str]) -> None:
         self.env, self.bootstrap_servers, self.url = env, env["BOOTSTRAP_SERVERS"], env["PLAYGROUND_URL"]
+        if token := env.get("PLAYGROUND_TOKEN"):
+            self.url += f"/?token={token}"
 
     def command(self, line: str) -> str:
         """Runs one line of the scenario language, such as `"on Produce orders lose response"`. Returns its output when it has finished."""
@@ -110,7 +113,7 @@ class KafkaCluster:
     def report(self) -> Report:
         """The report that the run would get if it ended now."""
         status, text = self._request("GET", "/report", accepted=(200, 409, 422))
-        return Report(status == 409, text)
+        return Report(status != 200, text)
 
     def verify(self) -> None:
         """Raises an `AssertionError` with the report if the run has failed."""
@@ -156,5 +159,7 @@ def main() -> None:
     """Runs the program with the arguments of this process."""
     arguments = [PROGRAM, *sys.argv[1:]]
     if os.name == "nt":  # There, `execv` would return to the shell at once.
+        # The console sends Ctrl-C to the program too. A KeyboardInterrupt here would kill it before it has written its report.
+        signal.signal(signal.SIGINT, lambda *_: None)
         sys.exit(subprocess.call(arguments))
     os.execv(PROGRAM, arguments)

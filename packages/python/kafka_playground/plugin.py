@@ -83,7 +83,7 @@ class Exploration(pytest.Item):
         findings = "kafka-findings/" + re.sub(r"[^\w.-]+", "-", self.test.nodeid)
         explore = [PROGRAM, "explore", f"--scenario={scenario}", "--out", findings, *options]
         pytest_ = [sys.executable, "-m", "pytest", f"{self.test.path}::{name}", "--kafka-attach", "--runxfail", "--quiet", "--tb=short", "-p", "no:cacheprovider"]
-        result = subprocess.run([*explore, *shlex.split(self.config.option.kafka_explore_options), "--", *pytest_], stdout=subprocess.PIPE, text=True)
+        result = subprocess.run([*explore, *shlex.split(self.config.option.kafka_explore_options), "--", *pytest_], stdout=subprocess.PIPE, encoding="utf-8")
         if result.stdout.startswith("Nothing was tested") and re.search(r"^1 skipped\b", result.stdout, re.MULTILINE):
             pytest.skip("the test skips itself")
         if result.returncode:

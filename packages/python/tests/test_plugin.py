@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 import time
+from importlib.metadata import requires
 
 import pytest
 
@@ -62,8 +63,8 @@ def test_a_killed_runner_leaves_no_cluster(start):
             time.sleep(0.05)
 
 
-def test_only_a_run_that_asked_for_something_can_fail(start):
-    # Why: a misspelt fault must not pass, and a test that happens not to use its cluster must not fail.
+def test_a_run_without_its_cluster_or_its_fault_fails(start):
+    # Why: a misspelt fault must not pass, nor a test whose application may have used another cluster.
     source = """
 import pytest
 
@@ -82,19 +83,22 @@ def test_without_fixture(): pass
 
 @pytest.fixture
 def app(kafka):
+    kafka.command("produce p t")
     yield
     kafka.command("lose-disk 1")
 
-@pytest.mark.kafka("cluster brokers=1\\ntopic t\\nproducer p\\nproduce p t")
+@pytest.mark.kafka("cluster brokers=1\\ntopic t\\nproducer p")
 def test_loss_in_teardown(app): pass
 """
     said, _ = start(source).communicate()
-    for part in ["3 failed, 2 passed, 2 errors", "1 record lost", "on Produce order kill 1 was never triggered", "scenario:1:", "Captured Kafka report"]:
+    for part in ["4 failed, 1 passed, 2 errors", "No client connected", "1 record lost", "on Produce order kill 1 was never triggered", "scenario:1:", "Captured Kafka report"]:
         assert part in said, said
 
 
-def test_explore_finds_a_bug(start):
-    # Why: the option must run the test on the explorer's clusters, and leave other tests alone.
+def test_explore_finds_a_bug(start, monkeypatch):
+    # Why: the option must run the test on the explorer's clusters, and leave other tests alone. The output is UTF-8 in every locale.
+    for name, value in {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}.items():
+        monkeypatch.setenv(name, value)
     source = """
 import pytest
 from confluent_kafka import Producer
@@ -105,7 +109,7 @@ def test_skipped(kafka): pytest.skip()
 
 @pytest.mark.kafka("topic orders")
 def test_orders(kafka):
-    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "retries": 0, "message.timeout.ms": 3000})
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "client.id": "\\uc8fc\\ubb38", "retries": 0, "message.timeout.ms": 3000})
     for number in range(3):
         producer.produce("orders", str(number))
         producer.flush()
@@ -113,3 +117,18 @@ def test_orders(kafka):
 """
     said, _ = start(source, "--kafka-explore", "--kafka-explore-options=--fail-fast --jobs 4").communicate()
     assert "Finding 1" in said and "1 failed, 1 skipped, 1 deselected" in said, said
+
+
+def test_the_wheel_declares_the_pytest_that_it_needs():
+    # Why: beside pytest 6, installing the wheel broke every run.
+    assert sorted(requires("kafka-playground")) == ["pluggy>=1.1", "pytest>=7"]
+
+
+def test_on_windows_the_launcher_leaves_ctrl_c_to_the_program():
+    # Why: there, the launcher waits for the program, and killed it before it had written its report.
+    script = "import os, kafka_playground; os.name = 'nt'; kafka_playground.main()"
+    arguments = [sys.executable, "-c", script, "serve", "--port", "0", "--page", "0"]
+    launcher = subprocess.Popen(arguments, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=True)
+    launcher.stdout.readline()
+    os.killpg(launcher.pid, signal.SIGINT)
+    assert "records written" in launcher.stdout.read() and launcher.wait() == 0

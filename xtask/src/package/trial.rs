@@ -82,6 +82,8 @@ fn try_node(packager: &Packager) -> Result<(), String> {
     project.run("installing the npm packages", npm.args(packages), 0, &[])?;
     let serve = ["--no-install", "kafka-playground", "serve", "--page", "0", "--", "false"];
     project.run("running npx", tool("npx").args(serve), 1, &["The command failed"])?;
+    copy_folder(&packager.staging.join("node/tests"), &project.0.join("tests"))?;
+    project.run("testing the npm package", tool("npx").args(["--no-install", "vitest", "run", "--dir", "tests"]), 0, &[])?;
     project.run_tests("running the node:test example", tool("npm").arg("test"), &["pass 1", "fail 1"])?;
     project.run_tests(
         "running the Vitest example",
@@ -99,6 +101,6 @@ fn try_java(packager: &Packager) -> Result<(), String> {
     }
     let mut mvn = tool("mvn");
     mvn.args(["--batch-mode", "test", &format!("-Dpackages=file:{}", packager.out.display())]);
-    let summary = ["Tests run: 5, Failures: 1, Errors: 0", "ShopTest.oneReplicaLosesAnOrder"];
+    let summary = ["Tests run: 6, Failures: 1, Errors: 0", "ShopTest.oneReplicaLosesAnOrder"];
     project.run_tests("running the Spring Boot example", &mut mvn, &summary)
 }

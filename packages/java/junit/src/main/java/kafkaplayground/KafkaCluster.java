@@ -11,6 +11,7 @@ import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -30,7 +31,7 @@ public final class KafkaCluster implements AutoCloseable {
         }
     }
 
-    /** A run has failed if a promise is broken or was not tested, or if a fault never struck. */
+    /** A run has failed if a promise is broken or was not tested, if a fault never struck, or if no client connected. */
     public record Report(boolean failed, String text) {}
 
     private record Response(int status, String text) {}
@@ -71,7 +72,14 @@ public final class KafkaCluster implements AutoCloseable {
 
     /** The address of the page that shows the cluster. */
     public String url() {
-        return field(addresses, "url");
+        var token = field(addresses, "token");
+        return field(addresses, "url") + (token == null ? "" : "/?token=" + token);
+    }
+
+    /** The environment variables with which an application finds the cluster. Only they have names in capitals. */
+    Map<String, Object> variables() {
+        return Pattern.compile("\"([A-Z_]+)\":\"([^\"]*)\"").matcher(addresses).results()
+            .collect(Collectors.toMap(match -> match.group(1), match -> match.group(2)));
     }
 
     /** Runs one line of the scenario language, such as {@code "on Produce orders lose response"}. Returns its output when it has finished. */
@@ -120,7 +128,7 @@ public final class KafkaCluster implements AutoCloseable {
     /** The report that the run would get if it ended now. */
     public Report report() {
         var response = request("/report", null, Set.of(200, 409, 422));
-        return new Report(response.status() == 409, response.text());
+        return new Report(response.status() != 200, response.text());
     }
 
     /** Throws an {@link AssertionError} with the report if the run has failed. */
@@ -144,7 +152,7 @@ public final class KafkaCluster implements AutoCloseable {
 
     private Response request(String path, String body, Set<Integer> accepted) {
         try {
-            var connection = (HttpURLConnection) URI.create(url() + path).toURL().openConnection(Proxy.NO_PROXY);
+            var connection = (HttpURLConnection) URI.create(field(addresses, "url") + path).toURL().openConnection(Proxy.NO_PROXY);
             var token = field(addresses, "token");
             if (token != null) {
                 connection.setRequestProperty("Authorization", "Bearer " + token);

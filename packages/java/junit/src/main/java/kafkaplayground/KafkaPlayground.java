@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Gives each test a fresh {@link KafkaCluster} as a parameter, and fails the test if its run breaks a promise.
  *
- * <p>On the class of a Spring test, it also sets {@code spring.kafka.bootstrap-servers}, and makes the cluster a bean.
+ * <p>On the class of a Spring test, it also sets the bootstrap servers of all of Spring's Kafka clients, and makes the cluster a bean.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)

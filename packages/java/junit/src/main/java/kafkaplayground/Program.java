@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32;
 
 /** Unpacks the program from its jar. The copy is kept in the user's cache, so a JVM that is killed leaves no temporary file. */
 final class Program {
+    private static final List<String> PLATFORMS = List.of("linux-x64", "linux-arm64", "macos-x64", "macos-arm64", "windows-x64");
     private static Path path;
 
     private Program() {}
@@ -24,6 +26,9 @@ final class Program {
         var name = System.getProperty("os.name").toLowerCase(Locale.ROOT);
         var system = name.startsWith("windows") ? "windows" : name.startsWith("mac") ? "macos" : name;
         var platform = system + "-" + System.getProperty("os.arch").replaceAll("amd64|x86_64", "x64").replace("aarch64", "arm64");
+        if (!PLATFORMS.contains(platform)) {
+            throw new IllegalStateException("There is no kafka-playground program for " + platform + ", only for " + PLATFORMS + ".");
+        }
         byte[] bytes;
         try (var resource = Program.class.getResourceAsStream("/kafka-playground-" + platform)) {
             if (resource == null) {
@@ -38,9 +43,13 @@ final class Program {
         var program = folder.resolve(system.equals("windows") ? "kafka-playground.exe" : "kafka-playground");
         if (!Files.exists(program)) {
             // Several JVMs may do this at once.
-            var unfinished = Files.write(Files.createTempFile(folder, null, null), bytes);
-            unfinished.toFile().setExecutable(true);
-            Files.move(unfinished, program, StandardCopyOption.ATOMIC_MOVE);
+            var unfinished = Files.createTempFile(folder, null, null);
+            try {
+                Files.write(unfinished, bytes).toFile().setExecutable(true);
+                Files.move(unfinished, program, StandardCopyOption.ATOMIC_MOVE);
+            } finally {
+                Files.deleteIfExists(unfinished);
+            }
         }
         return program;
     }

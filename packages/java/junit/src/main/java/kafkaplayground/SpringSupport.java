@@ -4,12 +4,12 @@ import static kafkaplayground.KafkaPlaygroundExtension.OF_SPRING;
 import static kafkaplayground.KafkaPlaygroundExtension.annotatedClass;
 
 import java.util.List;
-import java.util.Map;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.Ordered;
-import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.test.annotation.DirtiesContext.HierarchyMode;
 import org.springframework.test.context.ContextConfigurationAttributes;
 import org.springframework.test.context.ContextCustomizer;
@@ -30,8 +30,9 @@ final class SpringSupport implements ContextCustomizerFactory, TestExecutionList
             var settings = annotation(testClass);
             var cluster = KafkaCluster.launch(settings.value(), settings.options());
             OF_SPRING.put(testClass, cluster);
-            var address = Map.<String, Object>of("spring.kafka.bootstrap-servers", cluster.bootstrapServers());
-            context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(NAME, address));
+            // Spring Boot maps the names of environment variables to properties only if the source's name has this ending.
+            var name = NAME + "-" + StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
+            context.getEnvironment().getPropertySources().addFirst(new SystemEnvironmentPropertySource(name, cluster.variables()));
             // Beans are destroyed in reverse order, so the cluster outlives its clients.
             var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
             beans.registerSingleton(NAME, cluster);
