@@ -1,4 +1,4 @@
-# Tests every client once a week. `.ci/run` tests only a part of them, to stay fast.
+# Tests every client, and the installation, once a week. `.ci/run` tests only a part of the clients, to stay fast.
 name: Clients
 on:
   schedule:
@@ -32,3 +32,12 @@ jobs:
           path: |
             target/clients/*.log
             target/clients/examples/*-*-*/
+  install:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      # Cargo can't fetch from a shallow clone.
+      - uses: actions/checkout@v6
+        with: { fetch-depth: 0 }
+      - run: sudo apt-get update && sudo apt-get install --yes fonts-noto-cjk
+      - run: cargo xtask install-test

@@ -10,7 +10,20 @@ env:
   GH_TOKEN: ${{ github.token }}
   TAG: ${{ github.ref_name }}
 jobs:
+  version:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v6
+      # A test compares the packages' manifests with this version.
+      - name: Compare the tag with the version in Cargo.toml
+        run: |
+          version=$(cargo pkgid --package kafka-playground-cli | sed 's/.*[#@]//')
+          [ "$TAG" = "v$version" ] || { echo "found the tag $TAG, expected v$version"; exit 1; }
+  test:
+    needs: version
+    uses: ./.github/workflows/ci.yml
   draft:
+    needs: test
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v6
@@ -21,7 +34,7 @@ jobs:
     needs: draft
     strategy:
       matrix:
-        system: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest, windows-latest]
+        system: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest, macos-15-intel, windows-latest]
     runs-on: ${{ matrix.system }}
     defaults:
       run:
@@ -39,6 +52,9 @@ jobs:
         run: |
           sudo apt-get update && sudo apt-get install --yes musl-tools socat
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - name: Check that links from other systems open
+        if: runner.os == 'Windows'
+        run: cargo test --package kafka-lab --test lab links::
       - run: cargo xtask package ${{ runner.os != 'Windows' && '--test' || '' }}
       # Every system packs the launcher, whose file name has no platform. One copy is enough.
       - run: rm target/packages/kafka-playground-[0-9]*.tgz
@@ -63,16 +79,14 @@ jobs:
     needs: publish
     if: vars.PUBLISH_NPM == 'true'
     runs-on: ubuntu-latest
+    permissions: { contents: read, id-token: write }
     steps:
+      # Trusted publishing needs npm 11.5.1 or later, which this version includes.
       - uses: actions/setup-node@v6
-        with: { node-version: "20" }
+        with: { node-version: "24" }
       - run: gh release download "$TAG" --pattern '*.tgz'
       - name: Publish the programs, and then the package that depends on them
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
           for file in ./kafka-playground-[a-z]*.tgz ./kafka-playground-[0-9]*.tgz; do npm publish --access public "$file"; done
   maven:
     needs: publish
@@ -89,7 +103,7 @@ jobs:
           server-password: CENTRAL_PASSWORD
           gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
       - run: |
-          for platform in linux-x64 linux-arm64 macos-arm64 windows-x64; do
+          for platform in linux-x64 linux-arm64 macos-x64 macos-arm64 windows-x64; do
             mkdir -p "programs/$platform"
             gh release download "$TAG" --pattern "kafka-playground-$platform.tar.gz" --output - | tar xz -C "programs/$platform"
             mv "programs/$platform"/kafka-playground* "programs/$platform/kafka-playground-$platform"
