@@ -179,3 +179,31 @@ fn a_client_that_exits_during_a_fetch_reads_nothing_more() {
     socket.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
     assert_eq!(socket.read(&mut [0]).expect("the server closes the connection"), 0);
 }
+
+#[test]
+fn an_offset_for_a_time_skips_deleted_records() {
+    // Why: the only match of a batch was below the log start, and the server answered that there is no such record. Kafka 4.4.0 goes on to
+    // the next batch (`FileRecords.searchForTimestamp`).
+    use kafka_wire::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
+    use kafka_wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+    const BASE_MS: i64 = 1_750_000_000_000;
+    let cluster = ServerProcess::start("offset-for-time", "cluster brokers=1\ntopic orders retention.ms=-1\n");
+    let topic_id = metadata(&cluster.bootstrap).expect("metadata").topics[0].topic_id;
+    for times in [&[100, 90][..], &[150]] {
+        let record = |ms: &i64| Record { id: None, key: None, value: Some("v".into()), timestamp_ms: BASE_MS + ms, coordinator: None };
+        let (first, rest) = RecordBatch::new(times.iter().map(record)).to_bytes(0).expect("the batch can be encoded");
+        assert_eq!(write(&cluster.bootstrap, topic_id, [&first[..], &rest[..]].concat().into()).0, 0);
+    }
+    let offset_for = |ms: i64| {
+        let partitions = vec![ListOffsetsPartition { timestamp: BASE_MS + ms, ..Default::default() }];
+        let topics = vec![ListOffsetsTopic { name: "orders".into(), partitions }];
+        let request = kafka_wire::ListOffsetsRequest { replica_id: -1, topics, ..Default::default() };
+        let Some(Response::ListOffsets(listed)) = send_request(&cluster.bootstrap, request) else { panic!("no ListOffsets response") };
+        listed.topics[0].partitions[0].offset
+    };
+    assert_eq!(offset_for(95), 0);
+    let topics =
+        vec![DeleteRecordsTopic { name: "orders".into(), partitions: vec![DeleteRecordsPartition { partition_index: 0, offset: 1 }] }];
+    send_request(&cluster.bootstrap, kafka_wire::DeleteRecordsRequest { topics, timeout_ms: 5_000 }).expect("a response");
+    assert_eq!([90, 95, 151].map(offset_for), [1, 2, -1]);
+}

@@ -157,8 +157,10 @@ impl Log {
     /// stock client's batch to find the exact record, whereas the broker's own lookup only finds the batch.
     pub fn find_by_timestamp(&self, from: i64, timestamp_ms: i64) -> Option<(i64, i64)> {
         let mut batches = self.batches(from, self.end_offset).filter(|batch| batch.max_timestamp_ms() >= Some(timestamp_ms));
-        let batch = batches.next()?;
-        let found = batch.decode().ok()?.into_iter().find(|(offset, record)| *offset >= from && record.timestamp_ms >= timestamp_ms);
+        // A batch's only match can lie before `from`. Kafka then goes on to the next batch (`FileRecords.searchForTimestamp`).
+        let found = batches.find_map(|batch| {
+            batch.decode().ok()?.into_iter().find(|(offset, record)| *offset >= from && record.timestamp_ms >= timestamp_ms)
+        });
         found.map(|(offset, record)| (offset, record.timestamp_ms))
     }
 

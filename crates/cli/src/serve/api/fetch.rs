@@ -178,7 +178,7 @@ pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &RequestContex
         let mut listed = if let Response::ListOffsets(offsets) = response { offsets } else { Vec::new() }.into_iter();
         let partitions = entries.into_iter().filter_map(|(partition, timestamp, error): (TopicPartition, i64, Option<ErrorCode>)| {
             let (error, found) = match error.map_or_else(|| listed.next().map(Ok), |error| Some(Err(error)))? {
-                Ok(listed) => (listed.error, exact_offset(&listed, timestamp, at)),
+                Ok(listed) => (listed.error, exact_offset(&listed, timestamp, isolation.ok(), at)),
                 Err(error) => (error, None),
             };
             // Clients do not know OFFSET_NOT_AVAILABLE before version 5.
@@ -198,7 +198,7 @@ pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &RequestContex
 }
 
 /// Returns the offset, timestamp and leader epoch of the record that a client has asked for. The simulation finds only its batch.
-fn exact_offset(listed: &ListedOffset, timestamp: i64, at: &RequestContext) -> Option<(i64, i64, i32)> {
+fn exact_offset(listed: &ListedOffset, timestamp: i64, isolation: Option<Isolation>, at: &RequestContext) -> Option<(i64, i64, i32)> {
     let (log, ahead_ms) = (at.broker.log(&listed.partition).filter(|_| listed.offset >= 0)?, at.clock_offset_ms());
     match timestamp {
         LATEST | EARLIEST | EARLIEST_LOCAL => Some((listed.offset, -1, listed.leader_epoch)),
@@ -210,7 +210,15 @@ fn exact_offset(listed: &ListedOffset, timestamp: i64, at: &RequestContext) -> O
         ..0 => None,
         _ => {
             let (offset, time) = log.find_by_timestamp(listed.offset, timestamp - ahead_ms)?;
-            Some((offset, time + ahead_ms, listed.leader_epoch))
+            // The record can be in a later batch than the one that the simulation found, and that batch may not be readable yet.
+            let replica = at.broker.replicas.get(&listed.partition)?;
+            let end = match isolation? {
+                Isolation::LogEnd => log.end_offset(),
+                Isolation::HighWatermark => replica.high_watermark,
+                Isolation::LastStable => replica.last_stable_offset(),
+            };
+            let batch = log.batches(offset, end).next().filter(|_| offset < end)?;
+            Some((offset, time + ahead_ms, batch.leader_epoch))
         }
     }
 }
