@@ -35,14 +35,10 @@ function copy(text, shown) {
 for (const button of document.querySelectorAll("button.reload")) button.addEventListener("click", () => location.reload());
 document.getElementById("trouble-copy").addEventListener("click", () => copy(replay.textContent, replay));
 
-// Copies one block of commands or, if data-copy holds a selector, all matching blocks, each headed by its time.
+// Copies the commands beside a copy button.
 document.addEventListener("click", ({ target }) => {
-  const button = target.closest("[data-copy]");
-  if (!button) return;
-  const all = button.dataset.copy;
-  const block = (one) => `# ${one.querySelector("time").textContent} ${one.querySelector(".script-note").textContent}`.trim() + `\n${one.querySelector("pre").textContent}\n`;
-  if (all) copy([...document.querySelectorAll(all)].map(block).join("\n"), document.querySelector(all).parentNode);
-  else copy(button.closest("li").querySelector("pre").textContent, button.closest("li").querySelector("pre"));
+  const shown = target.closest("[data-copy]")?.closest("li").querySelector("pre");
+  if (shown) copy(shown.textContent, shown);
 });
 
 // Applies the language and theme that the program will choose, so that the static text matches while it loads.

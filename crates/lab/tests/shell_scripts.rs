@@ -1,5 +1,8 @@
 //! Tests exporting a run as shell scripts. Each command becomes either a script for a real cluster or a note that no such script exists.
 
+#[cfg(unix)]
+mod in_bash;
+
 use kafka_lab::world::command::Command;
 use kafka_lab::world::grammar::COMMANDS;
 use kafka_lab::world::shell_scripts::{ExportNote, ShellBlock, ShellScripts};
@@ -35,11 +38,11 @@ fn scripts_use_kafkas_options() {
         ),
         (
             "reassign orders-3 101,103",
-            "echo '{\"version\":1,\"partitions\":[\n  {\"topic\":\"orders\",\"partition\":3,\"replicas\":[101,103]}]}' > reassign.json\nbin/kafka-reassign-partitions.sh --bootstrap-server $B \\\n  --reassignment-json-file reassign.json --execute",
+            "echo '{\"version\":1,\"partitions\":[{\"topic\":\"orders\",\"partition\":3,\"replicas\":[101,103]}]}' > reassign.json\nbin/kafka-reassign-partitions.sh --bootstrap-server $B \\\n  --reassignment-json-file reassign.json --execute",
         ),
         (
             "delete-records orders-0 5",
-            "echo '{\"version\":1,\"partitions\":[\n  {\"topic\":\"orders\",\"partition\":0,\"offset\":5}]}' > delete.json\nbin/kafka-delete-records.sh --bootstrap-server $B \\\n  --offset-json-file delete.json",
+            "echo '{\"version\":1,\"partitions\":[{\"topic\":\"orders\",\"partition\":0,\"offset\":5}]}' > delete.json\nbin/kafka-delete-records.sh --bootstrap-server $B \\\n  --offset-json-file delete.json",
         ),
         ("describe group g", "bin/kafka-consumer-groups.sh --bootstrap-server $B --describe \\\n  --group g"),
     ];
@@ -53,16 +56,40 @@ fn scripts_use_kafkas_options() {
 #[test]
 fn a_record_keeps_its_key_value_and_configuration() {
     let (text, _) = last_block(&["producer p1 acks=1", "produce p1 orders key=apple value=1"]);
-    assert_eq!(
-        text,
-        "echo apple=1 | bin/kafka-console-producer.sh --bootstrap-server $B \\\n  --topic orders --producer-property acks=1 \\\n  --property parse.key=true --property key.separator=="
-    );
-    let (text, _) = last_block(&["producer p1", "produce p1 orders key=a=b"]);
-    assert!(text.starts_with("echo a=b:NULL | ") && text.contains("key.separator=:") && text.contains("null.marker=NULL"), "{text}");
-    let (text, _) = last_block(&["producer p1", "produce p1 orders value=\"it's\""]);
-    assert!(text.starts_with("echo 'it'\\''s' | "), "{text}");
+    assert!(text.starts_with("printf '%s\\n' apple=1 |\n  bin/kafka-console-producer.sh "), "{text}");
+    assert!(text.contains("--command-property acks=1") && text.contains("--reader-property key.separator=="), "{text}");
+    // The script's own defaults would give up after three retries.
+    for default in ["retries=2147483647", "request.timeout.ms=30000", "linger.ms=5"] {
+        assert!(text.contains(default) && !text.contains("acks=all"), "{text}");
+    }
+    let (text, _) = last_block(&["producer p1 compression.type=lz4", "produce p1 orders key=a=b"]);
+    assert!(text.contains(" a=b:NULL |") && text.contains("key.separator=:") && text.contains("null.marker=NULL"), "{text}");
+    assert!(text.contains("--compression-codec lz4"), "{text}");
     let (text, note) = last_block(&["producer p1", "produce p1 orders partition=2 value=1"]);
-    assert_eq!((text.as_str(), note), ("produce p1 orders partition=2 value=1", ExportNote::Nothing), "no script can choose a partition");
+    assert_eq!((text.as_str(), note), ("# produce p1 orders partition=2 value=1", ExportNote::Nothing), "no script can choose a partition");
+}
+
+// Why: scripts and options come and go with Kafka's versions, and a ZooKeeper cluster has no storage to format.
+#[test]
+fn scripts_are_those_of_the_clusters_version() {
+    let export = |profile: &str| {
+        let cluster = format!("cluster brokers=1 profile={profile}");
+        let lines = [&cluster, "produce p t key=k value=v", "consumer c topics=t", "config t retention.ms=1", "describe quorum", "stop 1"];
+        blocks(&lines).iter().map(|block| block.to_text_below("")).collect::<String>()
+    };
+    for (profile, used, unused) in [
+        (
+            "4.4",
+            &["--command-property", "--formatter-property", "kill -TERM"][..],
+            &["--property", "--producer-property", "server-stop"][..],
+        ),
+        ("4.1", &["--producer-property", "--consumer-property", "kafka-storage.sh", "metadata-quorum"], &["--command-property"]),
+        ("3.9-zk", &["zookeeper-server-start.sh", "broker.id=1"], &["kafka-storage.sh", "process.roles", "metadata-quorum", "3001"]),
+        ("2.3-zk", &["--broker-list $B", "--zookeeper $ZK"], &["kafka-storage.sh"]),
+    ] {
+        let text = export(profile);
+        assert!(used.iter().all(|word| text.contains(word)) && !unused.iter().any(|word| text.contains(word)), "{profile}: {text}");
+    }
 }
 
 // A script must mark the values that the user has to fill in, because an incomplete script that looks complete would do harm.
@@ -74,10 +101,10 @@ fn commands_without_a_script_say_so() {
     assert_eq!(last_block(&["pause 2"]).0, "kill -STOP PID");
     assert!(last_block(&["cut 1 2"]).0.contains("iptables -A INPUT -j DROP -s HOST_OF_1"));
     let (healed, _) = last_block(&["cut 1 -> 2", "heal"]);
-    assert_eq!(healed, "sudo iptables -D INPUT -j DROP -s HOST_OF_1  # on the host of 2", "only the cut direction is healed");
+    assert_eq!(healed, "# on the host of 2\nsudo iptables -D INPUT -j DROP -s HOST_OF_1", "only the cut direction is healed");
     assert!(blocks(&["heal"]).is_empty(), "nothing was cut");
     for line in ["begin p1", "disk 1 latency=50ms", "fail 1 orders-0", "power-loss 1 keep=orders-0:3"] {
-        assert_eq!(last_block(&[line]), (line.to_owned(), ExportNote::Nothing));
+        assert_eq!(last_block(&[line]), (format!("# {line}"), ExportNote::Nothing));
     }
     assert!(blocks(&["wait 5s", "producer p1", "await p1", "read c1"]).is_empty());
 }
@@ -155,6 +182,15 @@ fn every_command_has_a_block() {
     let blocks = blocks(&tried);
     assert_eq!(blocks.len(), tried.len());
     assert!(blocks.iter().all(|block| !block.to_text().is_empty() && block.to_text().lines().all(|line| !line.is_empty())));
+    // Pasted as it is, no command may harm the host, so each one that needs root or ends a process must lack something.
+    for block in &blocks {
+        let text: String = block.text.iter().map(|piece| if piece.is_placeholder { "<>" } else { &piece.text }).collect();
+        for line in text.replace("\\\n", "").lines().filter(|line| !line.starts_with('#')) {
+            assert!(line.contains("<>") || !["sudo ", "kill ", "rm "].iter().any(|word| line.contains(word)), "{line}");
+        }
+        let mut placeholders = block.text.iter().filter(|piece| piece.is_placeholder).map(|piece| &piece.text);
+        assert!(placeholders.all(|text| text.starts_with(char::is_uppercase) || text.ends_with(".properties")), "{text}");
+    }
     assert!(blocks[0].to_text().contains("node.id=8 broker.rack=b"), "{}", blocks[0].to_text());
     assert!(blocks.iter().any(|block| block.to_text().contains("--include 'a|b\\.c' --group g")));
 }

@@ -1,9 +1,11 @@
 //! Renders the run as calls of Kafka's shell scripts, which the user can copy individually or all at once.
 
 use crate::app::act::Act;
+use crate::app::browser::files;
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::text::{Word, format_clock_short, in_out};
 use kafka_playground::world::shell_scripts::ShellBlock;
+use std::rc::Rc;
 use yew::prelude::*;
 
 /// The maximum number of scripts that are shown. More would only slow down rendering.
@@ -29,7 +31,7 @@ fn script(ui: &Ui, at: usize, block: &ShellBlock) -> Html {
             <div class="script-head">
                 <time class="num">{ format_clock_short(block.at) }</time>
                 <span class="script-note">{ in_out::describe_export_note(ui.lang, &block.note) }</span>
-                { copy_button(ui, "", Word::Copy) }
+                { copy_button(ui) }
             </div>
             <pre class="mono">
                 for piece in &block.text {
@@ -40,12 +42,26 @@ fn script(ui: &Ui, at: usize, block: &ShellBlock) -> Html {
     }
 }
 
-/// Renders a copy button, whose clicks `boot.js` handles. The button copies the text of the elements that match `selector`. If `selector`
-/// is empty, it copies the script that contains the button.
-pub(super) fn copy_button(ui: &Ui, selector: &'static str, label: Word) -> Html {
+/// Renders a button that copies the script that contains it. `boot.js` handles its clicks.
+fn copy_button(ui: &Ui) -> Html {
     html! {
-        <button type="button" class="text-button bordered" data-copy={selector} onclick={ui.callback(Act::Announce(ui.translate(Word::CopiedText)))}>
-            { icon("copy") }{ ui.translate(label) }
+        <button type="button" class="text-button bordered" data-copy="" onclick={ui.callback(Act::Announce(ui.translate(Word::CopiedText)))}>
+            { icon("copy") }{ ui.translate(Word::Copy) }
         </button>
     }
+}
+
+/// Renders a button that copies all scripts, including those that are not shown. Without a clipboard, it downloads them.
+pub(super) fn copy_all_button(ui: &Ui, blocks: &Rc<Vec<ShellBlock>>) -> Html {
+    let (blocks, lang, announce) = (blocks.clone(), ui.lang, ui.callback(Act::Announce(ui.translate(Word::CopiedText))));
+    let onclick = move |_: MouseEvent| {
+        let heading = |block: &ShellBlock| format!("{} {}", format_clock_short(block.at), in_out::describe_export_note(lang, &block.note));
+        let text = Vec::from_iter(blocks.iter().map(|block| block.to_text_below(&heading(block)))).join("\n");
+        let (saved, announce) = (text.clone(), announce.clone());
+        files::copy(
+            &text,
+            Callback::from(move |is_copied| if is_copied { announce.emit(()) } else { _ = files::save("commands.txt", &saved) }),
+        );
+    };
+    html! { <button type="button" class="text-button bordered" {onclick}>{ icon("copy") }{ ui.translate(Word::CopyAll) }</button> }
 }

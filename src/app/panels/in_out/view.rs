@@ -2,7 +2,7 @@
 
 use super::pasted::{load_button, parsed_lines, paste_field, summary};
 use super::picture::picture;
-use super::shell_scripts::{copy_button, scripts};
+use super::shell_scripts::{copy_all_button, scripts};
 use crate::app::act::{Act, MainView};
 use crate::app::ui::{Ui, rich};
 use kafka_playground::text::{Word, in_out};
@@ -51,7 +51,7 @@ pub(crate) fn InOut(props: &InOutProps) -> Html {
             <section class="view-part" aria-labelledby="take-out">
                 <header>
                     <h2 id="take-out">{ ui.translate(Word::TakeAway) }</h2>
-                    { copy_button(ui, ".script", Word::CopyAll) }
+                    { copy_all_button(ui, blocks) }
                     <span class="dim">{ ui.translate(Word::TakeAwayWhy) }</span>
                 </header>
                 { scripts(ui, blocks) }
