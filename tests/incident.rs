@@ -593,3 +593,22 @@ fn a_cluster_of_combined_nodes_can_be_simulated_at_every_moment() {
         assert!(runner::run(&scenario).stopped.is_none(), "{scenario}");
     }
 }
+
+#[test]
+fn a_filtered_dump_is_read_to_its_end_or_says_why_not() {
+    // Why: after `grep -v NO_OP`, the report covered the first second of the log. The output of `tail` was called broken.
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kafka/incidents/lost-orders/dump.txt");
+    let whole = std::fs::read_to_string(path).expect("a dump");
+    let lines: Vec<&str> = whole.split_inclusive('\n').collect();
+    let filtered = parse_dump(&String::from_iter(lines.iter().copied().filter(|line| !line.contains("NO_OP")))).expect("a log");
+    let whole = parse_dump(&whole).expect("a log");
+    assert_eq!((filtered.offsets, &filtered.missing[..]), (whole.offsets, &[][..]));
+    assert_eq!(filtered.describe(filtered.moments.len()), whole.describe(whole.moments.len()));
+    assert!(text::markdown_report(Lang::En, &filtered, &IncidentReport::new(&filtered)).contains("filtered out of the dump"));
+
+    let middle = (lines.len() / 2..).find(|at| lines[*at].starts_with("baseOffset")).expect("a batch");
+    assert!(matches!(parse_dump(&lines[middle + 1..].concat()), Err(ReadLogError::NoSnapshot { .. })));
+    let later = (middle + 10..).find(|at| lines[*at].starts_with("baseOffset")).expect("a batch");
+    let gapped = parse_dump(&(lines[..middle].concat() + &lines[later..].concat())).expect("a log");
+    assert!(text::markdown_report(Lang::En, &gapped, &IncidentReport::new(&gapped)).contains("so the report ends there"));
+}

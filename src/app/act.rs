@@ -16,6 +16,7 @@ use kafka_playground::search::what_if::BrokerFailure;
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::Lang;
 use kafka_playground::world::command::{Acknowledgement, Command};
+use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
 
@@ -298,6 +299,8 @@ pub(crate) enum RunAct {
     New(Rc<str>),
     /// Opens a file with this name and text.
     File(Rc<str>, Rc<str>),
+    /// Reports that a file is not text.
+    Unreadable(ScenarioError),
 }
 
 /// An action in the incident view, which shows the history of a real cluster.

@@ -5,6 +5,7 @@ use crate::lab::runner::{self};
 use crate::world::command::{Command, DescribeTarget};
 use crate::world::describe::describe;
 use crate::world::error::ScenarioError;
+use crate::world::script::for_appending;
 
 const EN: &str = "\
 title: What happens next?
@@ -31,6 +32,7 @@ why: 이유를 한두 문장으로.
 /// # Errors
 /// If the run stops early, returns the line number and the error.
 pub fn draft_question(run: &str) -> Result<[(&'static str, String); 3], ScenarioError> {
+    let run = for_appending(run);
     let run = run.trim_end();
     let outcome = runner::run(&format!("{run}\n\nwait 15s\n"));
     if let Some(stopped) = outcome.stopped {

@@ -12,7 +12,7 @@ use crate::text::{Lang, Word};
 use crate::world::World;
 use crate::world::account::{ClientReport, ReportedClient};
 use crate::world::apply::Refusal;
-use crate::world::script::answer_matches;
+use crate::world::script::{answer_matches, is_separator};
 use std::fmt::Write;
 
 /// Time allowed for a decision of a leader, controller or coordinator to reach all affected nodes.
@@ -158,7 +158,13 @@ impl Question {
     pub fn run_variant(&self, choice: AxisChoice) -> Result<VariantRun, QuestionError> {
         let scenario = Scenario::parse(&self.scenario(choice))?;
         let played = play(&scenario, false)?;
-        let text = scenario.script.print(&[]).lines().filter(|line| !line.trim().is_empty()).map(|line| format!("{line}\n")).collect();
+        let text = scenario
+            .script
+            .print(&[])
+            .lines()
+            .filter(|line| !line.trim().is_empty() && !is_separator(line))
+            .map(|line| format!("{line}\n"))
+            .collect();
         Ok(VariantRun {
             ending: worst_delivery_result(&played.runner.target),
             option: played.verdict.map(|verdict| verdict.goal.option),

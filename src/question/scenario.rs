@@ -4,7 +4,7 @@
 use super::{AxisChoice, QuestionError};
 use crate::world::command::Command;
 use crate::world::error::ScenarioError;
-use crate::world::script::{ANSWER_SEPARATOR, Script};
+use crate::world::script::{ANSWER_SEPARATOR, Script, is_separator};
 use std::cmp::Reverse;
 
 const FILE: &str = "scenario.txt";
@@ -68,7 +68,7 @@ fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) ->
     let mut replaced = String::new();
     for (number, line) in (1..).zip(text.split_inclusive('\n')) {
         let mut rest = line;
-        while let Some((before, after)) = rest.split_once('{').filter(|_| !line.starts_with('#')) {
+        while let Some((before, after)) = rest.split_once('{').filter(|_| !line.trim_start().starts_with('#')) {
             let (inside, behind) = after.split_once('}').ok_or_else(|| scenario_error(number, "found `{`, expected `}` behind it"))?;
             replaced.push_str(before);
             replaced.push_str(&value(inside).map_err(|why| scenario_error(number, why))?);
@@ -131,7 +131,7 @@ impl Scenario {
         let mut commands = String::new();
         let mut lines = (1..).zip(text.lines()).peekable();
         while let Some((number, line)) = lines.next() {
-            let mut words = line.split('#').next().unwrap_or_default().split_whitespace();
+            let mut words = line.split_whitespace().take_while(|word| !word.starts_with('#'));
             let first = words.next().unwrap_or_default();
             let rest: Vec<String> = words.map(str::to_owned).collect();
             let mark = match (first, &rest[..]) {
@@ -155,7 +155,7 @@ impl Scenario {
                 ("goal", _) => {
                     let (option, command) = parse_goal(number, line, &options)?;
                     commands.push('\n');
-                    if lines.next_if(|(_, line)| line.trim_end() == ANSWER_SEPARATOR).is_none() {
+                    if lines.next_if(|(_, line)| is_separator(line)).is_none() {
                         return Err(scenario_error(
                             number,
                             format!("found no answer, expected `{ANSWER_SEPARATOR}` and the answer that decides below"),
@@ -163,6 +163,9 @@ impl Scenario {
                     }
                     let answer = std::iter::from_fn(|| lines.next_if(|(_, line)| !line.trim().is_empty()));
                     let answer: Vec<String> = answer.map(|(_, line)| line.trim_end().to_owned()).collect();
+                    // The goal is checked as a command with its answer, on the same line numbers.
+                    Script::parse(&format!("{}{command}\n{ANSWER_SEPARATOR}\n{}", "\n".repeat(number - 1), answer.join("\n")))
+                        .map_err(|ScenarioError { line, cause }| scenario_error(line, cause.to_string()))?;
                     commands.push_str(&"\n".repeat(answer.len()));
                     Directive::Goal(Goal { option, command, answer })
                 }
@@ -170,7 +173,7 @@ impl Scenario {
                     commands.push_str(line);
                     commands.push('\n');
                     // Copy an expected answer verbatim: its lines may look like directives.
-                    while line == ANSWER_SEPARATOR
+                    while is_separator(line)
                         && let Some((_, answer)) = lines.next_if(|(_, line)| !line.trim().is_empty())
                     {
                         commands.push_str(answer);

@@ -3,6 +3,7 @@
 
 use super::QuestionError;
 use crate::lab::link::{self, LinkError};
+use crate::world::input::normalize;
 use std::fmt;
 
 /// The file names of a question's scenario, English wording and Korean wording.
@@ -21,7 +22,7 @@ impl QuestionFiles {
     pub fn from_lesson(lesson: &str) -> Result<Vec<QuestionFiles>, QuestionError> {
         let mut all: Vec<QuestionFiles> = Vec::new();
         let mut file = None;
-        for (number, line) in (1..).zip(lesson.trim_start_matches('\u{feff}').lines()) {
+        for (number, line) in (1..).zip(normalize(lesson).lines()) {
             let expected = || format!("found `{line}`, expected `{FILE_HEADER_PREFIX}` and one of `{}`", FILE_NAMES.join("`, `"));
             let wrong = || QuestionError { file: "", line: number, why: expected() };
             if let Some(name) = line.strip_prefix(FILE_HEADER_PREFIX) {

@@ -7,6 +7,7 @@ use crate::lab::link::LinkError;
 use crate::world::apply::{Refusal, Requirement};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
+use crate::world::limits::Limit;
 use crate::world::store::LoadWorldError;
 
 /// Explains why a line of a scenario failed.
@@ -18,7 +19,28 @@ pub fn describe_line_error(lang: Lang, error: &LineError) -> Rich {
             let steps = [Arg::Text(steps)];
             say(lang, "It did not finish within %0 simulation step|s.", "시뮬레이션 %0단계 안에 끝나지 않았습니다.", &steps)
         }
+        LineError::NotText => say(
+            lang,
+            "This is not UTF-8 text, nor UTF-16 with a byte order mark. Save the file as UTF-8.",
+            "UTF-8 텍스트도, BOM이 있는 UTF-16 텍스트도 아닙니다. 파일을 UTF-8로 저장해 주세요.",
+            &[],
+        ),
+        LineError::TooLarge(limit) => say(lang, "The scenario is too large. The limit is ", "시나리오가 너무 큽니다. 한도: ", &[])
+            .append(describe_limit(lang, *limit))
+            .append(Rich::plain(".")),
     }
+}
+
+fn describe_limit(lang: Lang, limit: Limit) -> Rich {
+    let (en, ko) = match limit {
+        Limit::Commands => ("%0 commands", "명령 %0개"),
+        Limit::Words => ("%0 words in a line", "한 줄에 단어 %0개"),
+        Limit::Nesting => ("%0 levels of `after` and `on`", "`after`와 `on`의 중첩 %0단계"),
+        Limit::CommandMegabytes => ("%0 MB of values in one command", "명령 하나가 보내는 값 %0MB"),
+        Limit::ScenarioMegabytes => ("%0 MB of values", "보내는 값 %0MB"),
+        Limit::DeferredRecords => ("%0 records sent by `after` and `on`", "`after`와 `on`이 보내는 레코드 %0개"),
+    };
+    say(lang, en, ko, &[Arg::Text(&limit.max())])
 }
 
 /// Explains why a shared URL can't be opened.
@@ -80,6 +102,10 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
             return say(lang, en, ko, &[Arg::Code(&format_list(*options))]);
         }
         ExpectedSyntax::OneOf(words) => return say(lang, "one of %0", "%0 중 하나", &[Arg::Code(&format_list(words))]),
+        ExpectedSyntax::Option(options) if options.contains(&"value") => {
+            let (en, ko) = ("an option (%0), or quotes around a value with spaces", "%0 옵션이나, 공백이 든 값이라면 따옴표로 묶은 값");
+            return say(lang, en, ko, &[Arg::Code(&format_list(*options))]);
+        }
         ExpectedSyntax::Option(options) => return say(lang, "an option (%0)", "%0 옵션", &[Arg::Code(&format_list(*options))]),
         ExpectedSyntax::Configuration(options, scope) => {
             let args = [Arg::Text(&scope_name(lang, *scope)), Arg::Code(&format_list(*options))];
@@ -134,12 +160,28 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
         ExpectedSyntax::Number(low, high) => {
             return say(lang, "a whole number from %0 to %1", "%0부터 %1까지의 정수", &[Arg::Text(low), Arg::Text(high)]);
         }
-        ExpectedSyntax::Duration => ("a duration with its unit, such as `250ms`", "`250ms`처럼 단위가 붙은 시간"),
-        ExpectedSyntax::Rate => ("a rate, such as `5/s`", "`5/s` 같은 속도"),
+        ExpectedSyntax::Duration => (
+            "a duration in us, ms, s, m or h, such as `250ms` or `1.5s`, of at most 100 years",
+            "`250ms`나 `1.5s`처럼 단위(`us`, `ms`, `s`, `m`, `h`)가 붙은 100년 이하의 시간",
+        ),
+        ExpectedSyntax::Rate => {
+            ("a rate of 1 to 10000 records per duration, such as `5/s`", "`5/s`처럼 단위 시간당 레코드 1~10000개의 속도")
+        }
         ExpectedSyntax::Fraction => ("a fraction up to 1, such as `1/10`", "`1/10` 같은 1 이하의 분수"),
         ExpectedSyntax::Instant => ("a time, such as `@9.5` or `@9.427123+2`", "`@9.5`나 `@9.427123+2` 같은 시각"),
         ExpectedSyntax::Since(when) => return say(lang, "a time no earlier than %0", "%0 이후의 시각", &[Arg::Code(when)]),
-        ExpectedSyntax::StringEnd => ("a complete JSON string", "온전한 JSON 문자열"),
+        ExpectedSyntax::StringEnd => (
+            "a closing quote at the end of the word, and only JSON's escapes between double quotes",
+            "따옴표를 단어 끝에서 닫고, 큰따옴표 안에는 JSON 이스케이프만 쓴 문자열",
+        ),
+        ExpectedSyntax::Within(limit) => {
+            let limit = describe_limit(lang, *limit);
+            return Rich::plain(lang.pick("at most ", "")).append(limit).append(Rich::plain(lang.pick("", " 한도를 넘지 않는 입력")));
+        }
+        ExpectedSyntax::CommandAbove => ("a command directly above it", "이 구분선에 딸린 명령"),
+        ExpectedSyntax::AnswerEnd => {
+            ("an empty line between the answer above and the next command", "위의 출력과 다음 명령을 나누는 빈 줄")
+        }
         ExpectedSyntax::End => ("the end of the line", "줄바꿈"),
     };
     say(lang, en, ko, &[])

@@ -64,6 +64,10 @@ pub fn describe_damage(lang: Lang, damage: &FileDamage) -> String {
     let what = match fault {
         DamageKind::CutOff => lang.pick("it is cut off", "파일이 도중에 끊겼습니다"),
         DamageKind::Checksum => lang.pick("a checksum is wrong", "체크섬이 맞지 않습니다"),
+        DamageKind::NotText => lang.pick(
+            "it is neither a log nor UTF-8 or UTF-16 text; unpack a compressed file, and save a dump as UTF-8",
+            "로그도, UTF-8이나 UTF-16 텍스트도 아닙니다. 압축 파일은 풀고, 덤프는 UTF-8로 저장해 주세요",
+        ),
         DamageKind::NoBatch => lang.pick("these bytes are not a record batch", "레코드 배치가 아닌 바이트입니다"),
         DamageKind::Compressed => {
             lang.pick("a batch is compressed, which a metadata log never is", "메타데이터 로그에는 있을 수 없는 압축된 배치입니다")
@@ -603,14 +607,22 @@ pub fn report_notes(lang: Lang, incident: &Incident, report: &IncidentReport) ->
     }
     for missing in &incident.missing {
         let args = [Arg::Text(&missing.from), Arg::Text(&(missing.to - 1))];
-        notes.push(say(lang, "Records %0 to %1 are missing.", "레코드 %0–%1|이 없습니다.", &args));
+        let (en, ko) = if incident.offsets.is_some_and(|(_, last)| last < missing.from) {
+            (
+                "Records %0 to %1 are missing. The records after them build on them, so the report ends there. It needs the whole log, or a later snapshot.",
+                "레코드 %0–%1|이 없습니다. 이후의 레코드는 이 레코드에 의존하므로 보고서가 여기서 끝납니다. 로그 전체나 이후의 스냅샷이 필요합니다.",
+            )
+        } else {
+            ("Records %0 to %1 are missing.", "레코드 %0–%1|이 없습니다.")
+        };
+        notes.push(say(lang, en, ko, &args));
     }
     notes.extend(incident.damage.iter().map(|broken| Rich::plain(&describe_damage(lang, broken))));
     if incident.unknown > 0 {
         let args = [Arg::Text(&incident.unknown)];
         let (en, ko) = (
-            "Unknown records left out, perhaps from a newer Kafka: %0.",
-            "알 수 없는 레코드 %0개는 제외했습니다. 더 새로운 Kafka의 레코드일 수 있습니다.",
+            "Unknown records left out, perhaps from a newer Kafka or filtered out of the dump: %0.",
+            "알 수 없는 레코드 %0개는 제외했습니다. 더 새로운 Kafka의 레코드이거나 덤프에서 걸러 낸 레코드일 수 있습니다.",
         );
         notes.push(say(lang, en, ko, &args));
     }

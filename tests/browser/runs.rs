@@ -361,3 +361,35 @@ fn a_client_name_that_links_cannot_encode_is_rejected() -> TestResult {
     let is_there = browser.js("return one('group', 'Cluster').textContent.includes('old service')")?;
     ensure(is_there == json!(false), || "the client was added".into())
 }
+
+#[test]
+fn a_file_opens_however_it_was_saved() -> TestResult {
+    // Why: PowerShell writes UTF-16, which the page read as UTF-8. A file that holds a link opened as an empty scenario.
+    let (browser, _site) = open_paused()?;
+    let drop_file = |bytes: Vec<u8>| {
+        let script = "const files = new DataTransfer(); files.items.add(new File([new Uint8Array(arguments[0])], 'saved.txt')); \
+                      window.dispatchEvent(new DragEvent('drop', { dataTransfer: files }))";
+        browser.js_with(script, &[json!(bytes)])
+    };
+    let powershell = |text: &str| Vec::from_iter(format!("\u{feff}{text}\r\n").encode_utf16().flat_map(u16::to_le_bytes));
+    drop_file(powershell("cluster brokers=1\r\ntopic 'typed'"))?;
+    browser.wait_for("return !!playground.state().topics.typed")?;
+    drop_file(b"cluster brokers=1\n# \xc1\xd6\xb9\xae\n".to_vec())?;
+    browser.wait_for("return all('alert').some((alert) => alert.textContent.includes('Line 2: This is not UTF-8'))")?;
+    let linked = Player::open("cluster brokers=1\ntopic linked\n").map_err(|error| error.to_string())?;
+    let fragment = link::encode_link(&linked.lab, "", "");
+    drop_file(powershell(&format!("#{fragment}")))?;
+    browser.wait_for("return !!playground.state().topics.linked").map(|_| ())
+}
+
+#[test]
+fn copy_all_copies_the_commands_that_are_not_shown() -> TestResult {
+    // Why: it copied only the first 120 blocks, so a cut could lack its heal.
+    let (browser, _site) = open_paused()?;
+    open_file(&browser, "long", &format!("cluster brokers=2\ncut 1 2\n{}heal\n", "describe brokers\n".repeat(130)))?;
+    browser.press(&["i"])?;
+    browser.js("navigator.clipboard.writeText = async (text) => { window.copied = text }")?;
+    browser.wait_for("return !!one('button', 'Copy all')")?;
+    browser.click("one('button', 'Copy all')")?;
+    browser.wait_for("return window.copied?.includes('iptables -D INPUT')").map(|_| ())
+}

@@ -1,6 +1,7 @@
 //! `kafka-playground question`: checks questions, combines them into a lesson, and drafts a question from a run.
 
-use crate::{EXIT_ERROR, EXIT_SUCCESS, print_result, run};
+use crate::run::input::{read_optional_text, read_scenario, read_text};
+use crate::{EXIT_ERROR, EXIT_SUCCESS, print_result};
 use kafka_playground::question::index::{self, IndexEntry};
 use kafka_playground::question::{FILE_NAMES, Question, QuestionError, QuestionFiles, QuestionRun, draft_question, lesson_link};
 use kafka_playground::sim::EPOCH;
@@ -44,7 +45,7 @@ impl QuestionCommand {
             QuestionCommand::Link { folders } => print_result(join(folders).map(|lesson| format!("#{}\n", lesson_link(&lesson))), out),
             QuestionCommand::Join { folders } => print_result(join(folders), out),
             QuestionCommand::Draft { file } => {
-                let run = run::read_scenario(file).map_err(|error| format!("{file}: {error}"));
+                let run = read_scenario(file).map_err(|error| error.to_string());
                 print_result(run.and_then(|run| write_draft(file, &run)).map(|written| written + "\n"), out)
             }
         }
@@ -56,9 +57,9 @@ fn check(paths: &[String], out: &mut impl Write) -> io::Result<bool> {
     let mut good = true;
     for path in paths.iter().map(Path::new).filter(|path| path.is_dir() || path.extension().is_none_or(|kind| kind != "md")) {
         let folder = if path.ends_with(INDEX_FILE) { path.parent().unwrap_or(path) } else { path };
-        good &= match fs::read_to_string(folder.join(INDEX_FILE)) {
-            Ok(index) => check_index(folder, &index, out)?,
-            Err(_) => match read(path) {
+        good &= match read_optional_text(&folder.join(INDEX_FILE))? {
+            Some(index) => check_index(folder, &index, out)?,
+            None => match read(path) {
                 Ok(questions) => {
                     let mut all_good = true;
                     for (name, texts) in &questions {
@@ -90,14 +91,19 @@ fn join(paths: &[String]) -> Result<String, String> {
 fn read(path: &Path) -> Result<Vec<(String, QuestionFiles)>, String> {
     let name = path.display();
     if path.is_dir() {
-        return Ok(vec![(name.to_string(), QuestionFiles(FILE_NAMES.map(|file| fs::read_to_string(path.join(file)).ok())))]);
+        return Ok(vec![(name.to_string(), read_folder(path).map_err(|error| error.to_string())?)]);
     }
-    let lesson = fs::read_to_string(path).map_err(|error| format!("{name}: {error}"))?;
+    let lesson = read_text(path).map_err(|error| error.to_string())?;
     let questions = QuestionFiles::from_lesson(&lesson).map_err(|wrong| format!("{name}: {wrong}"))?;
     if questions.is_empty() {
         return Err(format!("{name}: found no question, expected one"));
     }
     Ok((1..).zip(questions).map(|(number, texts)| (format!("{name}, question {number}"), texts)).collect())
+}
+
+fn read_folder(folder: &Path) -> io::Result<QuestionFiles> {
+    let [scenario, english, korean] = FILE_NAMES.map(|file| read_optional_text(&folder.join(file)));
+    Ok(QuestionFiles([scenario?, english?, korean?]))
 }
 
 fn check_index(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<bool> {
@@ -112,7 +118,7 @@ fn check_index(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<b
     let mut good = true;
     for entry in sections.iter().flat_map(|section| &section.entries) {
         let folder = folder.join(&entry.folder);
-        let texts = QuestionFiles(FILE_NAMES.map(|file| fs::read_to_string(folder.join(file)).ok()));
+        let texts = read_folder(&folder)?;
         let Some((question, run)) = check_question(&folder.display().to_string(), &texts, false, out)? else {
             good = false;
             continue;

@@ -1,15 +1,18 @@
 //! `kafka-playground run`: runs scenarios and prints their answers, or compares the answers with the expected ones in the file.
 
+pub(crate) mod input;
+
 use crate::diff::diff;
+pub(crate) use crate::run::input::read_scenario;
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{self, ScenarioResult};
 use kafka_playground::lab::{export, link};
+use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::canon;
-use kafka_playground::world::error::ScenarioError;
+use kafka_playground::world::error::{LineError, ScenarioError};
 use kafka_playground::world::script::{Script, answer_matches};
-use std::io::{self, Read, Write};
-use std::path::Path;
+use std::io::{self, Write};
 
 /// Run scenarios and print them with their answers
 ///
@@ -45,7 +48,7 @@ impl RunArgs {
                 Ok(text) => text,
                 Err(error) => {
                     out.flush()?;
-                    eprintln!("{file}: {error}");
+                    eprintln!("{error}");
                     worst = EXIT_ERROR;
                     continue;
                 }
@@ -100,30 +103,15 @@ impl RunArgs {
                 lines.iter().for_each(|line| eprintln!("{line}"));
             }
         }
+        // Flush first, so that the output precedes the errors when stdout and stderr go to the same terminal.
+        out.flush()?;
+        refused_settings(&outcome, &script).for_each(|ScenarioError { line, cause: why }| eprintln!("{file}:{line}: {why}"));
         if let Some(ScenarioError { line, cause: why }) = &outcome.stopped {
-            // Flush first, so that the output precedes the error when stdout and stderr go to the same terminal.
-            out.flush()?;
             eprintln!("{file}:{line}: {why}");
             code = EXIT_ERROR;
         }
         Ok(code)
     }
-}
-
-/// Reads a scenario from a file, from a link, or from standard input if `file` is `-`.
-pub(crate) fn read_scenario(file: &str) -> io::Result<String> {
-    if let Some((_, link)) = file.split_once('#').filter(|_| !Path::new(file).exists()) {
-        return link::decode(link).map(|link| link.scenario).map_err(|error| io::Error::other(error.to_string()));
-    }
-    if file != "-" {
-        // A report writes a long link to a file.
-        let text = std::fs::read_to_string(file)?;
-        let fragment = text.trim().split_once('#').filter(|(url, _)| !url.contains(char::is_whitespace));
-        return Ok(fragment.and_then(|(_, link)| link::decode(link).ok()).map_or(text, |link| link.scenario));
-    }
-    let mut text = String::new();
-    io::stdin().read_to_string(&mut text)?;
-    Ok(text)
 }
 
 pub(crate) fn print_link(file: &str, out: &mut impl Write) -> io::Result<u8> {
@@ -143,9 +131,21 @@ pub(crate) fn print_link(file: &str, out: &mut impl Write) -> io::Result<u8> {
 /// Prints the scenario with the run's answers filled in, up to the line where the run stopped.
 fn print_scenario(text: &str, outcome: &ScenarioResult, script: &Script, out: &mut impl Write) -> io::Result<()> {
     let Some(ScenarioError { line, .. }) = &outcome.stopped else { return out.write_all(script.print(&outcome.answers).as_bytes()) };
-    let before: String = text.split_inclusive('\n').take(line.saturating_sub(1)).collect();
-    let script = Script::parse(&before).unwrap_or_default();
+    // No command of a scenario that is too large has run.
+    let line = if script.steps.is_empty() { 1 } else { *line };
+    let script = Script::parse_above(text, line).unwrap_or_default();
     out.write_all(script.print(&outcome.answers).as_bytes())
+}
+
+/// The settings that Kafka refused, unless the file expects that answer. Kafka's own answer names neither the setting nor its valid values.
+fn refused_settings(outcome: &ScenarioResult, script: &Script) -> impl Iterator<Item = ScenarioError> {
+    let answered = script.steps.iter().zip(&outcome.answers);
+    let unexpected = answered.filter(|(step, answer)| !answer_matches(step.expected.as_deref().unwrap_or_default(), answer));
+    let refused = unexpected.filter_map(|(step, _)| {
+        let refusal = outcome.world.unapplied_commands().find(|of| *of.line == step.command)?.refusal.clone()?;
+        matches!(refusal, Refusal::Config(_)).then(|| LineError::Refused(refusal).at_line(step.line_no))
+    });
+    refused.filter(|error| Some(error) != outcome.stopped.as_ref())
 }
 
 fn print_json(outcome: &ScenarioResult, script: &Script, check: bool, out: &mut impl Write) -> io::Result<()> {

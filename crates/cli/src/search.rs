@@ -2,6 +2,7 @@
 
 mod threads;
 
+use crate::run::input::read_text;
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
@@ -33,7 +34,7 @@ use kafka_playground::world::script::Script;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
-use threads::{Worker, on_all_cores};
+use threads::{Worker, is_interrupted, on_all_cores, stop_on_interrupt};
 
 /// The number of simulation steps between a thread's checks whether it should stop.
 const STEPS_PER_SLICE: usize = 2_000;
@@ -146,10 +147,19 @@ impl SearchArgs {
                 if let Some(reason) = odds_obstacle(&scenario) {
                     return writeln!(out, "Not tested: {reason}.").map(|()| EXIT_CHECK_FAILED);
                 }
-                return odds(&scenario, runs).map_or_else(
-                    |wrong| print_error(format_error(&file, wrong)),
-                    |(odds, outcomes)| print_odds(&scenario, &odds, &outcomes, out),
-                );
+                stop_on_interrupt()?;
+                let (odds, outcomes) = match odds(&scenario, runs) {
+                    Ok(sampled) => sampled,
+                    Err(wrong) => return print_error(format_error(&file, wrong)),
+                };
+                if outcomes.len() < runs && is_interrupted() {
+                    writeln!(out, "Interrupted after {} of {runs} runs.", outcomes.len())?;
+                    if !outcomes.is_empty() {
+                        print_odds(&scenario, &odds, &outcomes, out)?;
+                    }
+                    return Ok(EXIT_CHECK_FAILED);
+                }
+                return print_odds(&scenario, &odds, &outcomes, out);
             }
             None => {}
         }
@@ -187,6 +197,7 @@ impl SearchArgs {
         };
         let share = Shard { index: self.shard.0 - 1, of: self.shard.1 };
         let deadline = self.time_limit.map(|limit| Instant::now() + Duration::from_micros(limit.unsigned_abs()));
+        stop_on_interrupt()?;
         let report = match search(question, share, deadline) {
             Ok(report) => report,
             Err(wrong) => return print_error(format_error(&file, wrong)),
@@ -467,7 +478,7 @@ fn merge(files: &[String]) -> Result<SearchReport, String> {
     let mut all: Option<SearchReport> = None;
     for file in files {
         let wrong = |error: &dyn std::fmt::Display| format!("{file}: {error}");
-        let text = std::fs::read_to_string(file).map_err(|error| wrong(&error))?;
+        let text = read_text(file.as_ref()).map_err(|error| error.to_string())?;
         // A file may hold several reports, such as the concatenated logs of all Kubernetes pods.
         for report in serde_json::Deserializer::from_str(&text).into_iter::<SearchReport>() {
             let report = report.map_err(|error| wrong(&error))?;
@@ -570,7 +581,9 @@ fn print_harm(lab: &Lab, promise: &Promise, out: &mut impl Write) -> io::Result<
 
 fn print_remedies(results: &[RemedyResult], deadline: Option<Instant>, out: &mut impl Write) -> io::Result<()> {
     writeln!(out, "Which setting would have prevented it?")?;
-    if deadline.is_some_and(|deadline| Instant::now() >= deadline) {
+    if is_interrupted() {
+        writeln!(out, "  The search was interrupted, so some settings may not have been tried.")?;
+    } else if deadline.is_some_and(|deadline| Instant::now() >= deadline) {
         writeln!(out, "  The time limit was reached, so some settings may not have been tried.")?;
     } else if results.is_empty() {
         writeln!(out, "  None of the known settings applies to this scenario.")?;

@@ -127,3 +127,23 @@ fn the_result_names_the_partitions_that_the_default_traffic_leaves_out() {
         playground(&folder, &["scenario.txt", "--faults", "1", "--kinds", "pause", "--lasts", "1s", "--promise", "read-within 10s"]);
     assert!(output.contains("writes to t-6"), "{output}");
 }
+
+#[test]
+#[cfg(unix)]
+fn an_interrupted_search_prints_its_results_so_far() {
+    // Why: Ctrl-C discarded the work of a long search.
+    use std::io::{BufRead, BufReader};
+    use std::process::Stdio;
+    let folder = folder("interrupted");
+    let safe = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p\nrate p t 100/s\n";
+    std::fs::write(folder.join("safe.txt"), safe).expect("a scenario");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kafka-playground"));
+    command.args(["search", "safe.txt", "--faults", "4"]).current_dir(&folder).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut search = command.spawn().expect("a process");
+    let mut progress = BufReader::new(search.stderr.take().expect("a pipe"));
+    progress.read_line(&mut String::new()).expect("a progress line");
+    Command::new("sh").args(["-c", &format!("kill -INT {}", search.id())]).status().expect("a shell");
+    let output = search.wait_with_output().expect("the search ends");
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.code() == Some(1) && said.contains("Not tested: the search was stopped"), "{said}");
+}

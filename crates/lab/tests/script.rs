@@ -4,9 +4,10 @@ use kafka_lab::kafka::record::is_internal;
 use kafka_lab::lab::draft::{ClusterDraft, DraftTopic};
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::run_with_budget;
-use kafka_lab::world::command::When;
+use kafka_lab::world::command::{Command, When};
 use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::script::{Script, answer_matches};
+use kafka_lab::world::limits::Limit;
+use kafka_lab::world::script::{Script, answer_matches, for_appending};
 
 fn lines(text: &[&str]) -> Vec<String> {
     text.iter().map(|line| (*line).to_owned()).collect()
@@ -125,4 +126,73 @@ fn a_cluster_command_replaces_the_current_cluster() {
     assert_eq!(player.lab.world().brokers.len(), 2);
     player.execute_line("kill 2").expect("a command");
     assert!(player.execute_line("cluster brokers=many").is_err() && player.lab.world().brokers.len() == 2);
+}
+
+/// The canonical lines of a scenario's commands.
+fn commands(text: &str) -> Vec<String> {
+    Script::parse(text).expect(text).steps.iter().map(|step| step.command.to_string()).collect()
+}
+
+// Why: a command below an answer was taken for a line of that answer, so a run skipped its fault and kept its promise.
+#[test]
+fn a_command_directly_below_an_answer_is_an_error() {
+    for below in ["lose-disk 1", "@9 kill 1", "# why\nkill 1", "wiat 1s\n----"] {
+        let error = Script::parse(&format!("produce p t value=a\n----\nt-0@0\n{below}\n")).expect_err(below);
+        assert!(error.line == 3 + below.lines().count() && error.to_string().contains("expected an empty line"), "{error}");
+    }
+    // This answer lists a member and its partition.
+    assert_eq!(commands("consumer read topics=t group=g\ndescribe group g\n----\nread t-0\n").len(), 2);
+    let error = Script::parse("describe brokers\n\n----\n1 active\n").expect_err("a separator without its command");
+    assert!(error.to_string().contains("a command directly above it"), "{error}");
+}
+
+// Why: earlier releases printed a value that begins with a quote as a bare word. The quotes of a key decide its partition.
+#[test]
+fn a_saved_run_keeps_the_single_quotes_of_its_values() {
+    let line = "produce p t key='a' value=“b";
+    let printed = r#"produce p t key="'a'" value="“b""#;
+    assert_eq!(commands(&format!("{line}\n@9.5\n")), [printed]);
+    assert_eq!(commands(printed), [printed]);
+    // A stored world holds its waiting commands as text.
+    assert_eq!(Command::try_from(line.to_owned()), Ok(Command::parse(printed).expect("a command")));
+    // A search appends to a scenario, which must not change the meaning of the lines above.
+    assert_eq!(commands(&(for_appending(&format!("{line}\n@9.5")) + "wait 1s")), [printed, "wait 1s"]);
+    assert_eq!(commands(&(for_appending("produce p t key='a'") + "@9.5")), ["produce p t key=a"]);
+}
+
+// Why: these errors described what was typed as what was expected.
+#[test]
+fn an_error_says_what_is_wrong_with_a_plausible_line() {
+    for (line, cause) in [
+        ("wait 1min", "in us, ms, s, m or h"),
+        ("wait 1,5s", r#""1.5s""#),
+        ("wait 0.5us", "a duration"),
+        ("wait 1.2.3s", "a duration"),
+        ("rate p t 100000/s", "1 to 10000 records"),
+        ("produce p t value=two words", "quotes around a value with spaces"),
+        ("produce p t value='open", "a closing quote"),
+    ] {
+        let error = Command::parse(line).expect_err(line).to_string();
+        assert!(error.contains(cause), "{line}: {error}");
+    }
+}
+
+// Why: each of these once used gigabytes of memory, or was refused without naming its limit.
+#[test]
+fn a_scenario_beyond_a_limit_is_refused_with_that_limit() {
+    let value = "x".repeat(900_000);
+    for (limit, lines) in [
+        (Limit::Commands, "heal\n".repeat(1_000_000)),
+        (Limit::Words, "a ".repeat(1_001)),
+        (Limit::Nesting, "after 1s ".repeat(9) + "heal"),
+        (Limit::CommandMegabytes, format!("send p t value={value} count=10000")),
+        (Limit::ScenarioMegabytes, format!("pause p\nrate p t 1000/s value={value}\nwait 1m")),
+        (Limit::DeferredRecords, "kill p\n".to_owned() + &"after 1ms send p t count=10000\n".repeat(21) + "wait 1s"),
+    ] {
+        let outcome = run_with_budget(1_000_000, &format!("cluster brokers=1\ntopic t\nproducer p\n{lines}\n"));
+        let error = outcome.stopped.expect("an error").to_string();
+        assert!(error.contains(&limit.to_string()), "{limit}: {error}");
+        let digits = limit.max().to_string();
+        assert!(include_str!("../../../docs/reference/limits.md").replace(',', "").contains(&format!("| {digits} ")), "{limit}");
+    }
 }

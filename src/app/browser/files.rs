@@ -1,9 +1,10 @@
 //! Import and export: copies text to the clipboard, downloads it as a file, and opens a file as a run.
 
 use crate::app::act::{Act, IncidentAct, QuestionAct, RunAct};
-use js_sys::Array;
+use js_sys::{Array, Uint8Array};
 use kafka_playground::incident::{self, source::is_dump};
 use kafka_playground::question::{is_lesson, lesson_link};
+use kafka_playground::world::input::{decode, link_in};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -35,12 +36,20 @@ pub(crate) fn save(name: &str, text: &str) -> Option<()> {
     Url::revoke_object_url(&address).ok()
 }
 
-/// Opens a file according to its content. A log dump from Kafka's tool opens as an incident. A lesson opens at its first question. Any
-/// other file opens as a run.
+/// Opens a file according to its content. A log dump from Kafka's tool opens as an incident. A lesson opens at its first question. A
+/// link opens as it does from the address bar. Any other file opens as a run.
 pub(crate) fn open(file: File, on: Callback<Act>) {
     spawn_local(async move {
-        let text = JsFuture::from(file.text()).await.ok().and_then(|text| text.as_string());
-        let (name, text) = (file.name(), text.unwrap_or_default());
+        let bytes = JsFuture::from(file.array_buffer()).await.map(|buffer| Uint8Array::new(&buffer).to_vec());
+        let text = match decode(&bytes.unwrap_or_default()) {
+            Ok(text) => text,
+            Err(error) => return on.emit(Act::Run(RunAct::Unreadable(error))),
+        };
+        if let (Some(link), Some(window)) = (link_in(&text), web_sys::window()) {
+            _ = window.location().set_hash(link);
+            return;
+        }
+        let name = file.name();
         let name = name.strip_suffix(".txt").unwrap_or(&name);
         if is_dump(&text) {
             let files = vec![incident::InputFile { path: file.name(), data: text.into_bytes() }];

@@ -47,8 +47,16 @@ pub(crate) fn handle_action(act: RunAct, questions: &mut questions::QuestionsSta
             let title = Script::parse(&text).map(|script| script.title().to_owned()).unwrap_or_default();
             let opened = session.load(&text, RunSource::File(if title.is_empty() { name.to_string() } else { title }));
             drop(session);
+            let is_open = opened.is_ok();
             on_opened(opened, screen);
-            screen.open_report();
+            // The report of the previous run would cover the error.
+            if is_open {
+                screen.open_report();
+            }
+        }
+        RunAct::Unreadable(error) => {
+            drop(session);
+            on_opened(Err(error), screen);
         }
         RunAct::Share(what) => {
             let text = text_to_share(&session, what, screen.ui.lang);

@@ -93,7 +93,7 @@ pub(super) fn load(folder: Option<&Path>) -> Result<Vec<Recipe>, String> {
     if let Some(folder) = folder {
         let files = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?.flatten().map(|file| file.path());
         for file in files.filter(|file| file.extension().is_some_and(|ending| ending == "txt")) {
-            let text = fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))?;
+            let text = crate::run::input::read_text(&file).map_err(|error| error.to_string())?;
             recipes.push(Recipe::parse(&file.file_stem().unwrap_or_default().to_string_lossy(), &text));
         }
         recipes.sort_by(|one, other| one.name.cmp(&other.name));

@@ -198,7 +198,7 @@ impl ExploreArgs {
         let mut files: Vec<PathBuf> =
             fs::read_dir(&self.out).into_iter().flatten().flatten().map(|of| of.path().join("faults.txt")).collect();
         files.sort();
-        let earlier = files.iter().filter_map(|file| Plan::of_finding(&fs::read_to_string(file).ok()?));
+        let earlier = files.iter().filter_map(|file| Plan::of_finding(&crate::run::input::read_text(file).ok()?));
         let earlier: Vec<Plan> =
             earlier.filter(|plan| !plan.name.split('+').any(|name| self.without.iter().any(|other| other == name))).collect();
         let is_new = |plan: &Plan| earlier.iter().all(|other| other.lines != plan.lines);

@@ -1,6 +1,7 @@
-//! Runs work on all cores, with a time limit and regular progress reports.
+//! Runs work on all cores, until a time limit or Ctrl-C, with regular progress reports.
 
 use kafka_playground::search::report::Shard;
+use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
@@ -13,6 +14,25 @@ const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
 /// The time until the first progress report, and between the later ones.
 const FIRST_REPORT_DELAY: Duration = Duration::from_secs(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The exit code that shells report for a process that Ctrl-C has ended.
+const EXIT_INTERRUPTED: i32 = 130;
+
+static IS_INTERRUPTED: AtomicBool = AtomicBool::new(false);
+
+/// From now on, Ctrl-C stops the work as its deadline does, so that the results so far are printed. A second Ctrl-C ends the process.
+pub(super) fn stop_on_interrupt() -> io::Result<()> {
+    let on_interrupt = || {
+        if IS_INTERRUPTED.swap(true, Ordering::Relaxed) {
+            std::process::exit(EXIT_INTERRUPTED);
+        }
+    };
+    ctrlc::set_handler(on_interrupt).map_err(io::Error::other)
+}
+
+pub(super) fn is_interrupted() -> bool {
+    IS_INTERRUPTED.load(Ordering::Relaxed)
+}
 
 /// What one thread knows about the whole work.
 pub(super) struct Worker<'a, T> {
@@ -58,7 +78,7 @@ pub(super) fn on_all_cores<T: Send + Clone>(
             || latest.iter().filter_map(|latest| latest.lock().unwrap_or_else(PoisonError::into_inner).clone()).collect::<Vec<T>>();
         while threads.iter().any(Option::is_some) {
             thread::sleep(POLL_INTERVAL);
-            is_stopped.fetch_or(deadline.is_some_and(|deadline| Instant::now() >= deadline), Ordering::Relaxed);
+            is_stopped.fetch_or(is_interrupted() || deadline.is_some_and(|deadline| Instant::now() >= deadline), Ordering::Relaxed);
             for (thread, latest) in threads.iter_mut().zip(&latest) {
                 match thread.take_if(|thread| thread.is_finished()).map(|thread| thread.join()) {
                     Some(Ok(result)) => *latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(result),

@@ -14,6 +14,8 @@ mod raft;
 pub mod reassignment;
 mod topics;
 
+pub use topics::MAX_NEW_PARTITIONS;
+
 use crate::config::{self, Config};
 use crate::effect::{Effects, Incoming};
 use crate::errors::ErrorCode;

@@ -15,7 +15,7 @@ use crate::sim::SortedMap;
 use std::rc::Rc;
 
 /// How many partitions a request may add.
-const MAX_NEW_PARTITIONS: i32 = 10_000;
+pub const MAX_NEW_PARTITIONS: i32 = 10_000;
 
 /// Finds an existing topic whose metric names would collide with those of `new`, because metric names replace `.` with `_`
 /// (`Topic.hasCollisionChars`).

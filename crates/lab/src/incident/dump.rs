@@ -21,7 +21,8 @@ const MAX_UNPRINTED_RECORDS: i64 = 100_000;
 pub(super) fn read_batch(text: &str, entries: &mut Vec<MetadataEntry>) -> Result<Option<usize>, DamageKind> {
     let (mut size, mut open) = (0, None);
     for line in text.split_inclusive('\n') {
-        // Skip unrecognized lines: the tool prints other lines around the batches, and the user may have copied a shell prompt.
+        // Skip unrecognized lines: the tool prints other lines around the batches, the user may have copied a shell prompt, and
+        // `tail` may begin within a batch.
         if line.starts_with(BATCH_PREFIX) {
             if open.is_some() {
                 break;
@@ -39,8 +40,7 @@ pub(super) fn read_batch(text: &str, entries: &mut Vec<MetadataEntry>) -> Result
                 break;
             }
             return Err(DamageKind::CutOff);
-        } else if let Some(record) = record_line(line) {
-            let (_, base_offset, time) = open.ok_or(DamageKind::NoBatch)?;
+        } else if let (Some(record), Some((_, base_offset, time))) = (record_line(line), open) {
             // With `--skip-record-metadata`, records have neither an offset nor a time.
             let offset = number_after(record, " offset: ").unwrap_or(base_offset + entries.len() as i64);
             let time = number_after(record, " CreateTime: ").unwrap_or(time);
@@ -52,11 +52,15 @@ pub(super) fn read_batch(text: &str, entries: &mut Vec<MetadataEntry>) -> Result
         size += line.len();
     }
     let Some((header, batch, time)) = open else { return Ok(None) };
-    if entries.is_empty() {
-        // The tool omits control records with `--skip-record-metadata`, and all records without `--cluster-metadata-decoder`.
+    // The tool omits control records with `--skip-record-metadata`, and all records without `--cluster-metadata-decoder`. A filter such as
+    // `grep -v NO_OP` removes others. The last batch may just be cut off.
+    if entries.is_empty() || text[size..].starts_with(BATCH_PREFIX) {
         let record = if header.contains(" isControl: true") { DecodedRecord::Control } else { DecodedRecord::Unknown };
-        let last = number_after(header, " lastOffset: ").unwrap_or(batch).min(batch + MAX_UNPRINTED_RECORDS);
-        entries.extend((batch..=last).map(|offset| MetadataEntry { offset, time, batch, record: record.clone() }));
+        let last = number_after(header, " lastOffset: ").unwrap_or(batch).min(batch.saturating_add(MAX_UNPRINTED_RECORDS));
+        let is_omitted = |offset: &i64| entries.binary_search_by_key(offset, |entry| entry.offset).is_err();
+        let omitted: Vec<i64> = (batch..=last).filter(is_omitted).collect();
+        entries.extend(omitted.into_iter().map(|offset| MetadataEntry { offset, time, batch, record: record.clone() }));
+        entries.sort_by_key(|entry| entry.offset);
     }
     Ok(Some(size))
 }

@@ -2,6 +2,7 @@
 
 use super::record::DecodedRecord;
 use super::{dump, wire};
+use crate::world::input::decode;
 use std::rc::Rc;
 
 /// A metadata record with its offset, timestamp and batch.
@@ -24,6 +25,8 @@ pub enum DamageKind {
     Checksum,
     /// The data at this position is not a valid metadata batch.
     NoBatch,
+    /// The file is neither a log nor text in a known encoding.
+    NotText,
     Compressed,
     /// A snapshot has no footer record.
     Unfinished,
@@ -53,7 +56,7 @@ pub fn is_dump(text: &str) -> bool {
 
 /// Whether a file has the record lines of a dump but no batch headers.
 pub(super) fn is_excerpt(file: &InputFile) -> bool {
-    std::str::from_utf8(&file.data).is_ok_and(|text| !text.contains("baseOffset: ") && dump::has_records(text))
+    as_text(&file.data).is_some_and(|text| !text.contains("baseOffset: ") && dump::has_records(&text))
 }
 
 /// The name of the directory that holds the metadata log.
@@ -110,6 +113,7 @@ impl LogFile {
     pub(super) fn read_batch(&mut self, entries: &mut Vec<MetadataEntry>) -> Result<bool, FileDamage> {
         entries.clear();
         let size = match &self.data {
+            Data::Wire(data) if !is_binary_log(data) => Err(DamageKind::NotText),
             Data::Wire(data) => wire::read_batch(&data[self.at..], entries),
             Data::Dump(text, range) => dump::read_batch(&text[range.start + self.at..range.end], entries),
         };
@@ -148,22 +152,23 @@ pub(super) fn log_files(files: Vec<InputFile>) -> Vec<LogFile> {
             continue;
         }
         let name = file_name(&file.path);
-        match into_text(file.data) {
-            Ok(text) => parts.extend(split_dump(name, &text.into())),
-            Err(data) => parts.extend(LogFile::new(name, snapshot_end(&file.path), Data::Wire(data))),
+        match as_text(&file.data) {
+            Some(text) => parts.extend(split_dump(name, &text.into())),
+            None => parts.extend(LogFile::new(name, snapshot_end(&file.path), Data::Wire(file.data))),
         }
     }
     parts.sort_by_cached_key(|part| (part.snapshot_end.unwrap_or(part.base_offset), part.snapshot_end.is_some()));
     parts
 }
 
-/// Converts the data to text if it could be a dump, or else returns the bytes unchanged. A binary log is never mistaken for text, because
-/// its offsets and lengths contain zero bytes.
-fn into_text(data: Vec<u8>) -> Result<String, Vec<u8>> {
-    if data.iter().take(64).any(|byte| *byte == 0) {
-        return Err(data);
-    }
-    String::from_utf8(data).map_err(std::string::FromUtf8Error::into_bytes)
+/// A log begins with an offset of eight bytes, the first of which is zero.
+fn is_binary_log(data: &[u8]) -> bool {
+    data.first() == Some(&0)
+}
+
+/// The text of a file that could be a dump.
+fn as_text(data: &[u8]) -> Option<String> {
+    if is_binary_log(data) { None } else { decode(data).ok() }
 }
 
 fn split_dump(name: &str, text: &Rc<str>) -> Vec<LogFile> {

@@ -7,7 +7,8 @@ use crate::world::account::ClientAccounting;
 use crate::world::apply::{CommandId, Refusal};
 use crate::world::command::{Command, When};
 use crate::world::error::{LineError, ScenarioError};
-use crate::world::script::Script;
+use crate::world::limits::SentVolume;
+use crate::world::script::{Script, ScriptStep};
 use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 
@@ -81,12 +82,14 @@ pub struct Runner<T> {
     waiting: VecDeque<CommandId>,
     step_budget: u64,
     steps_left: u64,
+    sent_at_start: SentVolume,
 }
 
 impl<T: ScenarioTarget> Runner<T> {
     /// Creates a runner with a budget of `steps` steps.
     pub fn new(target: T, steps: u64) -> Runner<T> {
-        Runner { target, answers: Vec::new(), waiting: VecDeque::new(), step_budget: steps, steps_left: steps }
+        let sent_at_start = target.world().sent;
+        Runner { target, answers: Vec::new(), waiting: VecDeque::new(), step_budget: steps, steps_left: steps, sent_at_start }
     }
 
     /// Runs a whole scenario.
@@ -95,10 +98,10 @@ impl<T: ScenarioTarget> Runner<T> {
     /// Returns the line number and the reason if a command is rejected or the step budget runs out.
     pub fn run(&mut self, script: &Script) -> Result<(), ScenarioError> {
         let mut line = 1;
-        for step in &script.steps {
+        for (index, step) in script.steps.iter().enumerate() {
             self.run_until(step.when).map_err(|why| why.at_line(line))?;
             line = step.line_no;
-            self.apply(&step.command).map_err(|why| why.at_line(line))?;
+            self.apply(&step.command).map_err(|why| refused_client(&script.steps[..index], &why).unwrap_or(why.at_line(line)))?;
         }
         self.run_until(script.end).map_err(|why| why.at_line(line))?;
         // Commands can still be pending here only if the scenario ends with a timestamp.
@@ -152,8 +155,20 @@ impl<T: ScenarioTarget> Runner<T> {
         // Each step or command scans all pending commands, so its cost grows with their number.
         let steps = steps + self.target.world().pending_command_count().max(1) as u64;
         self.steps_left = self.steps_left.checked_sub(steps).ok_or(LineError::NoAnswer { steps: self.step_budget })?;
-        Ok(())
+        self.target.world().sent.exceeded_limit(self.sent_at_start).map_or(Ok(()), |limit| Err(LineError::TooLarge(limit)))
     }
+}
+
+/// If a command fails because its client never started, returns the error in that client's configuration, at the line that has it.
+fn refused_client(earlier: &[ScriptStep], error: &LineError) -> Option<ScenarioError> {
+    let LineError::Refused(Refusal::Unknown { found, .. }) = error else { return None };
+    let opening = earlier.iter().rfind(|step| match &step.command {
+        Command::Producer { producer: name, .. } | Command::Consumer { consumer: name, .. } | Command::Share { consumer: name, .. } => {
+            **name == **found
+        }
+        _ => false,
+    })?;
+    Some(LineError::Refused(Refusal::Config(opening.command.config_error()?)).at_line(opening.line_no))
 }
 
 /// The result of running a scenario.
@@ -179,9 +194,10 @@ pub fn run(text: &str) -> ScenarioResult {
 pub fn run_with_budget(steps: u64, text: &str) -> ScenarioResult {
     let mut unreadable = None;
     let script = Script::parse(text).or_else(|error| {
-        let before: String = text.split_inclusive('\n').take(error.line.saturating_sub(1)).collect();
+        // Running the first part of a scenario that is too large would take long.
+        let line = if matches!(error.cause, LineError::TooLarge(_)) { 1 } else { error.line };
         unreadable = Some(error);
-        Script::parse(&before)
+        Script::parse_above(text, line)
     });
     let script = script.ok();
     let mut runner = Runner::new(World::new(), steps);

@@ -472,7 +472,7 @@ impl TryFrom<String> for Command {
     type Error = &'static str;
 
     fn try_from(line: String) -> Result<Command, &'static str> {
-        Command::parse(&line).map_err(|_| "a command")
+        Command::parse_printed(&line).ok_or("a command")
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::apply::{Refusal, Requirement};
 use super::grammar::{ExpectedSyntax, ParseError};
+use super::limits::Limit;
 use super::store::LoadWorldError;
 use std::error::Error;
 use std::fmt;
@@ -18,6 +19,10 @@ pub enum LineError {
         /// The step limit.
         steps: u64,
     },
+    /// The line is not valid UTF-8 or UTF-16.
+    NotText,
+    /// The scenario exceeds this limit at this line.
+    TooLarge(Limit),
 }
 
 /// Where and why a scenario stopped.
@@ -54,7 +59,23 @@ impl fmt::Display for LineError {
             LineError::Refused(refusal) => refusal.fmt(f),
             LineError::NoAnswer { steps: 1 } => f.write_str("It did not finish within 1 simulation step."),
             LineError::NoAnswer { steps } => write!(f, "It did not finish within {steps} simulation steps."),
+            LineError::NotText => f.write_str("This is not UTF-8 text, nor UTF-16 with a byte order mark. Save the file as UTF-8."),
+            LineError::TooLarge(limit) => write!(f, "The scenario is too large. The limit is {limit}."),
         }
+    }
+}
+
+impl fmt::Display for Limit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let unit = match self {
+            Limit::Commands => "commands",
+            Limit::Words => "words in a line",
+            Limit::Nesting => r#"levels of "after" and "on""#,
+            Limit::CommandMegabytes => "MB of values in one command",
+            Limit::ScenarioMegabytes => "MB of values",
+            Limit::DeferredRecords => r#"records sent by "after" and "on""#,
+        };
+        write!(f, "{} {unit}", self.max())
     }
 }
 
@@ -103,16 +124,22 @@ impl fmt::Display for ExpectedSyntax {
             ExpectedSyntax::Brokers => r#"broker ids, such as "1,2,3""#,
             ExpectedSyntax::Node => r#"a node, client or role, such as "broker-1" or "leader:orders-0""#,
             ExpectedSyntax::Client => r#"a client name, such as "p1""#,
-            ExpectedSyntax::Duration => r#"a duration with its unit, such as "250ms""#,
-            ExpectedSyntax::Rate => r#"a rate, such as "5/s""#,
+            ExpectedSyntax::Duration => r#"a duration in us, ms, s, m or h, such as "250ms" or "1.5s", of at most 100 years"#,
+            ExpectedSyntax::Rate => r#"a rate of 1 to 10000 records per duration, such as "5/s""#,
             ExpectedSyntax::Fraction => r#"a fraction up to 1, such as "1/10""#,
             ExpectedSyntax::Instant => r#"a time, such as "@9.5" or "@9.427123+2""#,
-            ExpectedSyntax::StringEnd => "a complete JSON string",
+            ExpectedSyntax::StringEnd => "a closing quote at the end of the word, and only JSON's escapes between double quotes",
+            ExpectedSyntax::Within(limit) => &format!("at most {limit}"),
+            ExpectedSyntax::CommandAbove => "a command directly above it",
+            ExpectedSyntax::AnswerEnd => "an empty line between the answer above and the next command",
             ExpectedSyntax::End => "the end of the line",
             ExpectedSyntax::Then(options) => {
                 &format!(r#"an option ({}), or the command to run then, such as "kill broker-1""#, list(options))
             }
             ExpectedSyntax::OneOf(words) => &format!("one of {}", list(words)),
+            ExpectedSyntax::Option(options) if options.contains(&"value") => {
+                &format!("an option ({}), or quotes around a value with spaces", list(options))
+            }
             ExpectedSyntax::Option(options) => &format!("an option ({})", list(options)),
             ExpectedSyntax::Configuration([], scope) => &format!(r#"a {} configuration, as "name=value""#, scope.label()),
             ExpectedSyntax::Configuration(options, scope) => {

@@ -1,7 +1,7 @@
 //! Parses a line of text into a [`Command`]: the language of scenario files, shared links, the console and the command line.
 //!
-//! A line is a list of words. A word of the form `name=value` is an option or a configuration. `#` begins a comment. A word or value that
-//! contains whitespace, `#` or a newline must be written as a JSON string.
+//! A line is a list of words. A word of the form `name=value` is an option or a configuration. A word that begins with `#` begins a
+//! comment. A word or value that contains whitespace must be quoted: as a JSON string, or without escapes in single quotes.
 
 mod cluster;
 mod node;
@@ -9,6 +9,7 @@ mod on;
 mod outside;
 mod promise;
 mod setting;
+mod split;
 mod topic;
 
 use crate::kafka::protocol::Api;
@@ -18,6 +19,7 @@ use super::command::{
     Acknowledgement, Command, ConfigResource, Configs, DescribeTarget, ElectionType, Fraction, Micros, NodeName, Profile, Rate, SendSpec,
     SubscriptionSpec, TopicPartition, TruncationProtocol, When,
 };
+use super::limits::{Limit, MEGABYTE};
 use crate::kafka::config::nearest::nearest_word;
 use crate::kafka::config::{self, Scope};
 use crate::sim::{EPOCH, SECOND};
@@ -27,6 +29,8 @@ pub use on::trigger_names;
 pub(super) use on::{ALWAYS_KEYWORD, CALL_PARTS, starts_action};
 pub(super) use outside::REQUEST_BASE64;
 pub(super) use outside::client_name;
+use split::words;
+pub(super) use split::{Author, PLAIN_QUOTES};
 
 /// Every command with example arguments. `help` prints this list, and the parser rejects any command that is not in it.
 pub const COMMANDS: &[(&str, &[&str])] = &[
@@ -228,8 +232,14 @@ pub enum ExpectedSyntax {
     Instant,
     /// A timestamp no earlier than the one given here.
     Since(When),
-    /// The closing quote of a JSON string.
+    /// The closing quote of a word or value.
     StringEnd,
+    /// Input that stays within this limit.
+    Within(Limit),
+    /// A command, where a line of `----` has none directly above it.
+    CommandAbove,
+    /// The empty line that ends an answer, where a command follows the answer directly.
+    AnswerEnd,
     End,
 }
 
@@ -254,6 +264,7 @@ struct Word {
     raw: String,
     name: Option<String>,
     text: String,
+    is_quoted: bool,
 }
 
 impl Word {
@@ -355,11 +366,22 @@ fn brokers(text: &str) -> Option<Vec<i32>> {
     text.split(',').map(node_id).collect()
 }
 
-fn duration(text: &str) -> Option<Micros> {
-    let digits = text.find(|c: char| !c.is_ascii_digit())?;
-    let (count, unit) = text.split_at(digits);
-    let (_, micros) = DURATION_UNITS.iter().find(|(name, _)| *name == unit)?;
-    count.parse::<Micros>().ok()?.checked_mul(*micros).filter(|span| *span <= MAX_DURATION)
+/// Parses a sum of numbers with units, such as `250ms`, `1.5s` or `1m30s`. It must be a whole number of microseconds.
+fn duration(mut text: &str) -> Option<Micros> {
+    let mut total: Micros = 0;
+    loop {
+        let (number, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
+        let (unit, rest) = rest.split_at(rest.find(|c: char| c.is_ascii_digit()).unwrap_or(rest.len()));
+        let (_, micros) = DURATION_UNITS.iter().find(|(name, _)| *name == unit)?;
+        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+        let scaled = [whole, fraction].concat().parse::<Micros>().ok()?.checked_mul(*micros)?;
+        let scale = Micros::checked_pow(10, fraction.len().try_into().ok()?).filter(|scale| scaled % scale == 0)?;
+        total = total.checked_add(scaled / scale).filter(|total| *total <= MAX_DURATION)?;
+        if rest.is_empty() {
+            return Some(total);
+        }
+        text = rest;
+    }
 }
 
 fn when(text: &str) -> Option<When> {
@@ -373,92 +395,6 @@ fn when(text: &str) -> Option<When> {
     (since <= MAX_DURATION).then_some(When { at: EPOCH + since, steps })
 }
 
-/// Splits a line into words, ignoring any trailing comment. Also returns the end column.
-fn words(line: &str) -> Parsed<(Vec<Word>, usize)> {
-    let letters: Vec<char> = line.chars().collect();
-    let mut words = Vec::new();
-    let mut at = 0;
-    while at < letters.len() && letters[at] != '#' {
-        if letters[at].is_whitespace() {
-            at += 1;
-            continue;
-        }
-        let begin = at;
-        let mut name = None;
-        let mut text = String::new();
-        while at < letters.len() && !letters[at].is_whitespace() && letters[at] != '#' {
-            let fresh = text.is_empty() && (at == begin || letters[at - 1] == '=');
-            match letters[at] {
-                '"' if fresh => {
-                    let broken = |at: usize| ParseError {
-                        column: begin + 1,
-                        found: letters[begin..at.min(letters.len())].iter().collect(),
-                        expected: ExpectedSyntax::StringEnd,
-                        nearest: None,
-                    };
-                    let (string, after) = json_string(&letters, at).ok_or_else(|| broken(letters.len()))?;
-                    // `"a"b` is not a JSON string.
-                    if after < letters.len() && !letters[after].is_whitespace() && letters[after] != '#' {
-                        return Err(broken(after + 1));
-                    }
-                    text = string;
-                    at = after;
-                    break;
-                }
-                '=' if name.is_none() && at > begin => {
-                    name = Some(std::mem::take(&mut text));
-                    at += 1;
-                }
-                letter => {
-                    text.push(letter);
-                    at += 1;
-                }
-            }
-        }
-        words.push(Word { column: begin + 1, raw: letters[begin..at].iter().collect(), name, text });
-    }
-    Ok((words, line.trim_end().chars().count() + 1))
-}
-
-/// Reads the JSON string that begins at `at`. Returns its text and the position after it.
-fn json_string(letters: &[char], at: usize) -> Option<(String, usize)> {
-    let hex =
-        |at: usize| -> Option<u32> { letters.get(at..at + 4)?.iter().try_fold(0, |number, digit| Some(number * 16 + digit.to_digit(16)?)) };
-    let mut text = String::new();
-    let mut at = at + 1;
-    loop {
-        match *letters.get(at)? {
-            '"' => return Some((text, at + 1)),
-            '\\' => {
-                at += 2;
-                text.push(match *letters.get(at - 1)? {
-                    letter @ ('"' | '\\' | '/') => letter,
-                    'b' => '\u{8}',
-                    'f' => '\u{c}',
-                    'n' => '\n',
-                    'r' => '\r',
-                    't' => '\t',
-                    'u' => {
-                        let mut code = hex(at)?;
-                        at += 4;
-                        if (0xd800..0xdc00).contains(&code) && letters.get(at..at + 2) == Some(&['\\', 'u']) {
-                            let low = hex(at + 2).filter(|low| (0xdc00..0xe000).contains(low))?;
-                            code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
-                            at += 6;
-                        }
-                        char::from_u32(code)?
-                    }
-                    _ => return None,
-                });
-            }
-            letter => {
-                text.push(letter);
-                at += 1;
-            }
-        }
-    }
-}
-
 /// The words of a line that are still to be parsed.
 struct LineParser {
     words: std::vec::IntoIter<Word>,
@@ -466,7 +402,7 @@ struct LineParser {
     /// The API of the request that triggers the `on` command being parsed. `None` if there is no such request.
     request: Option<Api>,
     /// How deeply deferred commands are nested in this line so far.
-    nesting_depth: usize,
+    nesting_depth: u64,
 }
 
 /// Options and configurations at the end of a line.
@@ -477,8 +413,8 @@ struct Options {
 }
 
 impl LineParser {
-    fn of(text: &str) -> Parsed<LineParser> {
-        let (words, end) = words(text)?;
+    fn of(text: &str, author: Author) -> Parsed<LineParser> {
+        let (words, end) = words(text, author)?;
         Ok(LineParser { words: words.into_iter(), end, request: None, nesting_depth: 0 })
     }
 
@@ -611,13 +547,18 @@ impl Command {
     /// # Errors
     /// Returns the column, the word found there and the expected input if the line is malformed.
     pub fn parse_line(line: &str) -> Result<Option<Command>, ParseError> {
-        LineParser::of(line)?.command()
+        LineParser::of(line, Author::Person)?.command()
+    }
+
+    /// Parses a line that this program has printed.
+    pub(super) fn parse_printed(line: &str) -> Option<Command> {
+        LineParser::of(line, Author::Printer).ok()?.command().ok()?
     }
 }
 
 /// Parses a scenario line with an optional timestamp, such as `@9.5 kill 1`. The timestamp must not be before `last`.
-pub(super) fn parse_timed(line: &str, last: Option<When>) -> Parsed<(Option<When>, Option<Command>)> {
-    let mut line = LineParser::of(line)?;
+pub(super) fn parse_timed(line: &str, last: Option<When>, author: Author) -> Parsed<(Option<When>, Option<Command>)> {
+    let mut line = LineParser::of(line, author)?;
     let Some(word) = line.next_if(|word| word.text.starts_with('@')) else { return Ok((None, line.command()?)) };
     let when = word.when()?;
     match last.filter(|last| when.at < last.at) {
@@ -788,20 +729,15 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
     Ok(command)
 }
 
-/// How deeply `after` and `on` can be nested in one line.
-const MAX_NESTING_DEPTH: usize = 8;
-
 /// Parses the command that `after` or `on` defers.
 fn deferred_command(line: &mut LineParser) -> Parsed<Rc<Command>> {
     let word = line.next(ExpectedSyntax::Delayed)?;
     line.nesting_depth += 1;
-    if line.nesting_depth <= MAX_NESTING_DEPTH {
-        let command = command(&word, line)?;
-        if command.can_be_delayed() {
-            return Ok(Rc::new(command));
-        }
+    if line.nesting_depth > Limit::Nesting.max() {
+        return Err(word.error(ExpectedSyntax::Within(Limit::Nesting)));
     }
-    Err(word.error(ExpectedSyntax::Delayed))
+    let command = command(&word, line)?;
+    if command.can_be_delayed() { Ok(Rc::new(command)) } else { Err(word.error(ExpectedSyntax::Delayed)) }
 }
 
 fn describe(line: &mut LineParser) -> Parsed<DescribeTarget> {
@@ -820,12 +756,19 @@ fn send(line: &mut LineParser, counted: bool) -> Parsed<SendSpec> {
     let topic = line.topic()?;
     let known: &[&str] = if counted { &["partition", "key", "value", "count"] } else { &["partition", "key", "value"] };
     let mut options = line.options(known, None)?;
+    let value = options.take("value").map(|value| value.value());
+    let count = |word: &Word| {
+        let count = word.number(1, MAX_RECORDS_PER_COMMAND)? as u32;
+        let bytes = u64::from(count) * value.as_deref().map_or(0, str::len) as u64;
+        let limit = Limit::CommandMegabytes;
+        if bytes > limit.max() * MEGABYTE { Err(word.error(ExpectedSyntax::Within(limit))) } else { Ok(count) }
+    };
     Ok(SendSpec {
         topic,
         partition: options.read("partition", Word::int)?,
         key: options.take("key").map(|key| key.value()),
-        value: options.take("value").map(|value| value.value()),
-        count: options.read("count", |word| word.number(1, MAX_RECORDS_PER_COMMAND))?.map(|count| count as u32),
+        count: options.read("count", count)?,
+        value,
     })
 }
 

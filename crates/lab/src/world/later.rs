@@ -3,8 +3,10 @@
 use super::answers::PendingCommand;
 use super::cluster::Cluster;
 use super::cluster::apply::Refusal;
-use super::command::{Command, NodeName, Trigger};
+use super::command::{Command, NodeName, Placement, Trigger};
 use super::trace::TraceEntry;
+use crate::kafka::config::{ConfigError, ConfigRequirement, ValidValues};
+use crate::kafka::controller::MAX_NEW_PARTITIONS;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::fault::{matches_pattern, partition_matches_name, request_mentions};
@@ -44,6 +46,19 @@ fn inner_command(line: &Command) -> Option<&Rc<Command>> {
         Command::After { command, .. } | Command::On { command, .. } => Some(command),
         _ => None,
     }
+}
+
+/// Names the limit that Kafka's `POLICY_VIOLATION` stands for, if the command exceeds it.
+fn too_many_partitions(command: &Command) -> Option<Refusal> {
+    let Command::Topic { placement: Placement::Automatic { partitions, .. }, .. } = command else { return None };
+    (*partitions > MAX_NEW_PARTITIONS).then(|| {
+        let valid = ValidValues::Range { low: "1".into(), high: Some(MAX_NEW_PARTITIONS.to_string().into()), also: None };
+        Refusal::Config(ConfigError {
+            name: "partitions".into(),
+            found: partitions.to_string().into(),
+            expected: ConfigRequirement::Valid(valid),
+        })
+    })
 }
 
 /// A deferred command that must be applied now.
@@ -158,9 +173,10 @@ impl DeferredCommands {
         let creates =
             matches!(command, Command::Topic { .. } | Command::Producer { .. } | Command::Consumer { .. } | Command::Share { .. });
         match pending {
-            PendingCommand::Admin { id: call } => self.admin_calls.push((id, *call, unapplied(None))),
+            PendingCommand::Admin { id: call } => self.admin_calls.push((id, *call, unapplied(too_many_partitions(command)))),
             PendingCommand::Answered { answer, .. } if creates => {
-                self.unapplied.insert(id, unapplied(Some(Refusal::Answered(answer.concat()))));
+                let refusal = command.config_error().map_or_else(|| Refusal::Answered(answer.concat()), Refusal::Config);
+                self.unapplied.insert(id, unapplied(Some(refusal)));
             }
             _ => {}
         }

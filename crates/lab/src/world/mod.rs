@@ -10,7 +10,9 @@ pub mod describe;
 pub mod error;
 pub mod fate;
 pub mod grammar;
+pub mod input;
 mod later;
+pub mod limits;
 mod overwrite;
 pub mod paste;
 pub mod print;
@@ -37,6 +39,7 @@ use command::Command;
 use fate::{Fate, LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
 pub use later::UnappliedCommand;
 use later::{DeferredCommands, DueCommand};
+use limits::SentVolume;
 use roles::StruckRoles;
 use std::ops::Deref;
 use store::LoadWorldError;
@@ -54,6 +57,7 @@ pub struct World {
     /// The deferred commands of `after` and `on`.
     later: DeferredCommands,
     roles: StruckRoles,
+    pub(crate) sent: SentVolume,
     /// Facts not drained yet, oldest first.
     pub facts: Vec<TraceEntry>,
     /// Loads the stored world of a `world` command. Using a function pointer lets the linker drop the state deserializers if a program only
@@ -92,8 +96,8 @@ impl World {
     }
 
     fn with_loader(load: fn(&str) -> Result<World, LoadWorldError>) -> World {
-        let (cluster, ledger, answers, later, roles, facts) = Default::default();
-        World { cluster, ledger, answers, later, roles, facts, load }
+        let (cluster, ledger, answers, later, roles, sent, facts) = Default::default();
+        World { cluster, ledger, answers, later, roles, sent, facts, load }
     }
 
     /// Applies a command. The command may take simulated time to complete, so poll [`World::take_answer`] for its output.
@@ -139,6 +143,9 @@ impl World {
     /// Routes a command to the component that executes it. If the command does not complete immediately, returns its completion condition.
     fn dispatch(&mut self, id: u64, command: &Command) -> Result<Option<PendingCommand>, Refusal> {
         self.cluster.attribute_to(id);
+        if let Command::Send { send, .. } | Command::Produce { send, .. } = command {
+            self.sent.value_bytes += u64::from(send.count.unwrap_or(1)) * send.value.as_deref().map_or(0, str::len) as u64;
+        }
         match command {
             Command::After { delay, .. } => self.later.register_after(id, *delay, command, &mut self.cluster),
             Command::On { occurrence, times, .. } => self.later.register_on(id, occurrence, *times, command, &self.cluster)?,
@@ -250,6 +257,10 @@ impl World {
         if let cluster::Event::Alarm { origin: Origin::Command(id) } = event {
             self.later.on_alarm(id, self.cluster.now);
         }
+        if let cluster::Event::Rate { node, .. } = event {
+            let stream = self.cluster.producer(node).and_then(|producer| producer.rate.as_ref());
+            self.sent.value_bytes += stream.and_then(|stream| stream.send.value.as_deref()).map_or(0, str::len) as u64;
+        }
         self.settle();
         true
     }
@@ -279,6 +290,9 @@ impl World {
                 self.cluster.inject(request, *fault);
                 Ok(None)
             } else {
+                if let Command::Send { send, .. } | Command::Produce { send, .. } = &*command {
+                    self.sent.deferred_records += u64::from(send.count.unwrap_or(1));
+                }
                 // The output of a deferred command is discarded.
                 let result = self.dispatch(id, &command);
                 self.cluster.drop_undeliverable();

@@ -472,7 +472,7 @@ fn is_noise(line: &str) -> bool {
 pub fn parse_tool_output(text: &str) -> PastedCluster {
     let mut paste = PastedCluster::default();
     let mut section = Section::None;
-    for line in text.lines() {
+    for line in super::input::normalize(text).lines() {
         let verdict = paste.line(line, &mut section).unwrap_or_else(LineStatus::Wrong);
         paste.lines.push(PastedLine { text: line.into(), status: verdict });
     }

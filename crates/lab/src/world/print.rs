@@ -6,7 +6,7 @@ use super::command::{
     Configs, DescribeTarget, Fraction, Micros, NewCluster, NodeName, Profile, Rate, RequestFault, SendSpec, TopicPartition, Trigger,
     TruncationProtocol, When,
 };
-use super::grammar::{CALL_PARTS, DURATION_UNITS, ON_OFF, PROFILES, TRUNCATIONS, starts_action};
+use super::grammar::{CALL_PARTS, DURATION_UNITS, ON_OFF, PLAIN_QUOTES, PROFILES, TRUNCATIONS, starts_action};
 use crate::sim::{EPOCH, SECOND};
 
 /// Displays a word or value, quoted as a JSON string if it would not parse correctly otherwise.
@@ -14,7 +14,8 @@ pub(super) struct QuoteIfNeeded<'a>(pub(super) &'a str);
 
 impl fmt::Display for QuoteIfNeeded<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if !self.0.starts_with('"') && !self.0.contains(|c: char| c.is_whitespace() || c.is_control() || c == '#') {
+        let starts_with_quote = self.0.starts_with('"') || PLAIN_QUOTES.iter().any(|(open, _)| self.0.starts_with(*open));
+        if !starts_with_quote && !self.0.contains(|c: char| c.is_whitespace() || c.is_control() || c == '#') {
             return f.write_str(self.0);
         }
         Quoted(self.0).fmt(f)

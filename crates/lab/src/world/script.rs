@@ -1,4 +1,4 @@
-//! Scenario files: commands with their expected output. A parsed file can be printed again byte for byte.
+//! Scenario files: commands with their expected output. A parsed file can be printed again with its layout and comments.
 //!
 //! A command is applied once the previous commands have completed. `@9.427123 kill 1` applies it at that timestamp instead (in seconds
 //! since the start), after all events due by then, even if earlier commands are still pending. `@9.427123+2 kill 1` applies it after only
@@ -9,7 +9,9 @@ use std::fmt::Write;
 
 use super::command::{Command, When};
 use super::error::{LineError, ScenarioError};
-use super::grammar::parse_timed;
+use super::grammar::{Author, ExpectedSyntax, PLAIN_QUOTES, ParseError, parse_timed};
+use super::input::normalize;
+use super::limits::Limit;
 
 /// A command of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,30 +48,44 @@ impl Script {
     /// # Errors
     /// Returns the number (starting at 1) and the error of the first malformed line.
     pub fn parse(text: &str) -> Result<Script, ScenarioError> {
+        Script::parse_above(text, usize::MAX)
+    }
+
+    /// Parses the part of a scenario file that is above the line with the number `end_line`.
+    ///
+    /// # Errors
+    /// See [`Script::parse`].
+    pub fn parse_above(text: &str, end_line: usize) -> Result<Script, ScenarioError> {
+        let text = normalize(text);
+        let author = author_of(&text);
         let mut script = Script::default();
+        let mut command_count = 0;
         let mut comment: Option<String> = None;
         let mut last: Option<When> = None;
-        let mut lines = text.split_inclusive('\n').zip(1..).peekable();
+        let mut lines = text.split_inclusive('\n').zip(1..end_line).peekable();
         while let Some((raw, line_no)) = lines.next() {
             let line = strip_line_ending(raw);
-            let answers = match script.steps.last_mut() {
-                // The `----` separator starts a block of expected output only if it is directly below a command.
-                Some(step) if line == ANSWER_SEPARATOR && step.expected.is_none() && script.rest.is_empty() => Some(step),
-                _ => None,
-            };
-            if let Some(step) = answers {
+            if is_separator(line) {
                 let mut expected = Vec::new();
-                while let Some((answer, _)) = lines.next_if(|(answer, _)| !strip_line_ending(answer).trim().is_empty()) {
+                while let Some((answer, line_no)) = lines.next_if(|(answer, _)| !answer.trim().is_empty()) {
+                    if script.is_misplaced_in_answer(answer) {
+                        return Err(misplaced(answer, ExpectedSyntax::AnswerEnd).at_line(line_no));
+                    }
                     expected.push(strip_line_ending(answer).to_owned());
                 }
-                step.expected = Some(expected);
+                let step = script.steps.last_mut().filter(|step| step.expected.is_none() && script.rest.is_empty());
+                step.ok_or_else(|| misplaced(line, ExpectedSyntax::CommandAbove).at_line(line_no))?.expected = Some(expected);
                 continue;
             }
-            let (when, command) = parse_timed(line, last).map_err(|error| LineError::Unreadable(error).at_line(line_no))?;
+            let (when, command) = parse_timed(line, last, author).map_err(|error| LineError::Unreadable(error).at_line(line_no))?;
             last = when.or(last);
             script.end = when.or(script.end);
             match command {
                 Some(command) => {
+                    command_count += u64::from(!matches!(command, Command::Outside(_)));
+                    if command_count > Limit::Commands.max() {
+                        return Err(LineError::TooLarge(Limit::Commands).at_line(line_no));
+                    }
                     let text = std::mem::take(&mut script.rest) + raw;
                     let when = script.end.take();
                     script.steps.push(ScriptStep { line_no, comment: comment.take(), when, command, expected: None, text });
@@ -96,6 +112,17 @@ impl Script {
             }
         }
         Ok(script)
+    }
+
+    /// Whether a line of an expected answer is really a command, a timestamp or a separator.
+    fn is_misplaced_in_answer(&self, line: &str) -> bool {
+        // `describe group` begins a line with the name of a member, which may also be the name of a command.
+        let names_member = |step: &ScriptStep| match &step.command {
+            Command::Consumer { consumer, .. } | Command::Share { consumer, .. } => line.split_whitespace().next() == Some(consumer),
+            _ => false,
+        };
+        let is_command = parse_timed(line, None, Author::Person).is_ok_and(|parsed| parsed != (None, None));
+        is_separator(line) || (is_command && !self.steps.iter().any(names_member))
     }
 
     /// Formats the file with its expected output replaced by `answers`, which has one entry per command. A command gets no output block if
@@ -141,6 +168,23 @@ impl Script {
     }
 }
 
+/// Whether a line separates a command from its expected output.
+pub fn is_separator(line: &str) -> bool {
+    line.trim() == ANSWER_SEPARATOR
+}
+
+/// A saved run ends with a timestamp on a line of its own.
+fn author_of(text: &str) -> Author {
+    let last = text.trim_end().rsplit('\n').next().unwrap_or_default();
+    if matches!(parse_timed(last, None, Author::Printer), Ok((Some(_), None))) { Author::Printer } else { Author::Person }
+}
+
+/// The error for a whole line that is in the wrong place.
+fn misplaced(line: &str, expected: ExpectedSyntax) -> LineError {
+    let column = line.chars().take_while(|letter| letter.is_whitespace()).count() + 1;
+    LineError::Unreadable(ParseError { column, found: line.trim().to_owned(), expected, nearest: None })
+}
+
 /// Appends a blank line after a command's output, unless the following text already starts with one.
 fn separate(text: &mut String, answered: bool, next: &str) {
     let blank = next.split('\n').next().is_some_and(|line| line.trim().is_empty());
@@ -151,17 +195,29 @@ fn separate(text: &mut String, answered: bool, next: &str) {
 
 /// A line without its line ending.
 fn strip_line_ending(line: &str) -> &str {
-    let line = line.strip_suffix('\n').unwrap_or(line);
-    line.strip_suffix('\r').unwrap_or(line)
+    line.strip_suffix('\n').unwrap_or(line)
 }
 
-/// Whether an answer is as expected, line by line; `*` matches any text.
+/// Whether an answer is as expected, line by line; `*` matches any text. Spaces around a line are ignored.
 pub fn answer_matches(expected: &[String], actual: &[String]) -> bool {
-    expected.len() == actual.len() && expected.iter().zip(actual).all(|(expected, actual)| matches_pattern(actual, expected))
+    expected.len() == actual.len()
+        && expected
+            .iter()
+            .zip(actual)
+            .all(|(expected, actual)| matches_pattern(actual.trim(), expected.trim()) || matches_pattern(actual, expected))
 }
 
 /// Returns a scenario to which further lines can be appended. Only an empty line ends the expected answer of its last command.
-pub(crate) fn for_appending(scenario: &str) -> String {
-    let scenario = scenario.trim_end();
-    format!("{scenario}{}", if scenario.lines().any(|line| line.trim() == "----") { "\n\n" } else { "\n" })
+pub fn for_appending(scenario: &str) -> String {
+    let scenario = normalize(scenario.trim_end());
+    let mut lines: Vec<String> = scenario.lines().map(str::to_owned).collect();
+    // The last line decides what plain quotes mean, so commands that have any are printed in a form that has only one meaning.
+    let has_quotes = |line: &str| PLAIN_QUOTES.iter().any(|(open, _)| line.contains(*open));
+    for step in Script::parse(&scenario).map(|script| script.steps).unwrap_or_default() {
+        if let Some(line) = lines.get_mut(step.line_no - 1).filter(|line| has_quotes(line)) {
+            *line = step.when.map_or_else(|| step.command.to_string(), |when| format!("{when} {}", step.command));
+        }
+    }
+    let scenario = lines.join("\n");
+    format!("{scenario}{}", if scenario.lines().any(is_separator) { "\n\n" } else { "\n" })
 }

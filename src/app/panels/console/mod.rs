@@ -109,7 +109,7 @@ fn corrected_line(error: &LineError, line: &str) -> Option<Rc<str>> {
         LineError::Unreadable(ParseError { found, nearest, .. }) | LineError::Refused(Refusal::Unknown { found, nearest }) => {
             (found, nearest)
         }
-        LineError::Refused(_) | LineError::NoAnswer { .. } => return None,
+        LineError::Refused(_) | LineError::NoAnswer { .. } | LineError::NotText | LineError::TooLarge(_) => return None,
     };
     let nearest = nearest.as_deref()?;
     let words: Vec<&str> = line.split(' ').map(|word| if word == found { nearest } else { word }).collect();

@@ -76,7 +76,7 @@ fn parse_trigger(line: &mut LineParser) -> Parsed<(Trigger, Options)> {
         let nearest = nearest_word(&word.text, trigger_names()).map(str::to_owned);
         ParseError { nearest, ..word.error(ExpectedSyntax::Occurrence) }
     })?;
-    let about = line.next_if(|word| word.raw.starts_with('"') || !starts_action(&word.text)).map(|word| word.value());
+    let about = line.next_if(|word| word.is_quoted || !starts_action(&word.text)).map(|word| word.value());
     let count = line.words.as_slice().iter().take_while(|word| word.name.is_some()).count();
     let given: Vec<Word> = line.words.by_ref().take(count).collect();
     let end = line.words.as_slice().first().map_or(line.end, |word| word.column);

@@ -1,6 +1,6 @@
 //! Reads and overrides the settings of a command, to simulate alternatives to a run.
 
-use super::{CLUSTER_OPTIONS, ParseError, Word, words};
+use super::{Author, CLUSTER_OPTIONS, ParseError, Word, words};
 use crate::kafka::config::{Scope, lookup};
 use crate::world::command::Command;
 
@@ -15,7 +15,7 @@ impl Command {
         }
         let (name, _) = setting.split_once('=')?;
         let line = self.settings_line()?;
-        let (words, _) = words(&line).ok()?;
+        let (words, _) = words(&line, Author::Printer).ok()?;
         let is_it = |word: &&Word| word.name.as_deref() == Some(name);
         let is_meant = of.is_none_or(|of| words.get(1).is_some_and(|word| word.name.is_none() && word.text == of));
         if !is_meant || !(words.iter().any(|word| is_it(&word)) || self.supports_setting(name)) {
@@ -41,7 +41,7 @@ impl Command {
 
     /// The value that the command sets for an option or configuration.
     pub(crate) fn setting(&self, name: &str) -> Option<String> {
-        let (words, _) = words(&self.settings_line()?).ok()?;
+        let (words, _) = words(&self.settings_line()?, Author::Printer).ok()?;
         words.into_iter().find(|word| word.name.as_deref() == Some(name)).map(|word| word.text)
     }
 
