@@ -120,7 +120,7 @@ impl Packager {
     fn wheel(&self) -> Result<(), String> {
         let tag = if OS == "linux" && !self.is_static { format!("linux_{ARCH}") } else { self.platform.wheel.to_owned() };
         let mut pip = Command::new(python());
-        pip.args(["-m", "pip", "wheel", "--quiet", "--disable-pip-version-check", "--wheel-dir"]).arg(&self.out);
+        pip.args(["-m", "pip", "wheel", "--no-deps", "--quiet", "--disable-pip-version-check", "--wheel-dir"]).arg(&self.out);
         run_command("packing the wheel", pip.arg(self.stage_sources("python")?).env("PROGRAM", &self.program).env("WHEEL_PLATFORM", tag))
     }
 
