@@ -60,6 +60,9 @@ fn try_site(url: &str) -> Result<(), String> {
             "const {{ lang, dataset }} = document.documentElement; return lang === '{tag}' && dataset.program === 'ready'"
         ))?;
         let has_record = format!("return [...{FIGURE}.querySelectorAll('[role=img]')].some((part) => part.ariaLabel?.includes('apple'))");
+        if browser.js(&has_record)? != false {
+            return Err("the figure shows the record before it is sent".into());
+        }
         browser.click(&format!("[...{FIGURE}.querySelectorAll('[data-press=send]')].find((one) => one.getClientRects().length)"))?;
         browser.wait_for(&has_record)?;
         browser.navigate(&format!("{url}lab.html"))?;

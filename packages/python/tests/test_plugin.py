@@ -97,7 +97,7 @@ def test_loss_in_teardown(app): pass
 
 def test_explore_finds_a_bug(start, monkeypatch):
     # Why: the option must run the test on the explorer's clusters, and leave other tests alone. The output is UTF-8 in every locale.
-    for name, value in {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}.items():
+    for name, value in {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0", "PYTHONIOENCODING": "utf-8"}.items():
         monkeypatch.setenv(name, value)
     source = """
 import pytest
@@ -109,14 +109,14 @@ def test_skipped(kafka): pytest.skip()
 
 @pytest.mark.kafka("topic orders")
 def test_orders(kafka):
-    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "client.id": "\\uc8fc\\ubb38", "retries": 0, "message.timeout.ms": 3000})
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "retries": 0, "message.timeout.ms": 3000})
     for number in range(3):
         producer.produce("orders", str(number))
         producer.flush()
-    assert len(kafka.records("orders")) == 3
+    assert len(kafka.records("orders")) == 3, "주문"
 """
     said, _ = start(source, "--kafka-explore", "--kafka-explore-options=--fail-fast --jobs 4").communicate()
-    assert "Finding 1" in said and "1 failed, 1 skipped, 1 deselected" in said, said
+    assert "Finding 1" in said and "주문" in said and "1 failed, 1 skipped, 1 deselected" in said, said
 
 
 def test_the_wheel_declares_the_pytest_that_it_needs():
