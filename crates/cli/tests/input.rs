@@ -19,6 +19,7 @@ fn saved_forms(text: &str) -> Vec<(&'static str, Vec<u8>)> {
         ("PowerShell", utf16(&text.replace('\n', "\r\n"), u16::to_le_bytes)),
         ("big-endian UTF-16", utf16(text, u16::to_be_bytes)),
         ("carriage returns", text.replace('\n', "\r").into()),
+        ("non-breaking spaces", text.replace("Offset: ", "Offset:\u{a0}").replace("lose-disk ", "lose-disk\u{a0}").into()),
         ("trailing spaces", text.replace('\n', " \t\n").into()),
     ]
 }
@@ -113,4 +114,13 @@ fn a_refused_setting_is_named_at_its_line() {
         let (code, out, error) = run("report f.txt", &[("f.txt", scenario.as_bytes())]);
         assert!(code != Some(0) && format!("{out}{error}").replace('"', "").contains(cause), "{out}{error}");
     }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn an_error_that_cannot_be_printed_keeps_its_exit_code() {
+    // Why: a full disk under standard error caused a panic.
+    let full = fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
+    let status = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(["run", "no-such-file"]).stderr(full).status().unwrap();
+    assert_eq!(status.code(), Some(2));
 }

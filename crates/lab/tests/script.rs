@@ -160,6 +160,15 @@ fn a_saved_run_keeps_the_single_quotes_of_its_values() {
     assert_eq!(commands(&(for_appending("produce p t key='a'") + "@9.5")), ["produce p t key=a"]);
 }
 
+// Why: pasted text and the JavaScript API do not go through the decoder of files.
+#[test]
+fn text_from_windows_needs_no_decoding() {
+    assert_eq!(commands("\u{feff}kill 1\r\u{feff}heal\r\n"), ["kill 1", "heal"]);
+    let mut player = Player::open("cluster brokers=1").expect("a scenario");
+    player.execute_line("\u{feff}cluster brokers=2\r\ntopic t\r\n").expect("a scenario");
+    assert_eq!(player.lab.world().brokers.len(), 2);
+}
+
 // Why: these errors described what was typed as what was expected.
 #[test]
 fn an_error_says_what_is_wrong_with_a_plausible_line() {

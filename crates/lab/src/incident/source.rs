@@ -168,7 +168,8 @@ fn is_binary_log(data: &[u8]) -> bool {
 
 /// The text of a file that could be a dump.
 fn as_text(data: &[u8]) -> Option<String> {
-    if is_binary_log(data) { None } else { decode(data).ok() }
+    // A dump that was copied from a ticket or a chat can have non-breaking spaces.
+    if is_binary_log(data) { None } else { decode(data).ok().map(|text| text.replace('\u{a0}', " ")) }
 }
 
 fn split_dump(name: &str, text: &Rc<str>) -> Vec<LogFile> {

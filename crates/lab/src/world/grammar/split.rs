@@ -19,7 +19,8 @@ pub(super) fn words(line: &str, author: Author) -> Parsed<(Vec<Word>, usize)> {
     let letters: Vec<char> = line.chars().collect();
     let ends_word = |at: usize| letters.get(at).is_none_or(|letter| letter.is_whitespace());
     let mut words: Vec<Word> = Vec::new();
-    let mut at = 0;
+    // A line has a byte order mark if it is pasted or piped from the start of a file, or if files were concatenated.
+    let mut at = usize::from(line.starts_with('\u{feff}'));
     while at < letters.len() && letters[at] != '#' {
         if ends_word(at) {
             at += 1;
