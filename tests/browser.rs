@@ -11,6 +11,8 @@ mod compare;
 #[path = "browser/driver.rs"]
 #[allow(dead_code)] // xtask uses the rest
 mod driver;
+#[path = "browser/forms.rs"]
+mod forms;
 #[path = "browser/groups.rs"]
 mod groups;
 #[path = "browser/incident.rs"]
@@ -760,7 +762,7 @@ fn metrics_are_charted_above_the_timeline() -> TestResult {
     browser.js("playground.apply('kill 2')")?;
     advance_seconds(&browser, 13)?;
     browser.wait_for(
-        "const [chart] = document.querySelectorAll('[data-chart]'); return chart.textContent.startsWith('4') && !!chart.querySelector('rect')",
+        "const [chart] = document.querySelectorAll('[data-chart]'); return chart.textContent.startsWith('54') && !!chart.querySelector('rect')",
     )?;
     browser.js("all('checkbox', '', section('Metrics'))[2].click()")?;
     browser.wait_for("return document.querySelectorAll('[data-chart]').length === 5")?;

@@ -3,9 +3,11 @@
 
 use kafka_playground::incident::election::ElectionRisk;
 use kafka_playground::incident::past::MissingRange;
+use kafka_playground::incident::replica::health_history;
 use kafka_playground::incident::report::{AbsenceReason, IncidentReport};
 use kafka_playground::incident::why::{self, ChangeCause};
 use kafka_playground::incident::{DamageKind, Incident, IndexedPartition, InputFile, ReadLogError, reader, simulate};
+use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
 use kafka_playground::text::{Lang, format_time_of_day, incident as text};
 use std::path::{Path, PathBuf};
@@ -63,6 +65,25 @@ fn a_folder_and_its_dump_give_the_same_incident() {
             (incident.moments, incident.brokers, incident.controllers, incident.topics, incident.configs, incident.unknown)
         };
         assert!(said(folder) == said(dump), "{}", path.display());
+    }
+}
+
+#[test]
+fn the_simulation_has_the_health_of_the_real_cluster() {
+    // Why: the top bar went from 0 to 5 partitions under min ISR with the click that starts a simulation of the same instant.
+    for name in ["lost-orders", "reassignment-stuck"] {
+        let incident = read(log_files(&incidents()[0].with_file_name(name)));
+        let mut history = health_history(&incident);
+        history.dedup_by_key(|(_, health)| *health);
+        for (moments, real) in history.into_iter().filter(|(_, health)| health.out_of_sync > 0) {
+            let simulation = simulate::simulation_after_changes(&incident, moments, None).expect("a cluster");
+            let health = crate::scene::health::view(&Player::open(&simulation.scenario).expect("a scenario")).health;
+            assert_eq!(
+                (health.offline, health.under_min_isr, health.under_replicated),
+                (real.without_leader, real.under_min_isr, real.under_replicated),
+                "{name} after {moments} changes"
+            );
+        }
     }
 }
 

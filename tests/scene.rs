@@ -1,5 +1,8 @@
 //! Tests the scene: its static elements must match the cluster's state, and its animations must match the messages in the network.
 
+pub(crate) mod health;
+mod refusals;
+
 use crate::narration::HeadlessPage;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::group::state::GroupState;
@@ -326,7 +329,7 @@ fn the_view_matches_the_cluster() {
 
     page.player.lab.advance_to(page.player.lab.now() + 15 * SECOND, usize::MAX);
     let after = page.view();
-    assert_eq!(after.health.under_replicated, 4);
+    assert_eq!(after.health.under_replicated, 4 + 50, "the partitions of `__consumer_offsets` count too");
     assert_eq!(after.health.lost_after_ack, 0, "no acknowledged record was lost");
     assert!(after.partitions().all(|p| p.isr.len() == 2 && p.leader == p.isr.first().copied()), "the first of them leads");
 
@@ -650,20 +653,19 @@ fn scene_after(scene: &str, lines: &[&str]) -> SceneHarness {
 #[test]
 fn metrics_count_like_kafkas() {
     let read = |lines: &[&str]| {
-        let mut page = scene_after(OPENING, lines);
-        let view = page.view();
+        let page = scene_after(OPENING, lines);
         let lab = &page.player.lab;
         let mut metrics = Metrics::default();
-        metrics.catch_up(lab.facts(), &view);
+        metrics.catch_up(lab.facts(), lab.world());
         Metric::ALL.map(|metric| metrics.value_at(metric, lab.now()))
     };
     // In the order of `Metric::ALL`: under-replicated, under min ISR, offline, controllers, fenced, shrinks, expands, unclean.
     assert_eq!(read(&["1s"])[..8], [0, 0, 0, 1, 0, 0, 0, 0], "healthy");
     assert_eq!(read(&["kill 2", "3s"])[..5], [0, 0, 0, 1, 0], "not noticed yet");
-    assert_eq!(read(&["kill 2", "13s"])[..8], [4, 0, 0, 1, 1, 0, 0, 0], "fenced: the controller shrinks the ISRs, not the leaders");
-    assert_eq!(read(&["kill 2", "13s", "kill 1", "13s"])[..5], [4, 4, 0, 1, 2], "one in sync, but min ISR is two");
+    assert_eq!(read(&["kill 2", "13s"])[..8], [54, 0, 0, 1, 1, 0, 0, 0], "fenced: the controller shrinks the ISRs, not the leaders");
+    assert_eq!(read(&["kill 2", "13s", "kill 1", "13s"])[..5], [54, 4, 0, 1, 2], "one in sync, but min ISR is two");
     let healed = read(&["kill 2", "13s", "start 2", "15s"]);
-    assert_eq!((healed[0], healed[4], healed[6]), (0, 0, 4), "leaders expand their ISRs, once for each partition");
+    assert_eq!((healed[0], healed[4], healed[6]), (0, 0, 54), "leaders expand their ISRs, once for each partition");
     assert!(read(&["cut 2 3", "cut 2 1", "45s"])[5] > 0, "leaders shrink their ISRs when followers lag");
 }
 

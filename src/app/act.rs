@@ -3,12 +3,14 @@
 use kafka_playground::incident::InputFile;
 use kafka_playground::kafka::record::{Topic, TopicPartition};
 use kafka_playground::lab::change::Change;
+use kafka_playground::lab::draft::ClusterDraft;
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::question::{AxisChoice, QuestionFiles};
 use kafka_playground::scene::inside::members::MemberCategory;
 use kafka_playground::scene::metrics::Metric;
 pub(crate) use kafka_playground::scene::place::{MainView, RailPage};
+use kafka_playground::scene::refusal::InputRefusal;
 use kafka_playground::search::fault::{FaultKind, NodeClass};
 use kafka_playground::search::job::JobProgress;
 use kafka_playground::search::odds::{Disruption, OddsPlan};
@@ -19,6 +21,7 @@ use kafka_playground::world::command::{Acknowledgement, Command};
 use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
+use yew::Callback;
 
 /// An item that the user can select.
 #[derive(Clone, Debug, PartialEq)]
@@ -398,13 +401,56 @@ pub(crate) struct NextRecord {
     pub(crate) topic: Option<Rc<str>>,
 }
 
+/// What a form asks for.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Submission {
+    Commands(Routine),
+    /// A command as text, which may not parse.
+    Line(Rc<str>),
+    /// Like [`Act::Configure`].
+    Configure {
+        of: ConfigTarget,
+        name: Rc<str>,
+        value: Rc<str>,
+    },
+    /// A new run with this cluster.
+    Cluster(ClusterDraft),
+}
+
+impl From<Command> for Submission {
+    fn from(command: Command) -> Submission {
+        Submission::Commands([command].into())
+    }
+}
+
+/// What has become of a submission.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum FormStatus {
+    /// Nothing was submitted, or the user has left the run or cancelled.
+    Idle,
+    Waiting,
+    Accepted,
+    /// The server of a live run did not answer.
+    Unreachable,
+    Refused(InputRefusal),
+}
+
+/// The form that is told what becomes of commands. If there is none, the console shows a refusal.
+pub(crate) type Reply = Option<Callback<FormStatus>>;
+
 /// A user action, which the root component dispatches.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Act {
     /// Applies a command of the scenario language.
     Do(Command),
     /// Applies several commands, one after another.
-    Routine(Routine),
+    Routine(Routine, Reply),
+    /// Cancels the routine that is waiting for replicas.
+    CancelRoutine,
+    /// Carries out a form's input, and tells the form what becomes of it.
+    Submit(Submission, Callback<FormStatus>),
+    /// Kafka has answered a button's command with this error.
+    Refused(Rc<str>),
     /// A line entered in the console.
     Line(Rc<str>),
     /// Delivers the output of the console line with this number. The output is `None` if the user switched runs before the command

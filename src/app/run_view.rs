@@ -1,8 +1,8 @@
 //! One displayed run: its session, scene, timeline, selection and caption. A twin can be shown side by side with it.
 
-use crate::app::act::{Act, MainView, NextRecord, RailPage, Selected, TimeAct};
+use crate::app::act::{Act, FormStatus, MainView, NextRecord, RailPage, Reply, Selected, TimeAct};
 use crate::app::browser::{matches_media, window_width};
-use crate::app::session::runs::RunSource;
+use crate::app::session::runs::{RunId, RunSource};
 use crate::app::session::{PendingOutput, Session, SharedSession};
 use crate::app::stage::caption::CaptionBar;
 use crate::app::stage::inside;
@@ -18,9 +18,9 @@ use crate::app::stage::{Hint, NextRecords, Stage, count_clicks, producer_card};
 use crate::app::timeline::charts::{ChartView, ChartsView};
 use crate::app::timeline::rhythm::ActivityLanes;
 use crate::app::timeline::{self, ExpandedSections, is_waiting_for_clients, pending_command};
-use crate::app::ui::Ui;
 use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
+use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::kafka::record::Topic;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
@@ -30,9 +30,11 @@ use kafka_playground::lab::twin::Twin;
 use kafka_playground::lab::{CommandPrefix, is_user_action};
 use kafka_playground::scene::layout::{Layout, LayoutMode};
 use kafka_playground::scene::read::ViewOptions;
+use kafka_playground::scene::refusal::InputRefusal;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::text;
+use kafka_playground::text::{self, Word};
+use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::command::{Command, NodeName, Rate, SendSpec};
 use kafka_playground::world::error::LineError;
 use std::cell::RefCell;
@@ -65,6 +67,9 @@ pub(crate) struct RunView {
     clicks: (u32, u32),
     /// The error and the text of the last command, if it was rejected.
     pub(crate) refused: Option<(LineError, Rc<str>)>,
+    /// The rolling restart that is waiting for replicas to get in sync.
+    waiting_routine: Option<WaitingRoutine>,
+    on: Callback<Act>,
     /// The broker that the user has just taken down.
     pub(crate) failed_broker: Option<i32>,
     /// The index of the command that started the user's outage, if there is one. The summary starts at that command.
@@ -73,6 +78,13 @@ pub(crate) struct RunView {
     pub(crate) has_moved: bool,
     /// The cached results of checking the run's promises. The first two elements are the cache key: the run's commands and its end time.
     review: Option<(CommandPrefix, Micros, Rc<RunReview>)>,
+}
+
+struct WaitingRoutine {
+    routine: Routine,
+    reply: Reply,
+    /// The run in which the routine was started.
+    run: RunId,
 }
 
 /// Extra content that panels draw over a run's scene and timeline. Each panel updates its own fields when it refreshes.
@@ -118,6 +130,8 @@ impl RunView {
             overlay: Overlay::default(),
             cards: Rc::default(),
             refused: None,
+            waiting_routine: None,
+            on: on.clone(),
             failed_broker: None,
             outage: None,
             has_moved: false,
@@ -151,7 +165,9 @@ impl RunView {
         let mut session = self.session.borrow_mut();
         let may_differ = self.timeline.advance(&mut session, &mut self.narration.narrator, real);
         session.deliver_outputs();
-        may_differ | self.inside.advance_twins(&session.player) | self.side_by_side.advance(&session.player, real)
+        let may_differ = may_differ | self.inside.advance_twins(&session.player) | self.side_by_side.advance(&session.player, real);
+        drop(session);
+        may_differ | self.resume_routine()
     }
 
     /// Whether the caption must be refreshed now to match the next painted frame.
@@ -301,6 +317,7 @@ impl RunView {
 
     /// Undoes the last action.
     pub(crate) fn undo(&mut self) {
+        self.cancel_routine();
         self.session.borrow_mut().undo();
         self.on_seek();
     }
@@ -334,7 +351,11 @@ impl RunView {
             | Command::LoseDisk { node: NodeName::Node(id) } => Some(*id).filter(|id| self.is_up(*id)),
             _ => None,
         };
-        self.failed_broker = self.apply(command).and(fails);
+        let answer = self.apply(command);
+        self.failed_broker = fails.filter(|_| answer.is_some());
+        if let Some(answer) = answer {
+            self.await_answer(answer, None, None);
+        }
     }
 
     fn is_up(&self, broker: i32) -> bool {
@@ -350,15 +371,67 @@ impl RunView {
     }
 
     /// Applies a routine's next command. The remaining commands continue once that command has completed.
-    pub(crate) fn continue_routine(&mut self, mut routine: Routine, on: &Callback<Act>) {
-        let next = routine.next_command(self.session.borrow().player.lab.world());
-        let Some(answer) = next.and_then(|command| self.apply(&command)) else { return };
-        let on = on.clone();
+    pub(crate) fn continue_routine(&mut self, mut routine: Routine, reply: Reply) {
+        let session = self.session.borrow();
+        let (world, run) = (session.player.lab.world(), session.runs.current_id());
+        if routine.awaited_partitions(world) > 0 {
+            drop(session);
+            self.cancel_routine();
+            self.waiting_routine = Some(WaitingRoutine { routine, reply, run });
+            return;
+        }
+        let next = routine.next_command(world);
+        drop(session);
+        let Some(command) = next else { return reply.iter().for_each(|reply| reply.emit(FormStatus::Accepted)) };
+        match self.apply(&command) {
+            Some(answer) => self.await_answer(answer, Some(routine), reply),
+            None => {
+                if let Some(reply) = reply
+                    && let Some((error, _)) = self.refused.take()
+                {
+                    reply.emit(FormStatus::Refused(InputRefusal::Line(error)));
+                }
+            }
+        }
+    }
+
+    /// Reports the error with which a command answers, or else continues with `rest`. The commands of forms and buttons have no other
+    /// output.
+    fn await_answer(&self, answer: PendingOutput, rest: Option<Routine>, reply: Reply) {
+        let (on, is_live) = (self.on.clone(), self.session.borrow().player.is_live());
         spawn_local(async move {
-            if answer.await.is_ok() {
-                on.emit(Act::Routine(routine));
+            match (answer.await.map(|lines| lines.join(" ")), reply) {
+                (Ok(error), reply) if error.is_empty() => rest.into_iter().for_each(|rest| on.emit(Act::Routine(rest, reply.clone()))),
+                (Ok(error), Some(reply)) => reply.emit(FormStatus::Refused(Refusal::Answered(error).into())),
+                (Ok(error), None) => on.emit(Act::Refused(error.into())),
+                (Err(_), Some(reply)) => reply.emit(if is_live { FormStatus::Unreachable } else { FormStatus::Idle }),
+                (Err(_), None) => {}
             }
         });
+    }
+
+    /// Continues the waiting routine if the replicas are in sync, or cancels it if the user has left its run. Returns true in both cases.
+    fn resume_routine(&mut self) -> bool {
+        let Some(waiting) = &self.waiting_routine else { return false };
+        let session = self.session.borrow();
+        let lab = &session.player.lab;
+        let is_left = waiting.run != session.runs.current_id();
+        // In the past, a command would start a branch that the user has not asked for.
+        let is_present = if lab.is_remote() { session.player.is_live() } else { !lab.is_in_past() };
+        let is_due = is_present && waiting.routine.awaited_partitions(lab.world()) == 0;
+        drop(session);
+        if is_left {
+            self.cancel_routine();
+        } else if let Some(WaitingRoutine { routine, reply, .. }) = self.waiting_routine.take_if(|_| is_due) {
+            self.continue_routine(routine, reply);
+        }
+        is_left || is_due
+    }
+
+    pub(crate) fn cancel_routine(&mut self) {
+        if let Some(reply) = self.waiting_routine.take().and_then(|waiting| waiting.reply) {
+            reply.emit(FormStatus::Idle);
+        }
     }
 
     /// Sends the record that is configured on a producer's card.
@@ -445,22 +518,25 @@ impl RunView {
             }
         };
         html! {
-            <Stage
-                {ui}
-                {view}
-                {layout}
-                selected={self.selected.clone()}
-                cards={&self.cards}
-                survivor={self.narration.survivor.clone()}
-                why={self.chain()}
-                supposed={&self.overlay.supposed}
-                targets={&self.overlay.targets}
-                rings={self.overlay.rings.clone()}
-                hint={self.overlay.hint.unwrap_or_else(for_newcomers)}
-                canvas={&self.scene.canvas}
-                probe={&self.scene.probe}
-                on_size={&self.scene.on_size}
-            />
+            <>
+                { self.waiting_routine_notice(ui) }
+                <Stage
+                    {ui}
+                    {view}
+                    {layout}
+                    selected={self.selected.clone()}
+                    cards={&self.cards}
+                    survivor={self.narration.survivor.clone()}
+                    why={self.chain()}
+                    supposed={&self.overlay.supposed}
+                    targets={&self.overlay.targets}
+                    rings={self.overlay.rings.clone()}
+                    hint={self.overlay.hint.unwrap_or_else(for_newcomers)}
+                    canvas={&self.scene.canvas}
+                    probe={&self.scene.probe}
+                    on_size={&self.scene.on_size}
+                />
+            </>
         }
     }
 
@@ -470,6 +546,20 @@ impl RunView {
         let mut producers = self.cards.iter().filter_map(|(node, next)| Some((self.scene.view.producer(*node)?, next)));
         let (producer, _) = producers.find(|(producer, next)| next.key.is_none() || producer.is_round_robin)?;
         Some(producer_card::partitioner_note(ui, producer))
+    }
+
+    /// Renders a notice that says what a rolling restart is waiting for, with a button that cancels it.
+    fn waiting_routine_notice(&self, ui: &Ui) -> Option<Html> {
+        let partitions = self.waiting_routine.as_ref()?.routine.awaited_partitions(self.session.borrow().player.lab.world());
+        (partitions > 0).then(|| {
+            html! {
+                <div class="notice" role="status">
+                    { icon("flag") }
+                    <p class="grow">{ rich(&text::describe_waiting_restart(ui.lang, partitions)) }</p>
+                    <button type="button" class="text-button bordered nowrap" onclick={ui.callback(Act::CancelRoutine)}>{ ui.translate(Word::CancelRestart) }</button>
+                </div>
+            }
+        })
     }
 
     /// Renders the run as a space-time diagram.

@@ -1,14 +1,15 @@
 //! Defines the captions under the scene and the conditions under which each is true. `narrator` chooses among them, and `text` provides the
 //! wording.
 
+use super::health::counted_partitions;
 use super::journey::{self, Journey, JourneyStep};
-use super::view::{AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, GroupView, OutsideView, PartitionView};
+use super::view::{AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, GroupView, HealthCounter, OutsideView, PartitionView};
 use super::waiting::{self, WaitReason};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::RequestFault;
 use crate::kafka::protocol::Api;
-use crate::kafka::record::TopicPartition;
+use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::why::WhyTarget;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
@@ -40,6 +41,8 @@ pub enum Caption {
         silent: Option<Micros>,
         failover: Option<Failover>,
         gone: usize,
+        /// Whether the run has lost acknowledged records, in this election or in any other way.
+        has_loss: bool,
     },
     /// No replica is available to lead. `barred` are the replicas that are alive but not eligible.
     Offline { partition: TopicPartition, barred: Vec<i32> },
@@ -76,8 +79,12 @@ pub enum Caption {
     /// A broker is down, but the controller has not noticed yet. `leads` lists the partitions that the broker still leads, and `left` is
     /// the time until its session expires. `client` is an external client that gets no acknowledgement as a result.
     Unnoticed { broker: i32, left: Micros, leads: Vec<TopicPartition>, client: Option<(NodeId, Rc<str>)> },
-    /// Brokers are down and fenced.
-    Down { brokers: Vec<i32>, under_replicated: usize },
+    /// Brokers are down and fenced. `internal` of the under-replicated partitions belong to internal topics.
+    Down { brokers: Vec<i32>, under_replicated: usize, internal: usize },
+    /// Partitions of internal topics have no leader.
+    InternalOffline { partitions: usize },
+    /// A reassignment waits for the replicas in `adding`.
+    Reassigning { partition: TopicPartition, adding: Vec<i32> },
     /// A broker is paused.
     Paused { broker: i32 },
     /// A broker is starting. `waits` is true if it must wait for the session of its previous process to expire.
@@ -104,8 +111,8 @@ pub enum Caption {
     Quiet { can_send: bool },
     /// Everything is in sync, and this producer sends a steady stream.
     Streaming { producer: Rc<str> },
-    /// Every broker is up, but some replicas are outside the ISR.
-    UnderReplicated { partitions: usize },
+    /// Every broker is up, but some replicas are outside the ISR. `internal` of the partitions belong to internal topics.
+    UnderReplicated { partitions: usize, internal: usize },
 }
 
 impl Caption {
@@ -190,10 +197,10 @@ impl Caption {
                 }
                 let (now, lost) = (world.ledger.failover(partition, *leader_epoch), count_dropped_records(world, partition));
                 let mut caption = self.clone();
-                if let Caption::Elected { failover, gone, from, is_preferred, .. } = &mut caption {
+                if let Caption::Elected { failover, gone, has_loss, from, is_preferred, .. } = &mut caption {
                     // The text says that the old leader has not failed, but a broker stays in the ISR for a while after it dies.
                     *is_preferred &= is_broker(*from, |b| b.state == BrokerStatus::Alive);
-                    (*failover, *gone) = (now, lost);
+                    (*failover, *gone, *has_loss) = (now, lost, view.health.lost_after_ack > 0);
                 }
                 return Some(caption);
             }
@@ -283,6 +290,7 @@ pub(super) fn caption_for_fact(world: &World, view: &ClusterView, changes: &[Rc<
                 silent: changes.iter().find_map(silent),
                 failover: world.ledger.failover(partition, *leader_epoch),
                 gone: count_dropped_records(world, partition),
+                has_loss: view.health.lost_after_ack > 0,
             })
         }
         Fact::Truncated { partition, from, to } => {
@@ -416,8 +424,14 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
         found.push(Caption::LinkCut { ends: (from, to), from: world.name(from), to: world.name(to), one_way, others: cut_links.count() });
     }
     let brokers: Vec<i32> = view.brokers.iter().filter(|b| b.state == BrokerStatus::Down && b.fenced).map(|b| b.id).collect();
+    let count_internal = |counter| counted_partitions(world, counter).filter(|(partition, _)| is_internal(&partition.topic)).count();
+    let internal = count_internal(HealthCounter::UnderReplicated);
     if !brokers.is_empty() {
-        found.push(Caption::Down { brokers, under_replicated: view.health.under_replicated });
+        found.push(Caption::Down { brokers, under_replicated: view.health.under_replicated, internal });
+    }
+    let partitions = count_internal(HealthCounter::Offline);
+    if partitions > 0 {
+        found.push(Caption::InternalOffline { partitions });
     }
     if !found.is_empty() {
         return found;
@@ -427,8 +441,12 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     }
     found.extend(view.groups.iter().filter(|g| g.state.is_none()).map(rebalancing));
     if view.health.under_replicated > 0 {
-        found.push(Caption::UnderReplicated { partitions: view.health.under_replicated });
+        found.push(Caption::UnderReplicated { partitions: view.health.under_replicated, internal });
     }
+    found.extend(view.partitions().find_map(|column| {
+        let adding: Vec<i32> = column.adding.iter().filter(|id| !column.isr.contains(id)).copied().collect();
+        (!adding.is_empty()).then(|| Caption::Reassigning { partition: column.partition.clone(), adding })
+    }));
     let waits = |consumer: &ConsumerView| {
         let waiting = waiting::consumer_wait_reasons(world, view, consumer.node).into_iter().next()?;
         use WaitReason::{Assignment, GroupType, MemberSession, NewPartitions, Poll, Topic, Transaction};

@@ -83,3 +83,13 @@ pub fn truncate_partition_name(partition: &TopicPartition, face: FontFace, size:
     let number = format!("-{}", partition.partition);
     truncate_name(&partition.topic, face, size, room - estimate_text_width(&number, face, size)) + &number
 }
+
+/// The label of a record's cell, which has room for three characters. An ellipsis stands for the leading digits of a longer offset.
+pub fn offset_label(offset: i64) -> String {
+    if offset < 1_000 { offset.to_string() } else { format!("…{:02}", offset % 100) }
+}
+
+/// The width to which a label must be condensed to fit into `room`, or `None` if it fits.
+pub fn condensed_width(label: &str, size: f64, room: f64) -> Option<f64> {
+    (estimate_text_width(label, FontFace::Sans, size) > room).then_some(room)
+}

@@ -1,15 +1,19 @@
-//! The history that the scene needs, collected from a run's facts: who led each partition, and which logs were truncated.
+//! The history that the scene needs, collected from a run's facts: who led each partition, which logs were truncated, and
+//! which records are recent.
 
 use super::cursor::FactCursor;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
 use crate::lab::facts::Facts;
-use crate::sim::{Micros, SortedMap};
+use crate::sim::{Micros, SECOND, SortedMap};
 use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 
 /// How many leadership changes are kept.
 const MAX_LEADER_CHANGES: usize = 16;
+
+/// The time window in which a consumer that keeps up reads a committed record.
+pub const LAG_WINDOW_DURATION: Micros = 5 * SECOND;
 
 /// A change of leadership.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,6 +43,8 @@ pub struct SceneHistory {
     led: SortedMap<(i32, TopicPartition), bool>,
     truncations: SortedMap<(i32, TopicPartition), LogTruncation>,
     leader_changes: VecDeque<LeaderChange>,
+    /// The latest advances of each partition's high watermark: their time, and the offset from which it advanced.
+    commits: SortedMap<TopicPartition, VecDeque<(Micros, i64)>>,
 }
 
 impl SceneHistory {
@@ -67,6 +73,12 @@ impl SceneHistory {
         self.leader_changes.iter()
     }
 
+    /// Whether the record at `offset` was committed within [`LAG_WINDOW_DURATION`] before `now`.
+    pub(super) fn is_recent(&self, partition: &TopicPartition, offset: i64, now: Micros) -> bool {
+        let first = self.commits.get(partition).and_then(|commits| commits.iter().find(|(at, _)| now - at < LAG_WINDOW_DURATION));
+        first.is_some_and(|(_, from)| offset >= *from)
+    }
+
     fn on_fact(&mut self, entry: &TraceEntry) {
         let node = entry.node.0;
         match &entry.fact {
@@ -85,7 +97,13 @@ impl SceneHistory {
                     self.leader_changes.pop_front();
                 }
             }
+            Fact::HighWatermarkAdvanced { partition, from, .. } => {
+                let commits = self.commits.entry(partition.clone()).or_default();
+                commits.drain(..commits.partition_point(|(at, _)| entry.at - at >= LAG_WINDOW_DURATION));
+                commits.push_back((entry.at, *from));
+            }
             Fact::TopicDeleted { topic } => {
+                self.commits.retain(|p, _| p.topic != *topic);
                 self.led.retain(|(_, p), _| p.topic != *topic);
                 self.truncations.retain(|(_, p), _| p.topic != *topic);
             }

@@ -2,16 +2,19 @@
 //! the next point. A meter's point is a count of events.
 
 use super::cursor::FactCursor;
-use super::view::ClusterView;
 use crate::kafka::fact::Fact;
-use crate::kafka::record::TopicPartition;
+use crate::kafka::metadata::registration::NO_LEADER;
+use crate::kafka::record::{Topic, TopicPartition};
 use crate::lab::facts::Facts;
-use crate::sim::{Micros, SortedMap};
-use crate::world::FIRST_CONTROLLER;
+use crate::sim::{Micros, SECOND, SortedMap};
 use crate::world::trace::TraceEntry;
+use crate::world::{FIRST_CONTROLLER, World};
+use std::ops::Range;
 
-/// The maximum number of points kept for a meter. Beyond this limit, the older half of the points is dropped.
+/// The maximum number of points kept for a meter. Beyond this limit, the older half of the points is merged in pairs.
 const MAX_METER_POINTS: usize = 20_000;
+/// The time over which a meter's rate is averaged.
+const RATE_WINDOW: Micros = 10 * SECOND;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Metric {
@@ -93,6 +96,46 @@ struct GaugedPartition {
     proposed_isr_size: Option<usize>,
 }
 
+/// What facts leave out: the state in which a partition was created, its number of replicas, and its `min.insync.replicas`.
+struct PartitionSource<'a> {
+    world: &'a World,
+    /// The size of each partition's ISR before its first change.
+    first_isr_sizes: SortedMap<TopicPartition, usize>,
+    /// Each partition's leader before its first election.
+    first_leaders: SortedMap<TopicPartition, i32>,
+}
+
+impl<'a> PartitionSource<'a> {
+    fn new<'f>(world: &'a World, facts: impl Iterator<Item = &'f Fact>) -> PartitionSource<'a> {
+        let mut source = PartitionSource { world, first_isr_sizes: SortedMap::new(), first_leaders: SortedMap::new() };
+        for fact in facts {
+            match fact {
+                Fact::IsrChanged { partition, from, .. } => _ = source.first_isr_sizes.entry(partition.clone()).or_insert(from.len()),
+                Fact::LeaderElected { partition, from, .. } => _ = source.first_leaders.entry(partition.clone()).or_insert(*from),
+                _ => {}
+            }
+        }
+        source
+    }
+
+    /// A partition's state before the facts. Whatever they do not change is as it is in the world.
+    fn first_state(&self, partition: &TopicPartition) -> GaugedPartition {
+        let known = self.world.metadata().and_then(|image| image.partition(partition));
+        let in_sync = self.first_isr_sizes.get(partition).copied().or(known.map(|state| state.isr.len())).unwrap_or(0);
+        // A partition that does not exist at the playhead starts with an arbitrary leader, until its real one reports.
+        let leader = self.first_leaders.get(partition).copied().or(known.map(|state| state.leader)).unwrap_or(0);
+        let mut part = GaugedPartition { in_sync, replicas: in_sync, leader, ..GaugedPartition::default() };
+        self.update(partition, &mut part);
+        part
+    }
+
+    fn update(&self, partition: &TopicPartition, part: &mut GaugedPartition) {
+        let known = self.world.metadata().and_then(|image| image.partition(partition));
+        part.replicas = known.map_or(part.replicas, |state| state.replication_factor());
+        part.min = self.world.min_insync_replicas(&partition.topic).max(1) as usize;
+    }
+}
+
 /// The metrics of a run. They are updated as the run grows, and reset when the run is rewound or replaced.
 #[derive(Clone, Debug, Default)]
 pub struct Metrics {
@@ -126,16 +169,30 @@ impl Metrics {
         if metric.is_meter() { known.iter().map(|(_, n)| n).sum() } else { known.last().map_or(0, |(_, value)| *value) }
     }
 
-    /// Reads the new facts of a run. The view supplies each partition's replica set and `min.insync.replicas`.
-    pub fn catch_up(&mut self, facts: Facts, view: &ClusterView) {
+    /// A meter's events per second, averaged over the ten seconds up to `at`.
+    pub fn rate_at(&self, metric: Metric, at: Micros) -> f64 {
+        (self.value_at(metric, at) - self.value_at(metric, at - RATE_WINDOW)) as f64 * SECOND as f64 / RATE_WINDOW as f64
+    }
+
+    /// Reads the new facts of a run. `world` supplies each partition's replicas and `min.insync.replicas`.
+    pub fn catch_up(&mut self, facts: Facts, world: &World) {
         if self.cursor.is_stale(facts) {
             *self = Metrics::default();
         }
-        for (_, entry) in self.cursor.read(facts) {
+        let unread: Vec<_> = self.cursor.read(facts).map(|(_, entry)| entry).collect();
+        let source = PartitionSource::new(world, unread.iter().map(|entry| &entry.fact));
+        for entry in &unread {
             if self.changed_at.is_some_and(|at| at != entry.at) {
                 self.sample_gauges();
             }
-            self.on_fact(entry, view);
+            self.on_fact(entry, &source);
+        }
+        // No fact reports a new assignment, and a long run has dropped the facts that created its topics.
+        if facts.newest_first().next().is_none_or(|last| last.at <= world.now) {
+            for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics) {
+                self.update_partitions(name, 0..topic.partitions.len() as i32, &source);
+            }
+            self.changed_at.get_or_insert(world.now);
         }
         self.sample_gauges();
     }
@@ -147,7 +204,9 @@ impl Metrics {
             None => points.push((at, many)),
         }
         if points.len() > MAX_METER_POINTS {
-            points.drain(..MAX_METER_POINTS / 2);
+            let pairs = points[..MAX_METER_POINTS / 2].chunks_exact(2);
+            let merged: Vec<_> = pairs.map(|pair| (pair[1].0, pair[0].1 + pair[1].1)).collect();
+            points.splice(..MAX_METER_POINTS / 2, merged);
         }
     }
 
@@ -157,34 +216,33 @@ impl Metrics {
         let mut values = [0; Metric::GAUGE_COUNT];
         for (_, part) in self.partitions.iter() {
             // A leader that is down reports nothing.
-            let is_counted = part.leader >= 0 && !self.down.contains(&part.leader);
+            let is_counted = part.leader != NO_LEADER && !self.down.contains(&part.leader);
             values[0] += i64::from(is_counted && part.in_sync < part.replicas);
             values[1] += i64::from(is_counted && part.in_sync < part.min.min(part.replicas));
-            values[2] += i64::from(part.leader < 0);
+            values[2] += i64::from(part.leader == NO_LEADER);
         }
         values[3] = self.active.len() as i64;
         values[4] = self.fenced.len() as i64;
         for (points, value) in self.points.iter_mut().zip(values) {
             if points.last().map_or(0, |(_, before)| *before) != value {
-                points.push((at, value));
+                points.push((points.last().map_or(at, |(before, _)| at.max(*before)), value));
             }
         }
     }
 
-    fn partition_mut(&mut self, partition: &TopicPartition, in_sync: usize, view: &ClusterView) -> &mut GaugedPartition {
-        let replicas = view.partition(partition).map_or(in_sync, |p| p.replicas.len());
-        let min = view.topics.iter().find(|t| t.name == partition.topic).map_or(1, |t| t.min_insync_replicas.max(1) as usize);
-        let part = self.partitions.entry(partition.clone()).or_insert(GaugedPartition {
-            in_sync: replicas,
-            leader: -1,
-            ..GaugedPartition::default()
-        });
-        part.replicas = replicas.max(part.replicas);
-        part.min = min;
+    fn partition_mut(&mut self, partition: &TopicPartition, source: &PartitionSource) -> &mut GaugedPartition {
+        let part = self.partitions.entry(partition.clone()).or_insert_with(|| source.first_state(partition));
+        source.update(partition, part);
         part
     }
 
-    fn on_fact(&mut self, entry: &TraceEntry, view: &ClusterView) {
+    fn update_partitions(&mut self, topic: &Topic, numbers: Range<i32>, source: &PartitionSource) {
+        for number in numbers {
+            self.partition_mut(&TopicPartition::new(topic, number), source);
+        }
+    }
+
+    fn on_fact(&mut self, entry: &TraceEntry, source: &PartitionSource) {
         let (at, node) = (entry.at, entry.node.0);
         match &entry.fact {
             Fact::Appended { base_offset, last_offset, .. } => {
@@ -203,27 +261,28 @@ impl Metrics {
                 }
                 return;
             }
-            fact if fact.is_internal() => return,
+            Fact::TopicCreated { topic, partitions, .. } => self.update_partitions(topic, 0..*partitions, source),
+            Fact::PartitionsAdded { topic, from, to } => self.update_partitions(topic, *from..*to, source),
             // A new topic's first leaders are part of the assignment, so there is no `LeaderElected` for them.
             Fact::BecameLeader { partition, leader_epoch, .. } => {
-                let part = self.partition_mut(partition, 0, view);
+                let part = self.partition_mut(partition, source);
                 if *leader_epoch < part.leader_epoch {
                     return;
                 }
                 (part.leader, part.leader_epoch) = (node, *leader_epoch);
             }
             Fact::LeaderElected { partition, to, leader_epoch, unclean, .. } => {
-                let part = self.partition_mut(partition, 0, view);
+                let part = self.partition_mut(partition, source);
                 (part.leader, part.leader_epoch) = (*to, *leader_epoch);
                 if *unclean {
                     self.count(Metric::UncleanLeaderElectionsPerSec, at, 1);
                 }
             }
             Fact::IsrProposed { partition, to, .. } => {
-                self.partition_mut(partition, to.len(), view).proposed_isr_size = Some(to.len());
+                self.partition_mut(partition, source).proposed_isr_size = Some(to.len());
             }
             Fact::IsrChanged { partition, from, to } => {
-                let part = self.partition_mut(partition, from.len().max(to.len()), view);
+                let part = self.partition_mut(partition, source);
                 part.in_sync = to.len();
                 // The meters count the leader's own proposals, not changes the controller made by itself.
                 if part.proposed_isr_size.take() == Some(to.len()) {
@@ -238,7 +297,7 @@ impl Metrics {
             Fact::Started => {
                 set_membership(&mut self.down, node, false);
                 // A quorum of one elects itself without a `ControllerActivated`.
-                if node >= FIRST_CONTROLLER && view.controllers.len() == 1 {
+                if node >= FIRST_CONTROLLER && source.world.controllers.len() == 1 {
                     set_membership(&mut self.active, node, true);
                 }
             }

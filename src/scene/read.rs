@@ -5,8 +5,8 @@ use super::layout::LayoutMode;
 use super::memory::SceneHistory;
 use super::topics::topics_in_view;
 use super::view::*;
-use super::{outside, share};
-use crate::kafka::broker::replica::ReplicaRole;
+use super::{health, outside, share};
+use crate::kafka::broker::replica::{Replica, ReplicaRole};
 use crate::kafka::broker::{Broker, BrokerState as State};
 use crate::kafka::clients::producer::Partitioner;
 use crate::kafka::group::state::GroupState;
@@ -109,11 +109,14 @@ pub fn build_cluster_view(world: &World, memory: &SceneHistory, options: &ViewOp
         outside: cards,
         more_outside: more_cards,
         links: Vec::new(),
-        health: health(&topics, world),
+        lagging: Vec::new(),
+        health: HealthCounts::default(),
         topics,
         has_topic_picker,
     };
     view.links = links(world, &view);
+    view.lagging = health::lagging_readers(&view, memory, world.now);
+    view.health = health::health_counts(world, &view.lagging);
     view
 }
 
@@ -158,7 +161,7 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicColumnsView], options: 
     let node = NodeId(broker.id);
     let registration = world.metadata().and_then(|m| m.brokers.get(&broker.id));
     // A broker without a znode under `/brokers/ids` is treated as fenced.
-    let fenced = registration.map_or(broker.zk.is_some(), |r| r.fenced);
+    let fenced = registration.map_or(broker.zk.is_some() || !world.is_up(node), |r| r.fenced);
     let state = if !world.is_up(node) {
         BrokerStatus::Down
     } else if world.is_paused(node) {
@@ -250,6 +253,10 @@ fn partition(
         adding: registration.adding_replicas.clone(),
         removing: registration.removing_replicas.clone(),
         under_min_isr: (isr.len() as i32) < min_insync_replicas.min(registration.replicas.len() as i32),
+        counted_in: [HealthCounter::UnderReplicated, HealthCounter::Offline, HealthCounter::UnderMinIsr]
+            .into_iter()
+            .filter(|counter| health::counts(*counter, registration, min_insync_replicas))
+            .collect(),
         isr,
         replicas: registration.replicas.clone(),
         logs,
@@ -323,6 +330,7 @@ fn replica(
         broker: broker.id,
         partition: partition.clone(),
         role,
+        is_fetching: live.is_some_and(|replica| is_fetching(world, broker.id, replica)),
         leader_epoch: live.map_or(log.latest_epoch(), |r| r.leader_epoch),
         in_isr: registration.isr.contains(&broker.id),
         listing: replica_listing(registration, broker.id),
@@ -335,6 +343,14 @@ fn replica(
         has_older_records: log.start_offset() < base && log.end_offset() > log.start_offset(),
         cells,
     }
+}
+
+fn is_fetching(world: &World, broker: i32, replica: &Replica) -> bool {
+    let ReplicaRole::Follower { leader } = replica.role else { return false };
+    let can_send = |from: i32, to: i32| {
+        world.is_up(NodeId(from)) && !world.is_paused(NodeId(from)) && !world.network.link(NodeId(from), NodeId(to)).cut
+    };
+    !replica.fetch_failed && leader != NO_LEADER && can_send(broker, leader) && can_send(leader, broker)
 }
 
 fn replica_listing(registration: &PartitionRegistration, broker: i32) -> ReplicaListing {
@@ -507,16 +523,6 @@ pub(super) fn position(world: &World, partition: &TopicPartition, next: Option<i
 fn high_watermark(world: &World, partition: &TopicPartition) -> Option<i64> {
     let leader = world.metadata()?.partition(partition)?.leader;
     world.brokers.get(&leader)?.replicas.get(partition).map(|r| r.high_watermark)
-}
-
-fn health(topics: &[TopicColumnsView], world: &World) -> HealthCounts {
-    let count = |counter: HealthCounter| topics.iter().flat_map(|t| &t.partitions).filter(|p| counter.includes(p)).count();
-    HealthCounts {
-        under_replicated: count(HealthCounter::UnderReplicated),
-        offline: count(HealthCounter::Offline),
-        under_min_isr: count(HealthCounter::UnderMinIsr),
-        lost_after_ack: world.lost_records().len(),
-    }
 }
 
 /// The network links to draw: from producers to every broker, from consumers to the leaders they read from, between brokers, and every link

@@ -67,7 +67,8 @@ pub struct BrokerView {
     /// The broker's listener port, or `None` if the port that external clients used is no longer known.
     pub port: Option<u16>,
     pub state: BrokerStatus,
-    /// Whether the controller has fenced the broker, regardless of whether the broker is running.
+    /// Whether the controller has fenced the broker, regardless of whether the broker is running. A stopped broker without a registration
+    /// counts as fenced, because the controller is not waiting for it either.
     pub fenced: bool,
     /// Whether this broker is the controller of a ZooKeeper cluster.
     pub controller: bool,
@@ -115,6 +116,8 @@ pub struct PartitionView {
     pub removing: Vec<i32>,
     /// Whether the ISR is smaller than `min.insync.replicas`.
     pub under_min_isr: bool,
+    /// The counters in the top bar that count this partition.
+    pub counted_in: Vec<HealthCounter>,
     pub logs: Vec<Rc<ReplicaView>>,
 }
 
@@ -199,6 +202,8 @@ pub struct ReplicaView {
     pub broker: i32,
     pub partition: TopicPartition,
     pub role: DisplayedRole,
+    /// Whether the replica is a follower that asks a running leader for records, and can reach it.
+    pub is_fetching: bool,
     pub leader_epoch: i32,
     /// Whether the controller lists this replica in the ISR.
     pub in_isr: bool,
@@ -504,19 +509,19 @@ pub enum HealthCounter {
     UnderReplicated,
     Offline,
     UnderMinIsr,
-    /// Acknowledged records that were lost. All other counters count partitions.
+    /// Acknowledged records that were lost.
     LostAfterAck,
+    /// The unread records of consumers that do not keep up.
+    Lag,
 }
 
-impl HealthCounter {
-    pub fn includes(self, partition: &PartitionView) -> bool {
-        match self {
-            HealthCounter::UnderReplicated => partition.is_under_replicated(),
-            HealthCounter::Offline => partition.leader.is_none(),
-            HealthCounter::UnderMinIsr => partition.under_min_isr,
-            HealthCounter::LostAfterAck => false,
-        }
-    }
+/// A group, or a consumer without a group, that does not keep up.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LaggingReader {
+    pub name: Rc<str>,
+    /// The consumer, or `None` if the reader is a group.
+    pub consumer: Option<NodeId>,
+    pub lag: i64,
 }
 
 /// The counters in the top bar.
@@ -527,6 +532,8 @@ pub struct HealthCounts {
     pub under_min_isr: usize,
     /// Acknowledged records that were lost.
     pub lost_after_ack: usize,
+    /// The total lag of [`ClusterView::lagging`].
+    pub lag: usize,
 }
 
 /// Everything on the stage except the messages in flight.
@@ -550,6 +557,7 @@ pub struct ClusterView {
     /// Consumers without a group.
     pub ungrouped: Vec<ConsumerView>,
     pub links: Vec<LinkView>,
+    pub lagging: Vec<LaggingReader>,
     pub health: HealthCounts,
 }
 

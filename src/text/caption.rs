@@ -206,6 +206,14 @@ fn journey(lang: Lang, Journey { records, partition, client, step }: &Journey) -
     }
 }
 
+/// Says how many of the counted partitions belong to internal topics, which the picture does not show.
+fn internal_share(lang: Lang, internal: usize) -> Rich {
+    if internal == 0 {
+        return Rich::default();
+    }
+    say(lang, "Kafka's internal topics account for %0.", "그중 %0개는 Kafka 내부 토픽의 파티션입니다.", &[Arg::Text(&internal)])
+}
+
 fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
     use Arg::{Broker, Code, Ids, Name, Text};
     let told = |en, ko, args: &[Arg]| explain(lang, en, ko, args);
@@ -218,7 +226,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             ["ack를 받은 레코드 %1개가 %0부터 유실됐습니다.", "새 리더 %2의 로그에 없는 레코드입니다."],
             &[Code(&format_position(partition, position.offset)), Text(&failover.lost), Broker(*leader)],
         ),
-        Caption::Elected { partition, from, to, replicas, unclean, is_preferred, silent, failover, gone, .. } => {
+        Caption::Elected { partition, from, to, replicas, unclean, is_preferred, silent, failover, gone, has_loss, .. } => {
             let (outcome, ko_outcome) = match failover {
                 None => ("", ""),
                 Some(failover) if failover.lost > 0 => ("Acknowledged records were lost.", "ack를 받은 레코드가 유실됐습니다."),
@@ -226,6 +234,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                     "Gone: %2 record|s sent with acks=0. The producer does not know.",
                     "acks=0으로 보낸 레코드 %2개가 사라졌고, 프로듀서는 이를 모릅니다.",
                 ),
+                Some(_) if *has_loss => ("This election lost no further record.", "이번 선출로 더 유실된 레코드는 없습니다."),
                 Some(failover) if failover.early_ack_survived && silent.is_some() => {
                     ("Safe this time: the copies had arrived in time.", "제때 복제돼 이번에는 안전합니다.")
                 }
@@ -457,19 +466,34 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             let en = "%0 is down, and the controller does not know it yet.";
             told([en, why], ["%0|이 죽었지만 컨트롤러는 아직 모릅니다.", ko_why], &args)
         }
-        Caption::Down { brokers, under_replicated } => told(
-            [if brokers.len() == 1 { "%0 is down." } else { "%0 are down." }, "Under-replicated partitions: %1."],
-            ["%0|이 꺼져 있습니다.", "파티션 %1개의 복제본이 부족합니다."],
-            &[Name(&broker_names(lang, brokers)), Text(under_replicated)],
-        ),
-        Caption::UnderReplicated { partitions } => told(
-            [
-                if *partitions == 1 { "One partition is under-replicated." } else { "%0 partitions are under-replicated." },
-                "Every broker is running, but some replicas are not in sync.",
-            ],
-            ["파티션 %0개의 복제본이 부족합니다.", "브로커는 모두 동작하지만 동기화되지 않은 복제본이 있습니다."],
+        Caption::Down { brokers, under_replicated, internal } => {
+            let (headline, because) = told(
+                [if brokers.len() == 1 { "%0 is down." } else { "%0 are down." }, "Under-replicated partitions: %1."],
+                ["%0|이 꺼져 있습니다.", "파티션 %1개의 복제본이 부족합니다."],
+                &[Name(&broker_names(lang, brokers)), Text(under_replicated)],
+            );
+            (headline, Rich::join_sentences([because, internal_share(lang, *internal)]))
+        }
+        Caption::UnderReplicated { partitions, internal } => {
+            let (headline, because) = told(
+                [
+                    if *partitions == 1 { "One partition is under-replicated." } else { "%0 partitions are under-replicated." },
+                    "Every broker is running, but some replicas are not in sync.",
+                ],
+                ["파티션 %0개의 복제본이 부족합니다.", "브로커는 모두 동작하지만 동기화되지 않은 복제본이 있습니다."],
+                &[Text(partitions)],
+            );
+            (headline, Rich::join_sentences([internal_share(lang, *internal), because]))
+        }
+        Caption::InternalOffline { partitions } => told(
+            ["Kafka's internal topics have %0 offline partition|s.", "The groups and transactions stored there have no coordinator."],
+            ["Kafka 내부 토픽의 파티션 %0개가 오프라인입니다.", "여기에 저장되는 그룹과 트랜잭션에는 코디네이터가 없습니다."],
             &[Text(partitions)],
         ),
+        Caption::Reassigning { partition, adding } => {
+            let waiting = WaitReason::Reassignment { partition: partition.clone(), adding: adding.clone() };
+            (super::describe_wait_reason(lang, &waiting), Rich::default())
+        }
         Caption::Paused { broker } => told(
             ["%0 is paused.", "Its connections stay open, so other nodes notice only when a timeout expires."],
             ["%0|이 멈춰 있습니다.", "연결이 유지되므로 다른 노드는 타임아웃이 나야 알 수 있습니다."],

@@ -722,10 +722,10 @@ pub fn event_title(lang: Lang, event: &IncidentEvent) -> String {
 
 /// Summarizes the cluster's health.
 pub fn health_summary(lang: Lang, standing: &ClusterHealth) -> Rich {
-    let ClusterHealth { partitions, without_leader, under_min_isr, under_replicated, active_brokers } = *standing;
-    let count = [without_leader, under_min_isr, under_replicated].into_iter().find(|count| *count > 0).unwrap_or(0);
+    let ClusterHealth { partitions, without_leader, under_min_isr, out_of_sync, active_brokers, .. } = *standing;
+    let count = [without_leader, under_min_isr, out_of_sync].into_iter().find(|count| *count > 0).unwrap_or(0);
     let args = [Arg::Text(&count), Arg::Text(&partitions)];
-    match (without_leader, under_min_isr, under_replicated) {
+    match (without_leader, under_min_isr, out_of_sync) {
         _ if partitions == 0 => say(lang, "There are no partitions.", "파티션이 없습니다.", &[]),
         _ if active_brokers == 0 && without_leader == partitions => {
             say(lang, "No broker is left, and no partition can be used.", "남은 브로커가 없어 어떤 파티션도 쓸 수 없습니다.", &[])

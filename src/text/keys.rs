@@ -33,8 +33,8 @@ pub fn client_label(client: &KeyClient) -> String {
     format!("{} {}", client.name, client.partitioner)
 }
 
-/// The accessible name of a key's row. `moves` is the key's new partition, if adding partitions moves it.
-pub fn key_row_label(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places: [u32; 2], moves: Option<u32>) -> String {
+/// The accessible name of a key's row. `moves` has the key's new partition with each client, if adding partitions moves it.
+pub fn key_row_label(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places: [u32; 2], moves: [Option<u32>; 2]) -> String {
     let names = clients.map(client_label);
     let args = [
         Arg::Text(&row.key),
@@ -49,10 +49,15 @@ pub fn key_row_label(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places:
         true => say(lang, "%0, %1 record|s: partition %3 with both clients", "%0, 레코드 %1개: 두 클라이언트 모두 파티션 %3", &args),
         false => say(lang, "%0, %1 record|s: partition %3 with %2, %5 with %4", "%0, 레코드 %1개: %2|은 파티션 %3, %4|은 %5", &args),
     };
-    match moves {
-        Some(to) => format!("{}. {}", goes.text(), say(lang, "It would move to %0", "늘리면 %0|로 이동", &[Arg::Text(&to)]).text()),
-        None => goes.text(),
-    }
+    let count = if names[0] == names[1] { 1 } else { 2 };
+    let moves = moves.iter().zip(&names).take(count).filter_map(|(to, name)| {
+        let args = [Arg::Text(to.as_ref()?), Arg::Text(name)];
+        Some(match count {
+            1 => say(lang, "It would move to %0", "늘리면 %0|로 이동", &args),
+            _ => say(lang, "With %1, it would move to %0", "늘리면 %1에서는 %0|로 이동", &args),
+        })
+    });
+    [goes].into_iter().chain(moves).map(|sentence| sentence.text()).collect::<Vec<_>>().join(". ")
 }
 
 /// What happens to the keys when partitions are added.

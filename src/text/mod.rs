@@ -18,6 +18,7 @@ pub mod outside;
 pub mod promise;
 mod questions;
 pub mod rebalance;
+mod refusal;
 pub mod report;
 mod rich;
 mod runs;
@@ -52,6 +53,7 @@ pub use questions::{
     answered_count_label, describe_command, describe_election, leader_hint, next_leader_question, question_number_label,
     queued_command_caption, result_announcement, variant_name,
 };
+pub use refusal::{describe_input_refusal, describe_waiting_restart};
 pub use rich::{Arg, PieceStyle, Rich, RichPiece, fill_template, format_ids, format_list};
 pub use runs::{
     branch_name, describe_open_error, empty_branch_name, incident_run_name, link_copied_notice, shared_run_notice, simulated_branch_name,

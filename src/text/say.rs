@@ -132,8 +132,9 @@ pub fn unread_records_label(lang: Lang, records: i64) -> String {
     say(lang, "%0 record|s waiting", "레코드 %0개 대기", &[Arg::Text(&records)]).text()
 }
 
-pub fn follower_fetching_label(lang: Lang, offset: i64) -> String {
-    say(lang, "follower, fetching %0", "팔로워, %0 요청 중", &[Arg::Text(&offset)]).text()
+pub fn follower_fetching_label(lang: Lang, offset: Option<i64>) -> String {
+    let Some(offset) = offset else { return lang.pick("follower, not fetching", "팔로워, 복제 멈춤").to_owned() };
+    say(lang, "follower, fetching %0", "팔로워, %0부터 복제 중", &[Arg::Text(&offset)]).text()
 }
 
 /// The label that compares the ISR size with `min.insync.replicas`: "2 in sync, min 2".
@@ -268,7 +269,10 @@ pub fn explain_metric(lang: Lang, metric: Metric) -> &'static str {
             "Leaders count writes that failed, for example with too few replicas in sync. Routine errors such as NOT_LEADER_OR_FOLLOWER are not counted.",
             "ISR 부족 등으로 리더가 저장하지 못한 쓰기를 셉니다. NOT_LEADER_OR_FOLLOWER처럼 클라이언트가 흔히 겪는 오류는 세지 않습니다.",
         ),
-        Metric::MessagesInPerSec => ("Leaders count the records they append.", "리더가 로그에 저장한 레코드를 셉니다."),
+        Metric::MessagesInPerSec => (
+            "Leaders count the records that they append to your topics. Rates are averages of the last ten seconds; charts show the total.",
+            "리더가 사용자 토픽에 저장한 레코드를 셉니다. 초당 값은 최근 10초의 평균이고, 차트의 숫자는 누적 값입니다.",
+        ),
     };
     lang.pick(en, ko)
 }

@@ -70,8 +70,8 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
                     "%0에는 리더가 없습니다. %1|이 돌아오면 리더로 선출됩니다. `unclean.leader.election.enable` 값과 상관없는 unclean 선출이고, ack를 받은 레코드 %2개가 로그에 없습니다.",
                 ),
                 (_, false, 0) => (
-                    "%0 has no leader until one of these is unfenced: %1. Nothing acknowledged is lost.",
-                    "%0에는 리더가 없습니다. 다음 중 하나가 돌아오면 리더가 됩니다: %1. ack를 받은 레코드는 유실되지 않습니다.",
+                    "%0 has no leader until one of these is unfenced: %1. Waiting loses no acknowledged record.",
+                    "%0에는 리더가 없습니다. 다음 중 하나가 돌아오면 리더가 됩니다: %1. 기다리는 동안 ack를 받은 레코드가 유실되지는 않습니다.",
                 ),
                 (_, false, _) => (
                     "%0 has no leader until one of these is unfenced: %1. It lacks %2 acknowledged record|s.",

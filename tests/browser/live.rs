@@ -52,6 +52,30 @@ fn a_click_in_one_tab_is_seen_in_all_tabs() -> TestResult {
 }
 
 #[test]
+fn hidden_tabs_leave_connections_for_commands() -> TestResult {
+    // Why: a browser has six connections to a server. Each tab kept one, so the sixth tab's commands hung, and a seventh did not load.
+    let cluster = ServedCluster::start()?;
+    let browser = open(&cluster)?;
+    browser.wait_for("return playground.state().time > 1_000_000")?;
+    browser.press(&[" "])?;
+    browser.wait_for(&format!("return {NOTICE_TEXT}.includes('ago')"))?;
+    let (stood, mut tabs) = (browser.js("return playground.state().time")?, Vec::new());
+    for _ in 0..6 {
+        tabs.push(browser.new_tab()?);
+        browser.navigate(&cluster.page)?;
+        browser.wait_for(IS_READY_SCRIPT)?;
+    }
+    browser.js("return playground.apply('kill 2')")?;
+    // The first tab gets what it has missed, and stays where it was paused.
+    browser.go_to_tab(&tabs[0])?;
+    let end = browser.js("return playground.state().end")?;
+    browser.wait_for(&format!("return playground.state().end > {end} + 500_000"))?;
+    ensure(browser.js("return playground.state().time")? == stood, || "the playhead moved".into())?;
+    browser.click("one('button', 'Back to live')")?;
+    browser.wait_for(&format!("return !playground.state().brokers[2].running && {NOTICE_TEXT} === ''")).map(|_| ())
+}
+
+#[test]
 fn pausing_the_page_does_not_pause_the_live_cluster() -> TestResult {
     // Why: users look back at what happened to their application. That must not stop the cluster, and they must be able to return to live.
     let cluster = ServedCluster::start()?;

@@ -24,3 +24,8 @@ pub(crate) fn query_parameter(name: &str) -> Option<String> {
 pub(crate) fn matches_media(query: &str) -> bool {
     web_sys::window().and_then(|w| w.match_media(query).ok().flatten()).is_some_and(|media| media.matches())
 }
+
+/// Whether a URL is too long to share safely. A message in Discord has at most 2,000 characters.
+pub(crate) fn is_long_link(url: &str) -> bool {
+    url.len() > 2_000
+}

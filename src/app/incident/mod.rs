@@ -7,7 +7,7 @@ pub(crate) mod log_files;
 mod report;
 mod scene;
 
-use crate::app::act::{Act, IncidentAct, MainView, RailPage, TimeAct};
+use crate::app::act::{Act, IncidentAct, MainView, RailPage, Submission, TimeAct};
 use crate::app::browser::{files, window_width};
 use crate::app::screen::Screen;
 use crate::app::session::runs::RunSource;
@@ -77,8 +77,9 @@ impl IncidentState {
             Act::Open(RailPage::None) | Act::Select(None) if self.is_why_open() => {
                 self.shown.iter_mut().for_each(|shown| shown.act(&IncidentAct::Report));
             }
-            Act::Do(_) | Act::Routine(_) | Act::Line(_) | Act::Send(_) | Act::Power(_) | Act::Link(..) | Act::Configure { .. } => {}
-            Act::Undo
+            Act::Do(_) | Act::Routine(..) | Act::Line(_) | Act::Send(_) | Act::Power(_) | Act::Link(..) | Act::Configure { .. } => {}
+            Act::Submit(Submission::Commands(_) | Submission::Line(_) | Submission::Configure { .. }, _)
+            | Act::Undo
             | Act::StartOver
             | Act::Select(Some(_))
             | Act::Metrics
@@ -193,7 +194,7 @@ impl IncidentState {
             under_replicated: standing.under_replicated,
             offline: standing.without_leader,
             under_min_isr: standing.under_min_isr,
-            lost_after_ack: 0,
+            ..HealthCounts::default()
         }
     }
 

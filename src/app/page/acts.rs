@@ -1,12 +1,18 @@
 //! Dispatches each user action to the component that handles it.
 
+mod submit;
+
 use super::Page;
+
 use crate::app::act::{Act, MainView, RailPage, RunAct, SummaryRange, WhatIfAct};
 use crate::app::panels::runs;
-use crate::app::panels::selection::{configure::configure, link_faults};
+use crate::app::panels::selection::{configure::config_routine, link_faults};
 use crate::app::stage::inside::crew;
 use crate::app::ui::notice::Notice;
 use kafka_playground::lab::comparison::Side;
+use kafka_playground::world::apply::Refusal;
+use kafka_playground::world::command::Command;
+use kafka_playground::world::error::LineError;
 
 impl Page {
     pub(super) fn act(&mut self, act: Act) {
@@ -17,7 +23,10 @@ impl Page {
         match act {
             // The displayed run.
             Act::Do(command) => run.apply_user_command(&command),
-            Act::Routine(routine) => run.continue_routine(routine, &screen.ui.on),
+            Act::Routine(routine, reply) => run.continue_routine(routine, reply),
+            Act::CancelRoutine => run.cancel_routine(),
+            Act::Submit(submission, reply) => submit::submit(screen, submission, &reply),
+            Act::Refused(answer) => run.refused = Some((LineError::Refused(Refusal::Answered(answer.to_string())), "".into())),
             Act::Send(producer) => run.send(producer),
             Act::KeepSending(producer) => run.toggle_stream(producer),
             Act::Next(producer, next) => run.set_next_record(producer, next),
@@ -27,7 +36,15 @@ impl Page {
                 }
             }
             Act::Link(a, b, fault) => link_faults::toggle_link_fault(run, a, b, fault),
-            Act::Configure { of, name, value } => configure(screen, &of, &name, &value),
+            Act::Configure { of, name, value } => {
+                let routine = config_routine(run.session.borrow().player.lab.world(), &of, &name, &value);
+                // A client that is closed for an invalid setting could not be opened again.
+                let error = routine.commands().find_map(Command::config_error);
+                match error {
+                    Some(error) => run.refused = Some((LineError::Refused(Refusal::Config(error)), "".into())),
+                    None => run.continue_routine(routine, None),
+                }
+            }
             Act::Time(time) => {
                 // Using the playback controls dismisses the notice about the shared link.
                 screen.notice.take_if(|notice| matches!(notice, Notice::Shared { .. }));
@@ -45,10 +62,10 @@ impl Page {
             Act::ShowEarlierCaption(back) => run.narration.show_earlier(back),
             Act::Inside(tab) => run.inside.select_tab(tab),
             Act::HighlightMembers(only) => run.inside.highlight_category(only),
-            Act::Acknowledge(answer) => _ = run.inside.acknowledge_command(answer).and_then(|command| run.apply(&command)),
+            Act::Acknowledge(answer) => _ = run.inside.acknowledge_command(answer).map(|command| run.apply_user_command(&command)),
             Act::Join(consumer, group) => {
                 let commands = crew::join_commands(run.session.borrow().player.lab.world(), consumer.as_ref(), &group);
-                run.continue_routine(commands.into_iter().collect(), &screen.ui.on);
+                run.continue_routine(commands.into_iter().collect(), None);
             }
             Act::OpenTwin(change) => run.open_twin(&change),
             Act::Compare(None) => {

@@ -2,6 +2,7 @@
 
 use crate::app::act::PageSetting;
 use crate::app::act::{Act, MainView, RailPage, RunAct, ShareFormat};
+use crate::app::browser::is_long_link;
 use crate::app::panels::counted::health_counters;
 use crate::app::panels::menu::language_button;
 use crate::app::session::runs::view::CopiedText;
@@ -98,7 +99,12 @@ fn share(ui: &Ui, copied: Option<&CopiedText>) -> Html {
         <button type="button" class="text-button bar-share" title={ui.translate(Word::ShareWhy)} onclick={ui.callback(Act::Run(RunAct::Share(ShareFormat::Link)))}>
             { icon(if copied.is_some() { "check" } else { "link" }) }<span>{ ui.translate(Word::Share) }</span>
             if let Some(copied) = copied {
-                <b class="bar-copied">{ text::link_copied_notice(ui.lang, &copied.at) }</b>
+                <b class="bar-copied">
+                    { text::link_copied_notice(ui.lang, &copied.at) }
+                    if is_long_link(&copied.text) {
+                        <br />{ ui.translate(Word::LongLink) }
+                    }
+                </b>
             }
         </button>
     }

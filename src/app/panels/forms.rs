@@ -1,7 +1,8 @@
 //! Forms that send records and add clients, topics or brokers. Each form produces one scenario command.
 
-use crate::app::act::{Act, MainView, RailPage};
+use crate::app::act::{Act, MainView, RailPage, Submission};
 use crate::app::panels::client_configs::{CONSUMER_SETTINGS, PRODUCER_SETTINGS, changed_settings, more_settings};
+use crate::app::ui::form::CommandForm;
 use crate::app::ui::{FormFields, Ui, ViewProps, choice_field, choice_option, number_field, text_field};
 use kafka_playground::kafka::config::Scope;
 use kafka_playground::scene::view::ClusterView;
@@ -74,22 +75,22 @@ pub(crate) struct SendFormProps {
 
 #[function_component]
 pub(crate) fn SendForm(props: &SendFormProps) -> Html {
-    html! { <section class="forms">{ send_once(props) }{ send_at_rate(props) }</section> }
+    html! { <section key={props.producer.clone().unwrap_or_default()} class="forms">{ send_once(props) }{ send_at_rate(props) }</section> }
 }
 
 fn send_once(props: &SendFormProps) -> Html {
     let SendFormProps { ui, view, producer, answer, .. } = props;
     let known = producer.clone();
-    let onsubmit = ui.submit_callback(move |fields| {
+    let submission = move |fields: FormFields| {
         let count = fields.number("count").unwrap_or(1).clamp(1, 1_000) as u32;
-        let send = SendSpec { count: (count > 1).then_some(count), ..record(fields)? };
-        Some(Act::Do(Command::Send { producer: sender(&known, fields)?, send }))
-    });
+        let send = SendSpec { count: (count > 1).then_some(count), ..record(&fields)? };
+        Some(Submission::from(Command::Send { producer: sender(&known, &fields)?, send }))
+    };
     let most = view.topics.iter().map(|topic| topic.partitions).max().unwrap_or(0);
     let by_key = (AttrValue::from(""), AttrValue::from(ui.translate(Word::AnyPartition)));
     let partitions = std::iter::once(by_key).chain((0..most).map(|partition| choice_option(partition.to_string())));
     html! {
-        <form class="form" {onsubmit}>
+        <CommandForm {ui} class="form" {submission}>
             <h3>{ ui.translate(Word::SendForm) }</h3>
             { sender_field(props) }
             { topic_field(ui, view) }
@@ -99,21 +100,21 @@ fn send_once(props: &SendFormProps) -> Html {
             { number_field("count", ui.translate(Word::Count), 1, 1, 1_000) }
             <button class="send-button">{ ui.translate(Word::Send) }</button>
             { answer.clone() }
-        </form>
+        </CommandForm>
     }
 }
 
 fn send_at_rate(props: &SendFormProps) -> Html {
     let SendFormProps { ui, view, producer, has_rate, .. } = props;
     let known = producer.clone();
-    let onsubmit = ui.submit_callback(move |fields| {
+    let submission = move |fields: FormFields| {
         let count = fields.number("rate")?.clamp(1, 1_000) as u32;
         let rate = Rate { count, per: SECOND };
-        Some(Act::Do(Command::Rate { producer: sender(&known, fields)?, rate, send: record(fields)? }))
-    });
+        Some(Submission::from(Command::Rate { producer: sender(&known, &fields)?, rate, send: record(&fields)? }))
+    };
     let stop = producer.clone().filter(|_| *has_rate).map(|producer| ui.callback(Act::Do(Command::RateOff { producer })));
     html! {
-        <form class="form" {onsubmit}>
+        <CommandForm {ui} class="form" {submission}>
             <h3>{ ui.translate(Word::Rate) }</h3>
             { sender_field(props) }
             { topic_field(ui, view) }
@@ -125,7 +126,7 @@ fn send_at_rate(props: &SendFormProps) -> Html {
                     <button type="button" class="button" {onclick}>{ ui.translate(Word::RateStop) }</button>
                 }
             </div>
-        </form>
+        </CommandForm>
     }
 }
 
@@ -264,19 +265,15 @@ fn add_broker(ui: &Ui, view: &FormsView) -> Html {
     add(ui, Word::AddBroker, fields, make)
 }
 
-/// Renders a form that, on submit, applies the command that `make` builds from its fields.
+/// Renders a form that, on submit, applies the command that `make` builds from its fields. Once the command is accepted,
+/// the form proposes a new unused name.
 fn add(ui: &Ui, title: Word, fields: Html, make: impl Fn(&FormFields) -> Option<Command> + 'static) -> Html {
-    let onsubmit = ui.submit_callback(move |fields| {
-        let command = make(fields)?;
-        // Reset the form so that it proposes a new unused name.
-        fields.reset();
-        Some(Act::Do(command))
-    });
+    let submission = move |fields: FormFields| make(&fields).map(Submission::from);
     html! {
-        <form class="form" {onsubmit}>
+        <CommandForm {ui} class="form" {submission} resets=true>
             <h3>{ ui.translate(title) }</h3>
             { fields }
             <button class="button">{ ui.translate(Word::Add) }</button>
-        </form>
+        </CommandForm>
     }
 }

@@ -17,7 +17,8 @@ pub(crate) struct MetricsState {
     chosen: Vec<Metric>,
     /// The metric whose description is shown below the list.
     described: Metric,
-    values: Vec<i64>,
+    /// Each metric's value, and its rate if it is a meter.
+    values: Vec<(i64, Option<f64>)>,
 }
 
 impl Default for MetricsState {
@@ -63,8 +64,9 @@ impl MetricsState {
         let run = &mut screen.run;
         let lab = &run.session.borrow().player.lab;
         if self.has_charts || screen.open.page == RailPage::Metrics {
-            self.metrics.catch_up(lab.first_facts(usize::MAX), &run.scene.view);
-            self.values = Metric::ALL.iter().map(|metric| self.metrics.value_at(*metric, lab.now())).collect();
+            self.metrics.catch_up(lab.first_facts(usize::MAX), lab.world());
+            let rate = |metric: Metric| metric.is_meter().then(|| self.metrics.rate_at(metric, lab.now()));
+            self.values = Metric::ALL.iter().map(|metric| (self.metrics.value_at(*metric, lab.now()), rate(*metric))).collect();
         }
         let chosen: &[Metric] = if self.has_charts { &self.chosen } else { &[] };
         let (charts, shown) = &mut run.overlay.charts;
@@ -87,7 +89,7 @@ impl MetricsState {
     }
 }
 
-fn row(ui: &Ui, chosen: &[Metric], metric: Metric, value: i64) -> Html {
+fn row(ui: &Ui, chosen: &[Metric], metric: Metric, (value, rate): (i64, Option<f64>)) -> Html {
     let is_on = chosen.contains(&metric);
     let is_bad = value > 0 && metric.indicates_problem();
     html! {
@@ -101,7 +103,14 @@ fn row(ui: &Ui, chosen: &[Metric], metric: Metric, value: i64) -> Html {
                 />
                 <span class="mono">{ metric.jmx_names().0 }</span>
             </label>
-            <b class={classes!("num", is_bad.then_some("bad"))}>{ value }</b>
+            <span class={classes!("metrics-value", "num", is_bad.then_some("bad"))}>
+                if let Some(rate) = rate {
+                    <b>{ format!("{rate:.1}/{}", ui.lang.pick("s", "초")) }</b>
+                    <small class="dim">{ ui.translate(Word::InTotal) }{ ": " }{ value }</small>
+                } else {
+                    <b>{ value }</b>
+                }
+            </span>
         </li>
     }
 }

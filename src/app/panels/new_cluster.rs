@@ -1,10 +1,10 @@
 //! The form for creating a cluster, with a preview of the generated scenario.
 
-use crate::app::act::{Act, RunAct};
+use crate::app::act::Submission;
+use crate::app::ui::form::CommandForm;
 use crate::app::ui::{FormFields, Ui, choice_field, icon, number_field, text_field};
 use kafka_playground::lab::draft::{ClusterDraft, DraftTopic, MAX_BROKERS};
 use kafka_playground::text::Word;
-use web_sys::HtmlFormElement;
 use yew::prelude::*;
 
 /// The form field names for each topic.
@@ -22,17 +22,10 @@ pub(crate) struct NewClusterProps {
 
 #[function_component]
 pub(crate) fn NewCluster(NewClusterProps { ui }: &NewClusterProps) -> Html {
-    let (draft, topics, form) = (use_state(ClusterDraft::default), use_state(|| 1), use_node_ref());
-    let oninput = {
-        let (draft, form) = (draft.clone(), form.clone());
-        move |_: InputEvent| {
-            if let Some(fields) = form.cast::<HtmlFormElement>().and_then(FormFields::from_form) {
-                draft.set(read(&fields));
-            }
-        }
-    };
+    let (draft, topics) = (use_state(ClusterDraft::default), use_state(|| 1));
     let scenario = draft.scenario();
-    let onsubmit = ui.submit_callback(|fields| Some(Act::Run(RunAct::New(read(fields).scenario().into()))));
+    let on_edit = move |fields: FormFields| draft.set(read(&fields));
+    let submission = |fields: FormFields| Some(Submission::Cluster(read(&fields)));
     let another = {
         let topics = topics.clone();
         move |_: MouseEvent| topics.set(*topics + 1)
@@ -44,7 +37,7 @@ pub(crate) fn NewCluster(NewClusterProps { ui }: &NewClusterProps) -> Html {
     html! {
         <section class="panel forms">
             { ui.panel_header(Word::NewCluster, Html::default()) }
-            <form ref={form} class="form new-cluster" {oninput} {onsubmit}>
+            <CommandForm {ui} class="form new-cluster" {on_edit} {submission}>
                 { count("brokers", Word::Brokers, default.brokers, 1, MAX_BROKERS) }
                 { count("racks", Word::Racks, default.racks, 1, 9) }
                 { count("controllers", Word::Controllers, default.controllers, 1, 9) }
@@ -62,7 +55,7 @@ pub(crate) fn NewCluster(NewClusterProps { ui }: &NewClusterProps) -> Html {
                 { count("producers", Word::Producers, default.producers, 0, 9) }
                 { count("consumers", Word::Consumers, default.consumers, 0, 50) }
                 <button class="send-button">{ ui.translate(Word::Create) }</button>
-            </form>
+            </CommandForm>
             <h3>{ ui.translate(Word::ItsScenario) }</h3>
             <pre class="new-cluster-scenario mono" tabindex="0">{ scenario }</pre>
         </section>

@@ -85,7 +85,7 @@ fn row(ui: &Ui, view: &Rc<ClusterView>, topic: &TopicColumnsView) -> Html {
         (HealthCounter::UnderMinIsr, Word::UnderMinIsr),
         (HealthCounter::UnderReplicated, Word::UnderReplicated),
     ];
-    let problem = problems.into_iter().find(|(counter, _)| topic.partitions.iter().any(|partition| counter.includes(partition)));
+    let problem = problems.into_iter().find(|(counter, _)| topic.partitions.iter().any(|partition| partition.counted_in.contains(counter)));
     html! {
         <li key={&*topic.name}>
             <label class="switch">

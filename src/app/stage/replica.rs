@@ -6,7 +6,7 @@ use super::pieces::{cross, rect, transaction_marker_symbol};
 use crate::app::ui::{Ui, term_name};
 use kafka_playground::scene::difference::{RecordDifference, ReplicaDifference};
 use kafka_playground::scene::layout::{Rect, RowGeometry, Zoom};
-use kafka_playground::scene::measure::{FontFace, estimate_text_width};
+use kafka_playground::scene::measure::{FontFace, condensed_width, estimate_text_width, offset_label};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{CellMark, CellView, DisplayedRole, ReplicaListing, ReplicaView};
 use kafka_playground::text::{Term, Word, replica_aria_label, replica_lag_label, replica_listing_label};
@@ -237,19 +237,26 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
     }
 }
 
-/// Renders a record's cell, labelled with its offset. `baseline` is the label's y position. Offsets of 100 or more show only their last two
-/// digits.
+/// Renders a record's cell, labelled with its offset. `baseline` is the label's y position.
 fn record(cell: &CellView, at: Rect, radius: &'static str, baseline: f64, beside: Option<&'static str>) -> Html {
     let is_lost = cell.mark == Some(CellMark::Truncated);
     let state = if is_lost { Some("is-lost") } else { cell.pending.then_some("is-pending") };
     let is_safe = cell.mark == Some(CellMark::Safe);
-    let digits = if cell.offset >= 100 { format!("{:02}", cell.offset % 100) } else { cell.offset.to_string() };
     let marker = transaction_marker_symbol(cell.kind);
+    let digits = offset_label(cell.offset);
+    let width = condensed_width(&digits, 11.0, at.w - 2.0).filter(|_| digits.len() > 2 && marker.is_none()).map(svg_number);
     let strike = [at.x - 1.0, at.bottom() + 2.0, at.right() + 1.0, at.y - 2.0].map(svg_number);
     html! {
         <g class={beside} data-offset={cell.offset.to_string()} data-epoch={cell.leader_epoch.to_string()} data-mark={is_safe.then_some("safe")}>
             { rect(classes!("log-record", state, is_safe.then_some("is-safe"), marker.map(|_| "is-marker")), at, radius) }
-            <text class={classes!("log-offset", state, marker.map(|_| "is-marker"))} text-anchor="middle" x={svg_number(at.middle_x())} y={svg_number(baseline)}>
+            <text
+                class={classes!("log-offset", state, marker.map(|_| "is-marker"))}
+                text-anchor="middle"
+                x={svg_number(at.middle_x())}
+                y={svg_number(baseline)}
+                lengthAdjust={width.is_some().then_some("spacingAndGlyphs")}
+                textLength={width.clone()}
+            >
                 { marker.map_or(digits, str::to_owned) }
             </text>
             if cell.is_manual {
@@ -292,11 +299,11 @@ fn watermark(view: &ReplicaView, geometry: &ReplicaGeometry, x: f64, is_selected
 ///
 /// - `HW 5` is placed to the left of the high watermark's line.
 /// - `LEO 6` is placed at the end of the column, if the log end offset differs from the high watermark.
-/// - The first offset is shown in full if it is 100 or more, because cells show only two digits.
+/// - The first offset is shown in full if it is 1,000 or more, because cells then show only two digits.
 fn offset_labels(view: &ReplicaView, geometry: &ReplicaGeometry, line: f64) -> Html {
     const GAP: f64 = 5.5;
     let y = svg_number(geometry.top + geometry.anatomy.marks);
-    let first = view.cells.first().map(|first| first.offset).filter(|first| *first >= 100).map(|first| first.to_string());
+    let first = view.cells.first().map(|first| first.offset).filter(|first| *first >= 1_000).map(|first| first.to_string());
     let (watermark, log_end) = (format!("HW {}", view.high_watermark), format!("LEO {}", view.end_offset));
     let measure = |words: &str| estimate_text_width(words, FontFace::Strong, 10.5);
     let (left, right, own) = (geometry.cells, geometry.right() - 1.0, measure(&watermark));

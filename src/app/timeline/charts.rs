@@ -64,10 +64,10 @@ pub(crate) fn build_charts(metrics: &Metrics, chosen: &[Metric], axis: &TimeAxis
 }
 
 impl ChartView {
-    /// A gauge's value at `x`, or the sum of a meter's counts near `x`.
+    /// A gauge's value at `x`, or a meter's total count up to `x`.
     fn at(&self, x: X) -> i64 {
         if self.is_meter {
-            return self.points.iter().filter(|(there, _)| there.abs_diff(x) <= 40).map(|(_, count)| count).sum();
+            return self.points.iter().filter(|(there, _)| *there <= x).map(|(_, count)| count).sum();
         }
         self.points.iter().take_while(|(from, _)| *from <= x).last().map_or(0, |(_, value)| *value)
     }

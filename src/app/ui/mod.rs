@@ -1,6 +1,7 @@
 //! Building blocks shared by all components: the current language, the callback for user actions, and small pieces of markup.
 
 pub(crate) mod arrow_keys;
+pub(crate) mod form;
 pub(crate) mod gloss;
 pub(crate) mod notice;
 pub(crate) mod open;
@@ -214,17 +215,11 @@ pub(crate) fn description_entry(name: &'static str, value: Html) -> Html {
 /// The values of a form's fields.
 pub(crate) struct FormFields {
     data: FormData,
-    form: HtmlFormElement,
 }
 
 impl FormFields {
     pub(crate) fn from_form(form: HtmlFormElement) -> Option<FormFields> {
-        Some(FormFields { data: FormData::new_with_form(&form).ok()?, form })
-    }
-
-    /// Resets every field to its default value.
-    pub(crate) fn reset(&self) {
-        self.form.reset();
+        Some(FormFields { data: FormData::new_with_form(&form).ok()? })
     }
 
     /// A field's text, with surrounding whitespace trimmed.

@@ -10,15 +10,14 @@ use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
 use crate::lab::group_protocol::{GroupProtocol, members};
 use crate::lab::twin::TwinStopReason;
+use crate::scene::memory::LAG_WINDOW_DURATION;
 use crate::scene::read::position;
 use crate::scene::view::PositionView;
-use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::sim::{NodeId, SortedMap};
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The time window used to decide whether a lag is growing.
-pub const LAG_WINDOW_DURATION: Micros = 5 * SECOND;
 /// A lag of up to this many records is normal, because some records are always in flight.
 const MAX_NORMAL_LAG: i64 = 5;
 

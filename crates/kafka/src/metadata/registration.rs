@@ -55,6 +55,22 @@ pub struct PartitionChange {
 }
 
 impl PartitionRegistration {
+    /// The number of replicas, without those that a reassignment is still adding (`AssignmentState.replicationFactor`).
+    pub fn replication_factor(&self) -> usize {
+        self.replicas.iter().filter(|id| !self.adding_replicas.contains(id)).count()
+    }
+
+    /// Whether the partition counts in `UnderReplicatedPartitions`. Leaders do the counting, so an offline partition does not.
+    pub fn is_under_replicated(&self) -> bool {
+        self.leader != NO_LEADER && self.isr.len() < self.replication_factor()
+    }
+
+    /// Whether the partition counts in `UnderMinIsrPartitionCount`. The minimum is capped at the number of replicas
+    /// (`Partition.effectiveMinIsr`).
+    pub fn is_under_min_isr(&self, min_insync_replicas: usize) -> bool {
+        self.leader != NO_LEADER && self.isr.len() < min_insync_replicas.min(self.replicas.len())
+    }
+
     /// The log directory of this broker's replica, as far as it is known.
     pub(crate) fn directory(&self, broker: i32) -> DirectoryId {
         let index = self.replicas.iter().position(|r| *r == broker);

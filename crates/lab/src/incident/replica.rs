@@ -59,8 +59,9 @@ pub struct ClusterHealth {
     pub partitions: usize,
     pub without_leader: usize,
     pub under_min_isr: usize,
-    /// Partitions with at least one replica outside the ISR.
     pub under_replicated: usize,
+    /// Partitions with at least one replica outside the ISR, even if it is one that a reassignment adds.
+    pub out_of_sync: usize,
     pub active_brokers: usize,
 }
 
@@ -73,7 +74,8 @@ impl ClusterHealth {
         count(&mut self.partitions, true);
         count(&mut self.without_leader, state.leader == NO_LEADER);
         count(&mut self.under_min_isr, state.leader != NO_LEADER && !is_met);
-        count(&mut self.under_replicated, state.isr.len() < state.replicas.len());
+        count(&mut self.under_replicated, state.is_under_replicated());
+        count(&mut self.out_of_sync, state.isr.len() < state.replicas.len());
     }
 }
 

@@ -1,7 +1,7 @@
 //! Operations that consist of several commands, such as a rolling restart or a rack outage. Each command is applied once the previous one
 //! has completed.
 
-use crate::kafka::config::{ConfigError, Configs};
+use crate::kafka::config::Configs;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::{Command, ElectionType, NO_LEADER, NodeName, PartitionRegistration};
@@ -73,19 +73,21 @@ impl Routine {
         self
     }
 
-    /// The first error in the configuration of a client that this routine opens.
-    pub fn config_error(&self) -> Option<ConfigError> {
-        self.steps.iter().find_map(|step| match step {
-            RoutineStep::Apply(command) => command.config_error(),
-            RoutineStep::AwaitInSync | RoutineStep::ElectPreferred => None,
-        })
+    /// The commands that remain to be applied.
+    pub fn commands(&self) -> impl Iterator<Item = &Command> {
+        self.steps.iter().filter_map(|step| if let RoutineStep::Apply(command) = step { Some(command) } else { None })
+    }
+
+    /// How many partitions have to get their replicas back in sync before the routine can go on.
+    pub fn awaited_partitions(&self, world: &World) -> usize {
+        if self.steps.front() == Some(&RoutineStep::AwaitInSync) { out_of_sync_partitions(world) } else { 0 }
     }
 
     /// The next command to apply. Skips starting or stopping a node that is already in that state.
     pub fn next_command(&mut self, world: &World) -> Option<Command> {
         loop {
             match self.steps.pop_front()? {
-                RoutineStep::AwaitInSync if is_under_replicated(world) => {
+                RoutineStep::AwaitInSync if out_of_sync_partitions(world) > 0 => {
                     self.steps.push_front(RoutineStep::AwaitInSync);
                     // Back off exponentially, because a replica never catches up if its broker is not restarted.
                     let duration = self.waited.max(SECOND);
@@ -93,7 +95,7 @@ impl Routine {
                     return Some(Command::Wait { duration });
                 }
                 RoutineStep::AwaitInSync => self.waited = 0,
-                RoutineStep::ElectPreferred if is_under_replicated(world) && self.waited < MAX_CATCH_UP_DURATION => {
+                RoutineStep::ElectPreferred if out_of_sync_partitions(world) > 0 && self.waited < MAX_CATCH_UP_DURATION => {
                     self.steps.push_front(RoutineStep::ElectPreferred);
                     self.waited += SECOND;
                     return Some(Command::Wait { duration: SECOND });
@@ -124,8 +126,7 @@ const MAX_DISPLAYED_COMMANDS: usize = 6;
 /// Lists the routine's commands, at most `MAX_DISPLAYED_COMMANDS` of them.
 impl fmt::Display for Routine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let given = self.steps.iter().filter_map(|step| if let RoutineStep::Apply(command) = step { Some(command) } else { None });
-        let lines: Vec<String> = given.map(ToString::to_string).collect();
+        let lines: Vec<String> = self.commands().map(ToString::to_string).collect();
         let more = if lines.len() > MAX_DISPLAYED_COMMANDS { " · …" } else { "" };
         write!(f, "{}{more}", lines[..lines.len().min(MAX_DISPLAYED_COMMANDS)].join(" · "))
     }
@@ -141,9 +142,9 @@ fn is_redundant(world: &World, command: &Command) -> bool {
     }
 }
 
-fn is_under_replicated(world: &World) -> bool {
+fn out_of_sync_partitions(world: &World) -> usize {
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.values());
-    topics.flat_map(|topic| &topic.partitions).any(|partition| partition.isr.len() < partition.replicas.len())
+    topics.flat_map(|topic| &topic.partitions).filter(|partition| partition.isr.len() < partition.replicas.len()).count()
 }
 
 /// An election for each partition with acknowledged records whose preferred replica is an in-sync follower.

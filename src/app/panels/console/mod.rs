@@ -8,8 +8,10 @@ use crate::app::screen::Screen;
 use crate::app::session::AppliedLine;
 use crate::app::ui::Ui;
 use kafka_playground::lab::change::Change;
-use kafka_playground::text::{Word, help, twin};
+use kafka_playground::scene::refusal::check_commands;
+use kafka_playground::text::{Word, describe_input_refusal, help, twin};
 use kafka_playground::world::apply::Refusal;
+use kafka_playground::world::command::Command;
 use kafka_playground::world::error::LineError;
 use kafka_playground::world::grammar::ParseError;
 use std::rc::Rc;
@@ -46,6 +48,7 @@ impl ConsoleState {
             self.pending_comparison = Some(self.push_line(line));
             return screen.compare(Some(change));
         }
+        let reason = refusal_reason(line, screen);
         let given = screen.run.session.borrow_mut().apply_line(line);
         match screen.run.record_result(given, line) {
             Some(AppliedLine::Command(answer)) => {
@@ -54,7 +57,8 @@ impl ConsoleState {
                 // is unreachable.
                 let is_live = screen.run.session.borrow().player.is_live();
                 let silence = is_live.then(|| vec![screen.ui.translate(Word::ClusterSilent).to_owned()]);
-                spawn_local(async move { on.emit(Act::ConsoleOutput(number, answer.await.ok().or(silence))) });
+                let explain = |answer: Vec<String>| if answer.is_empty() { answer } else { answer.into_iter().chain(reason).collect() };
+                spawn_local(async move { on.emit(Act::ConsoleOutput(number, answer.await.ok().map(explain).or(silence))) });
             }
             Some(AppliedLine::Scene) => screen.on_run_replaced(),
             Some(AppliedLine::Nothing) | None => {}
@@ -101,6 +105,16 @@ impl ConsoleState {
             |(error, line): &(LineError, Rc<str>)| Rc::new(ConsoleError { error: error.clone(), suggestion: corrected_line(error, line) });
         html! { <Console {ui} lines={&self.lines} error={run.refused.as_ref().map(error)} cluster={&run.scene.view} /> }
     }
+}
+
+/// Explains why Kafka is going to refuse an admin command, whose answer is only the name of an error.
+fn refusal_reason(line: &str, screen: &Screen) -> Option<String> {
+    let is_admin = |command: &Command| {
+        matches!(command, Command::Topic { .. } | Command::Partitions { .. } | Command::Config { .. } | Command::Reassign { .. })
+    };
+    let command = Command::parse(line).ok().filter(is_admin)?;
+    let refusal = check_commands(screen.run.session.borrow().player.lab.world(), [&command]).err()?;
+    Some(describe_input_refusal(screen.ui.lang, &refusal).text())
 }
 
 /// Returns the line with the misspelled word replaced by the closest match.

@@ -95,23 +95,22 @@ impl KeysState {
             (Rc::new(KeyPlacement::new(&self.keys, clients.map(|client| client.hash()), partitions)), agree)
         };
         let is_same =
-            is_known && (before.moved.to, before.which, before.rows, before.selected) == (more, self.which, self.rows, self.selected);
+            is_known && (before.moved[0].to, before.which, before.rows, before.selected) == (more, self.which, self.rows, self.selected);
         if is_same && before.window == window && before.topics.iter().eq(cluster.topics.iter().map(|topic| &topic.name)) {
             return;
         }
-        let moved = match is_known && before.moved.to == more {
+        let moved = match is_known && before.moved[0].to == more {
             true => before.moved.clone(),
-            false => Rc::new(KeyMovement::new(&self.keys, clients[0].hash(), partitions, more)),
+            false => Rc::new(clients.map(|client| KeyMovement::new(&self.keys, client.hash(), partitions, more))),
         };
-        let moves = |key: &str| {
-            let to = clients[0].hash().partition(key.as_bytes(), more);
-            (to != clients[0].hash().partition(key.as_bytes(), partitions)).then_some(to)
+        let moves = |key: &str, places: &[u32; 2]| {
+            [0, 1].map(|which| Some(clients[which].hash().partition(key.as_bytes(), more)).filter(|to| *to != places[which]))
         };
-        let all = self.keys.rows.iter().zip(&placed.places).enumerate().map(|(at, (row, places))| (at, *places, moves(&row.key)));
+        let all = self.keys.rows.iter().zip(&placed.places).enumerate().map(|(at, (row, places))| (at, *places, moves(&row.key, places)));
         let listed = all.filter(|(_, places, moves)| match self.which {
             KeyFilter::All => true,
             KeyFilter::Differ => places[0] != places[1],
-            KeyFilter::Move => moves.is_some(),
+            KeyFilter::Move => moves.iter().any(Option::is_some),
         });
         let mut listed: Vec<_> = listed.collect();
         let hidden = listed.len().saturating_sub(self.rows);

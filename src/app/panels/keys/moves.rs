@@ -1,9 +1,9 @@
 //! The "More partitions" section: a diagram of how keys are redistributed, and a button that adds the partitions to the cluster.
 
-use super::view::{KeysView, topic_selector};
+use super::view::{KeysView, client_symbol, topic_selector};
 use crate::app::act::{Act, KeysAct};
 use crate::app::ui::{Ui, rich};
-use kafka_playground::scene::inside::keys::KeyMovement;
+use kafka_playground::scene::inside::keys::{CLIENTS, KeyMovement};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::text::{Word, keys as say};
 use kafka_playground::world::command::Command;
@@ -18,8 +18,8 @@ const RIGHT: f64 = 314.0;
 const MAX_DRAWN_PARTITIONS: u32 = 24;
 
 pub(super) fn more_partitions(ui: &Ui, view: &KeysView) -> Html {
-    let moved = &*view.moved;
-    let (from, to) = (moved.from, moved.to);
+    let (from, to) = (view.moved[0].from, view.moved[0].to);
+    let clients = if view.clients[0] == view.clients[1] { 1 } else { 2 };
     let set = |count: u32| ui.callback(Act::Keys(KeysAct::Partitions(count)));
     let command = view.topic.as_ref().map(|topic| Command::Partitions { topic: topic.clone(), count: to as i32 });
     html! {
@@ -44,10 +44,15 @@ pub(super) fn more_partitions(ui: &Ui, view: &KeysView) -> Html {
                     <button type="button" class="icon-button" aria-label={ui.translate(Word::OneMore)} onclick={set(to + 1)}>{ "+" }</button>
                 </span>
             </header>
-            if to <= MAX_DRAWN_PARTITIONS {
-                { ribbons(ui, view, moved) }
+            for (which, moved) in view.moved.iter().enumerate().take(clients) {
+                if clients > 1 {
+                    <h3 class="keys-mover">{ client_symbol(which) }{ say::client_label(&CLIENTS[view.clients[which]]) }</h3>
+                }
+                if to <= MAX_DRAWN_PARTITIONS {
+                    { ribbons(ui, view, moved) }
+                }
+                <p class="keys-moved">{ rich(&say::describe_moved_keys(ui.lang, moved)) }</p>
             }
-            <p class="keys-moved">{ rich(&say::describe_moved_keys(ui.lang, moved)) }</p>
             if let Some(command) = command {
                 <button type="button" class="button keys-add" onclick={ui.callback(Act::Do(command.clone()))}>
                     { ui.translate(Word::DoItInTheCluster) }{ " " }<code>{ command.to_string() }</code>

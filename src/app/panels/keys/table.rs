@@ -114,14 +114,14 @@ fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
             }
             <text class="text-11 dim" x="0" y="18">{ ui.translate(Word::RecordsAPartition) }</text>
             <text class="text-10 dim" x={svg_number(at.left - 6.0)} y={svg_number(HEADER_HEIGHT_PX - 16.0)} text-anchor="end">
-                { say::movement_diagram_label(ui.lang, view.moved.from, view.moved.to) }
+                { say::movement_diagram_label(ui.lang, view.moved[0].from, view.moved[0].to) }
             </text>
             <path class="hairline" d={format!("M0 {}H{}", svg_number(HEADER_HEIGHT_PX - 8.0), svg_number(at.width))} />
         </g>
     }
 }
 
-fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (usize, [u32; 2], Option<u32>), is_first: bool) -> Html {
+fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (usize, [u32; 2], [Option<u32>; 2]), is_first: bool) -> Html {
     let Some(row) = view.keys.rows.get(key) else { return Html::default() };
     let clients = view.clients.map(|client| &CLIENTS[client]);
     let label = say::key_row_label(ui.lang, row, clients, places, moves);
@@ -130,17 +130,22 @@ fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (us
     let by_key = select.clone();
     let [one, other] = places.map(|place| at.middle(place));
     let middle = y + ROW_HEIGHT_PX / 2.0;
+    let target = |to: Option<u32>| to.map_or_else(|| "–".to_owned(), |to| to.to_string());
+    let (targets, moves_width) = match view.clients[0] == view.clients[1] {
+        true => (target(moves[0]), 36.0),
+        false => (moves.map(target).join("/"), 50.0),
+    };
     // The number of characters of the key that fit before the counts.
-    let letters = ((at.left - 74.0) / 7.3) as usize;
+    let letters = ((at.left - moves_width - 38.0) / 7.3) as usize;
     let name =
         if row.key.chars().count() <= letters { row.key.to_string() } else { row.key.chars().take(letters - 1).chain(['…']).collect() };
     html! {
         <g class={classes!("keys-row", is_selected.then_some("is-on"))}>
             <rect class="keys-row-ground" x="0" y={svg_number(y)} width={svg_number(at.width)} height={svg_number(ROW_HEIGHT_PX - 1.0)} rx="4" />
             <text class="text-12 mono" x="6" y={svg_number(middle + 4.0)} aria-hidden="true">{ name }</text>
-            <text class="text-11 dim num" aria-hidden="true" x={svg_number(at.left - 36.0)} y={svg_number(middle + 4.0)} text-anchor="end">{ "×" }{ row.records }</text>
-            if let Some(to) = moves {
-                <text class="text-11 fault-text num" aria-hidden="true" x={svg_number(at.left - 6.0)} y={svg_number(middle + 4.0)} text-anchor="end">{ "→" }{ to }</text>
+            <text class="text-11 dim num" aria-hidden="true" x={svg_number(at.left - moves_width)} y={svg_number(middle + 4.0)} text-anchor="end">{ "×" }{ row.records }</text>
+            if moves.iter().any(Option::is_some) {
+                <text class="text-11 fault-text num" aria-hidden="true" x={svg_number(at.left - 6.0)} y={svg_number(middle + 4.0)} text-anchor="end">{ "→" }{ targets }</text>
             }
             if places[0] != places[1] {
                 <path class="keys-differ" d={format!("M{} {}H{}", svg_number(one), svg_number(middle), svg_number(other))} />

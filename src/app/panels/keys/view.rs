@@ -24,10 +24,11 @@ pub(crate) struct KeysView {
     pub(super) topics: Vec<Rc<str>>,
     pub(super) topic: Option<Rc<str>>,
     pub(super) placed: Rc<KeyPlacement>,
-    pub(super) moved: Rc<KeyMovement>,
+    /// How the keys move with each of the two clients.
+    pub(super) moved: Rc<[KeyMovement; 2]>,
     pub(super) which: KeyFilter,
-    /// The rendered keys. Each entry has the key's index, the partition that each client chooses, and the new partition if the key moves.
-    pub(super) listed: Vec<(usize, [u32; 2], Option<u32>)>,
+    /// The rendered keys. Each entry has the key's index and, for each client, its partition and its new partition if the key moves.
+    pub(super) listed: Vec<(usize, [u32; 2], [Option<u32>; 2])>,
     /// How many keys match the filter but are not rendered.
     pub(super) hidden: usize,
     pub(super) selected: Option<usize>,

@@ -123,7 +123,7 @@ pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
 
 /// Builds the button for an operation that affects several brokers.
 fn routine_fault(icon: &'static str, name: Word, why: Word, routine: &Routine) -> FaultButton {
-    FaultButton { icon, name, why, key: "", line: routine.to_string(), act: Act::Routine(routine.clone()), is_on: false, value: None }
+    FaultButton { icon, name, why, key: "", line: routine.to_string(), act: Act::Routine(routine.clone(), None), is_on: false, value: None }
 }
 
 fn state_words(state: BrokerStatus) -> (Word, Word) {

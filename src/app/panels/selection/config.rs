@@ -1,16 +1,16 @@
 //! The configuration of the selected item: Kafka's config names, their values, and the effect of changing each.
 
 use super::configure::is_static;
-use crate::app::act::{Act, ConfigTarget};
+use crate::app::act::{ConfigTarget, Submission};
 use crate::app::panels::client_configs::{CONSUMER_SETTINGS, PRODUCER_SETTINGS};
-use crate::app::ui::{Ui, ViewProps};
+use crate::app::ui::form::CommandForm;
+use crate::app::ui::{FormFields, Ui, ViewProps};
 use kafka_playground::kafka::config::{self, Config, Configs as Pairs, Scope};
 use kafka_playground::kafka::metadata::ConfigResource;
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::{ConfigEffect, Word, describe_config_effect};
 use kafka_playground::world::World;
 use std::rc::Rc;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 const TOPIC_CONFIGS: &[&str] = &["min.insync.replicas", "unclean.leader.election.enable", "max.message.bytes"];
@@ -116,17 +116,18 @@ pub(crate) fn Configs(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
         <details class="configs">
             <summary>{ ui.translate(if view.of == ConfigTarget::Brokers { Word::ConfigurationOfAll } else { Word::Configuration }) }</summary>
             { for view.rows.iter().map(|row| change(ui, &view.of, row)) }
-            <OtherConfigForm {ui} {view} />
+            <OtherConfigForm key={format!("{:?}", view.of)} {ui} {view} />
         </details>
     }
 }
 
 fn change(ui: &Ui, of: &ConfigTarget, row: &ConfigRow) -> Html {
-    let (of, name) = (of.clone(), row.name.clone());
-    let onsubmit =
-        ui.submit_callback(move |fields| Some(Act::Configure { of: of.clone(), name: name.clone(), value: fields.text("value").into() }));
+    // The key keeps one item's input from showing up in the panel of the next.
+    let (key, of, name) = (format!("{of:?} {}", row.name), of.clone(), row.name.clone());
+    let submission =
+        move |fields: FormFields| Some(Submission::Configure { of: of.clone(), name: name.clone(), value: fields.text("value").into() });
     html! {
-        <form key={&*row.name} class="config" {onsubmit}>
+        <CommandForm {key} {ui} class="config" {submission}>
             <label>
                 <code>{ &*row.name }</code>
                 <input class="mono" name="value" autocomplete="off" spellcheck="false" ~defaultValue={&*row.value} />
@@ -138,7 +139,7 @@ fn change(ui: &Ui, of: &ConfigTarget, row: &ConfigRow) -> Html {
                 }
                 { describe_config_effect(ui.lang, row.effect) }
             </span>
-        </form>
+        </CommandForm>
     }
 }
 
@@ -147,17 +148,13 @@ fn change(ui: &Ui, of: &ConfigTarget, row: &ConfigRow) -> Html {
 fn OtherConfigForm(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
     let name = use_state(String::new);
     let of = view.of.clone();
-    let onsubmit = ui.submit_callback(move |fields| {
-        Some(Act::Configure { of: of.clone(), name: fields.non_empty("name")?, value: fields.text("value").into() })
-    });
-    let typed = name.clone();
-    let oninput = move |event: InputEvent| {
-        if let Some(field) = event.target_dyn_into::<HtmlInputElement>() {
-            typed.set(field.value().trim().to_owned());
-        }
+    let submission = move |fields: FormFields| {
+        Some(Submission::Configure { of: of.clone(), name: fields.non_empty("name")?, value: fields.text("value").into() })
     };
+    let typed = name.clone();
+    let on_edit = move |fields: FormFields| typed.set(fields.text("name"));
     html! {
-        <form class="config" {onsubmit}>
+        <CommandForm {ui} class="config" {submission} {on_edit}>
             <label>
                 <span class="visually-hidden">{ ui.translate(Word::ConfigName) }</span>
                 <input
@@ -169,7 +166,6 @@ fn OtherConfigForm(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
                     spellcheck="false"
                     required=true
                     placeholder={ui.translate(Word::ConfigName)}
-                    {oninput}
                 />
             </label>
             <label>
@@ -181,6 +177,6 @@ fn OtherConfigForm(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
                 <span class="dim">{ describe_config_effect(ui.lang, effect(&view.of, &name)) }</span>
             }
             <datalist id="config-names">{ for view.known.iter().map(|name| html! { <option value={*name} /> }) }</datalist>
-        </form>
+        </CommandForm>
     }
 }

@@ -1,25 +1,13 @@
 //! Builds the commands that change a config, including any broker restart or client reopening that the change requires.
 
 use crate::app::act::ConfigTarget;
-use crate::app::screen::Screen;
 use kafka_playground::kafka::config::{self, Scope, UpdateMode};
 use kafka_playground::lab::routine::Routine;
-use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::command::{Command, ConfigResource};
-use kafka_playground::world::error::LineError;
 use kafka_playground::world::{ClientNode, World};
 use std::rc::Rc;
 
-/// Changes a config. An invalid value is rejected up front, because a client would otherwise be closed and then fail to reopen.
-pub(crate) fn configure(screen: &mut Screen, of: &ConfigTarget, name: &Rc<str>, value: &Rc<str>) {
-    let routine = routine(screen.run.session.borrow().player.lab.world(), of, name, value);
-    match routine.config_error() {
-        Some(error) => _ = screen.run.record_result::<()>(Err(LineError::Refused(Refusal::Config(error))), ""),
-        None => screen.run.continue_routine(routine, &screen.ui.on),
-    }
-}
-
-fn routine(world: &World, of: &ConfigTarget, name: &Rc<str>, value: &Rc<str>) -> Routine {
+pub(crate) fn config_routine(world: &World, of: &ConfigTarget, name: &Rc<str>, value: &Rc<str>) -> Routine {
     let configs = vec![(name.clone(), value.clone())];
     let resource = match of {
         ConfigTarget::Topic(topic) => ConfigResource::Topic(topic.clone()),

@@ -1,7 +1,8 @@
 //! The fault buttons of nodes and network links. Each button shows its scenario command and shortcut key, and can undo its fault.
 
-use crate::app::act::Act;
-use crate::app::ui::Ui;
+use crate::app::act::{Act, Submission};
+use crate::app::ui::form::CommandForm;
+use crate::app::ui::{FormFields, Ui};
 use kafka_playground::text::Word;
 use kafka_playground::world::command::{Command, NodeName};
 use yew::prelude::*;
@@ -62,9 +63,10 @@ impl FaultButton {
 }
 
 fn value_form(ui: &Ui, FaultParameter { before, value, after }: FaultParameter, back: Callback<MouseEvent>) -> Html {
-    let onsubmit = ui.submit_callback(move |fields| Some(Act::Line(format!("{before}{}{after}", fields.text("value")).into())));
+    let key = before.clone();
+    let submission = move |fields: FormFields| Some(Submission::Line(format!("{before}{}{after}", fields.text("value")).into()));
     html! {
-        <form class="fault-value" {onsubmit}>
+        <CommandForm {key} {ui} class="fault-value" {submission}>
             <input
                 class="mono"
                 name="value"
@@ -75,7 +77,7 @@ fn value_form(ui: &Ui, FaultParameter { before, value, after }: FaultParameter, 
                 aria-label={ui.translate(Word::Value)}
             />
             <button type="button" class="button" onclick={back}>{ ui.translate(Word::BackToNormal) }</button>
-        </form>
+        </CommandForm>
     }
 }
 

@@ -132,6 +132,6 @@ fn row(ui: &Ui, (fault, is_on, commands): &(LinkFault, bool, Routine)) -> Html {
         LinkFault::Slow => (DASHES_ICON, Word::SlowLink, Word::SlowLinkWhy),
         LinkFault::Lossy => (DOTS_ICON, Word::Lossy, Word::LossyWhy),
     };
-    let (line, act) = (commands.to_string(), Act::Routine(commands.clone()));
+    let (line, act) = (commands.to_string(), Act::Routine(commands.clone(), None));
     FaultButton { icon, name, why, key: "", line, act, is_on: *is_on, value: None }.row(ui)
 }

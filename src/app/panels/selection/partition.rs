@@ -2,11 +2,13 @@
 //! return.
 
 use super::pieces::{broker_button, command_button, labelled_value};
-use crate::app::act::{Act, Selected};
+use crate::app::act::{Act, Selected, Submission};
 use crate::app::stage::pieces::transaction_marker_symbol;
-use crate::app::ui::{Ui, description_entry, icon, label, rich, rich_with_tooltips};
+use crate::app::ui::form::CommandForm;
+use crate::app::ui::{FormFields, Ui, description_entry, icon, label, rich, rich_with_tooltips};
 use kafka_playground::kafka::protocol::ElectionType;
 use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::scene::measure::offset_label;
 use kafka_playground::scene::view::{CellView, ClusterView, DisplayedRole, PartitionView, ReplicaListing, ReplicaView};
 use kafka_playground::scene::waiting::{self, WaitReason};
 use kafka_playground::text::{
@@ -125,15 +127,15 @@ fn without_leader(ui: &Ui, partition: &TopicPartition, waits: &Rich) -> Html {
 
 fn reassign(ui: &Ui, view: &PartitionView) -> Html {
     let partition = view.partition.clone();
-    let onsubmit = ui.submit_callback(move |fields| Some(Act::Line(format!("reassign {partition} {}", fields.text("value")).into())));
+    let submission = move |fields: FormFields| Some(Submission::Line(format!("reassign {partition} {}", fields.text("value")).into()));
     html! {
-        <form class="reassign" {onsubmit}>
+        <CommandForm key={view.partition.to_string()} {ui} class="reassign" {submission}>
             <label class="field">
                 <span>{ ui.translate(Word::Reassign) }</span>
                 <input class="mono" name="value" autocomplete="off" spellcheck="false" ~defaultValue={format_ids(&view.replicas)} required=true />
             </label>
             <button class="button">{ ui.translate(Word::Change) }</button>
-        </form>
+        </CommandForm>
     }
 }
 
@@ -157,7 +159,7 @@ fn actions(ui: &Ui, view: &PartitionView) -> Html {
 fn replica(ui: &Ui, log: &ReplicaView) -> Html {
     let (glyph, role) = match log.role {
         DisplayedRole::Leader => ("role-sign is-leader", ui.translate(Word::Leader).to_owned()),
-        DisplayedRole::Follower => ("role-sign is-follower", follower_fetching_label(ui.lang, log.end_offset)),
+        DisplayedRole::Follower => ("role-sign is-follower", follower_fetching_label(ui.lang, log.is_fetching.then_some(log.end_offset))),
         DisplayedRole::WasLeader | DisplayedRole::WasFollower => ("role-sign is-down", ui.translate(Word::Down).to_owned()),
         DisplayedRole::Unknown => ("role-sign is-follower", ui.translate(Word::Starting).to_owned()),
     };
@@ -207,7 +209,7 @@ fn last_records(ui: &Ui, log: &ReplicaView) -> Html {
             <g key={cell.offset.to_string()} {onclick}>
                 <rect class={classes!("log-record", state.clone())} x={x.to_string()} {y} width="21.5" {height} {rx} />
                 <text class={classes!("log-offset", state)} x={(x + 11).to_string()} y="18.7" text-anchor="middle">
-                    { marker.map_or_else(|| (cell.offset % 100).to_string(), str::to_owned) }
+                    { marker.map_or_else(|| offset_label(cell.offset), str::to_owned) }
                 </text>
             </g>
         })

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::{Event, EventSource, MessageEvent};
+use web_sys::{Document, Event, EventSource, MessageEvent};
 use yew::Callback;
 
 /// A server-sent event, or the loss of the connection.
@@ -37,12 +37,56 @@ struct Inbox {
     brokers: RefCell<BTreeMap<i32, (String, u16)>>,
     events: RefCell<VecDeque<ServerEvent>>,
     on_event: RefCell<Callback<()>>,
+    /// The id of the last event that had one. A new stream continues after it.
+    bookmark: RefCell<String>,
 }
 
-/// The event stream from the server that serves this page.
+/// One HTTP connection on which the server sends its run.
+struct EventStream {
+    source: EventSource,
+    _listeners: Vec<Listener>,
+}
+
+impl EventStream {
+    fn open(url: &str, document: &Document, inbox: &Rc<Inbox>) -> Option<EventStream> {
+        let bookmark = inbox.bookmark.borrow().clone();
+        let source = EventSource::new(&if bookmark.is_empty() { url.to_owned() } else { format!("{url}?after={bookmark}") }).ok()?;
+        let data = |event: &Event| event.dyn_ref::<MessageEvent>().and_then(|event| event.data().as_string()).unwrap_or_default();
+        let on = |kind: &'static str, news: fn(String) -> ServerEvent| {
+            let (inbox, document, stream) = (inbox.clone(), document.clone(), source.clone());
+            Listener::new(&source, kind, move |event: Event| {
+                if let Some(id) = event.dyn_ref::<MessageEvent>().map(MessageEvent::last_event_id).filter(|id| !id.is_empty()) {
+                    inbox.bookmark.replace(id);
+                    // Browsers open at most six HTTP/1.1 connections to a server, for all tabs together. If hidden tabs kept theirs, none
+                    // would be left for commands.
+                    if document.hidden() {
+                        stream.close();
+                    }
+                }
+                inbox.events.borrow_mut().push_back(news(data(&event)));
+                let on_news = inbox.on_event.borrow().clone();
+                on_news.emit(());
+            })
+        };
+        let told = inbox.clone();
+        // The server sends the broker addresses before the run.
+        let brokers = Listener::new(&source, "brokers", move |event: Event| _ = told.brokers.replace(addresses(&data(&event))));
+        let news = [
+            on("begin", ServerEvent::Begin),
+            on("more", ServerEvent::More),
+            on("state", ServerEvent::State),
+            on("forgotten", ServerEvent::Forgotten),
+        ];
+        let listeners = news.into_iter().chain([brokers, on("error", |_| ServerEvent::Lost)]).collect();
+        Some(EventStream { source, _listeners: listeners })
+    }
+}
+
+/// The events from the server that serves this page. They pause while the page is hidden.
 pub(crate) struct ServerConnection {
     inbox: Rc<Inbox>,
-    _listeners: Vec<Listener>,
+    /// Owns the stream, and replaces a closed one when the page becomes visible.
+    _on_visible: Listener,
 }
 
 impl PartialEq for ServerConnection {
@@ -56,32 +100,22 @@ impl ServerConnection {
     pub(crate) async fn open() -> Option<Rc<ServerConnection>> {
         let document = web_sys::window()?.document()?;
         let run = document.query_selector("meta[name=cluster]").ok()??.get_attribute("content")?;
-        let source = EventSource::new(&run).ok()?;
         let inbox = Rc::new(Inbox::default());
-        let data = |event: Event| event.dyn_ref::<MessageEvent>().and_then(|event| event.data().as_string()).unwrap_or_default();
-        let on = |kind: &'static str, news: fn(String) -> ServerEvent| {
-            let inbox = inbox.clone();
-            Listener::new(&source, kind, move |event: Event| {
-                inbox.events.borrow_mut().push_back(news(data(event)));
-                let on_news = inbox.on_event.borrow().clone();
-                on_news.emit(());
-            })
-        };
-        let told = inbox.clone();
-        // The server sends the broker addresses before the run.
-        let brokers = Listener::new(&source, "brokers", move |event: Event| _ = told.brokers.replace(addresses(&data(event))));
-        let news = [
-            on("begin", ServerEvent::Begin),
-            on("more", ServerEvent::More),
-            on("state", ServerEvent::State),
-            on("forgotten", ServerEvent::Forgotten),
-        ];
-        let listeners = news.into_iter().chain([brokers, on("error", |_| ServerEvent::Lost)]).collect();
+        let mut stream = EventStream::open(&run, &document, &inbox)?;
+        let (page, shared) = (document.clone(), inbox.clone());
+        let on_visible = Listener::new(&document, "visibilitychange", move |_| {
+            if !page.hidden()
+                && stream.source.ready_state() == EventSource::CLOSED
+                && let Some(resumed) = EventStream::open(&run, &page, &shared)
+            {
+                stream = resumed;
+            }
+        });
         let (tell, told) = oneshot::channel();
         let tell = RefCell::new(Some(tell));
         inbox.on_event.replace(Callback::from(move |()| _ = tell.take().map(|tell| tell.send(()))));
         _ = told.await;
-        Some(Rc::new(ServerConnection { inbox, _listeners: listeners }))
+        Some(Rc::new(ServerConnection { inbox, _on_visible: on_visible }))
     }
 
     /// Sets the callback that is notified of each new event.

@@ -4,7 +4,7 @@
 use super::ClusterHandle;
 use crate::serve::live::{RunUpdate, ServerInput};
 use crate::serve::recording::{Bookmark, RecordingChunk};
-use axum::extract::State;
+use axum::extract::{RawQuery, State};
 use axum::http::HeaderMap;
 use axum::response::Sse;
 use axum::response::sse::Event;
@@ -43,9 +43,12 @@ struct RunSubscriber {
 
 pub(super) async fn stream_run(
     State(cluster): State<ClusterHandle>,
+    RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    let bookmark = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
+    // A browser sends the header when it reconnects by itself. A page can't set it, so it resumes with `?after=ID`.
+    let last_id = headers.get("last-event-id").and_then(|id| id.to_str().ok()).or_else(|| query.as_deref()?.strip_prefix("after="));
+    let bookmark = last_id.and_then(|id| id.parse().ok());
     let mut pace = interval(POLL_INTERVAL);
     pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let reader = RunSubscriber {
