@@ -55,9 +55,11 @@ fn pasted_keys_are_placed_by_two_clients() -> TestResult {
     browser.wait_for("return all('button', '', one('group', 'Keys by partition')).length === 3")?;
     let rows = browser.accessible_names("all('button', '', one('group', 'Keys by partition'))")?;
     ensure(rows[0].starts_with("TT0124, 2 records"), || format!("{rows:?}"))?;
-    let differ = rows.iter().filter(|row| row.contains("consistent_random")).count();
+    let differ = rows.iter().filter(|row| !row.contains("with both clients")).count();
     let said = browser.js("return section('Where do my keys go?').querySelector('p').textContent")?;
     ensure(said.as_str().is_some_and(|said| said.starts_with(&format!("{differ} of 3 keys"))), || format!("{said} of {rows:?}"))?;
+    let moves = browser.js("return section('More partitions').textContent.match(/\\d of 3 keys move/g)")?;
+    ensure(moves == json!(["3 of 3 keys move", "2 of 3 keys move"]), || format!("the two clients have {moves}"))?;
     // If both clients use the same library, they agree on every key.
     browser.js("all('input', 'second client')[2].click()")?;
     browser.wait_for("return section('Where do my keys go?').querySelector('p').textContent.startsWith('Both clients agree')")?;
