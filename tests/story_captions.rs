@@ -3,13 +3,17 @@
 //! Why: visitors press any button at any time, and trust the caption below the picture. The figures plan their captions on a fork of the
 //! run. These tests ignore that plan, and compare each caption with the picture and the run in every frame.
 
-use crate::story::front_page;
+use crate::story::{front_page, start_figure};
+use kafka_playground::kafka::broker::BrokerState;
+use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::scene::view::{BrokerStatus, CellView, PartitionView};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use kafka_playground::story::picture::{FigureView, LastRecordStatus, MessageToken, MessageTokenPayload};
 use kafka_playground::story::{CaptionSubject, CaptionTrigger, ControlPress, FigureCaption, Playback, PlaybackControl};
 use kafka_playground::text::{Lang, reading_time};
+use kafka_playground::world::World;
+use kafka_playground::world::fate::SendStatus;
 use std::collections::BTreeSet;
 
 /// The longest frame duration that the page allows. Long frames make the test faster, and skip the most simulation states.
@@ -105,11 +109,14 @@ impl FigureFrame<'_> {
                 ensure!(self.status() == Some(LastRecordStatus::Failed));
                 return Ok(());
             }
-            CaptionTrigger::Waiting | CaptionTrigger::Refused | CaptionTrigger::Delayed => {
+            CaptionTrigger::Waiting | CaptionTrigger::Refused | CaptionTrigger::Delayed | CaptionTrigger::Lagging => {
                 ensure!(self.status() == Some(LastRecordStatus::Waiting));
                 let column = subject.partition.map(|partition| self.column(partition));
                 match (moment, column) {
                     (CaptionTrigger::Delayed, _) => ensure!(self.is_starting(subject.broker)),
+                    (CaptionTrigger::Lagging, Some(column)) => {
+                        ensure!(column.under_min_isr && subject.broker.is_some_and(|id| !self.is_off(id)))
+                    }
                     (CaptionTrigger::Refused, Some(column)) => ensure!(column.under_min_isr && all().any(|id| self.is_off(id))),
                     (_, Some(column)) if column.leader.is_some() => ensure!(column.isr.iter().any(|id| self.is_off(*id))),
                     (_, Some(_)) => ensure!(all().any(|id| self.is_off(id))),
@@ -201,7 +208,12 @@ impl FigureFrame<'_> {
         let holders: Vec<i32> = holders.collect();
         let lags = || self.picture.cluster.consumers().flat_map(|consumer| &consumer.positions).map(|position| position.lag);
         match (figure.name.as_str(), key) {
-            (_, "start") => ensure!(!self.playback.is_modified() && self.tokens.is_empty()),
+            (_, "start") => {
+                ensure!(!self.playback.is_modified() && self.tokens.is_empty());
+                let text = self.playback.caption_sentences().joined().text();
+                let mut other_keys = figure.choices.iter().enumerate().filter(|(index, _)| *index != self.playback.choice());
+                ensure!(figure.choice_restarts || other_keys.all(|(_, key)| !text.contains(key)));
+            }
             ("log", "reread") => ensure!(!is_over || lags().all(|lag| lag == 0)),
             ("no-key" | "groups", "sending") if is_over => {
                 let sends = self.playback.lab().world().ledger.recent_sends(self.picture.cluster.producers[0].node);
@@ -234,6 +246,103 @@ impl FigureFrame<'_> {
     }
 }
 
+/// An English sentence of the first screen, read as a visitor reads it: from its words alone.
+struct Sentence<'a> {
+    playback: &'a Playback,
+    text: String,
+}
+
+/// Whether a sentence is true of the cluster.
+type Claim = fn(&Sentence) -> bool;
+
+/// The phrases that say something about the cluster, and what each means.
+const CLAIMS: [(&str, Claim); 14] = [
+    ("It leads partition", |it| it.leader(it.world()) == it.broker() && it.state() == BrokerState::Running),
+    ("takes over partition", |it| it.leader(it.world()) == it.broker() && it.state() == BrokerState::Running),
+    ("nothing that was stored is lost", |it| it.has_stored_records(Some(it.partition().partition))),
+    ("It has everything that was stored", |it| it.state() == BrokerState::Running && it.has_stored_records(None)),
+    ("has gone silent", |it| it.state() == BrokerState::NotRunning),
+    ("gives up on broker", |it| it.state() == BrokerState::NotRunning && it.leaders().iter().all(|leader| *leader != it.broker())),
+    ("is starting", |it| it.state() == BrokerState::Starting),
+    ("is still starting", |it| it.state() == BrokerState::Starting),
+    ("is running again", |it| it.state() == BrokerState::Running),
+    ("does not count as in sync yet", |it| it.state() == BrokerState::Running && it.isrs().iter().any(|isr| !isr.contains(&it.broker()))),
+    ("has to wait", |it| !it.is_stored(it.world())),
+    ("A broker that it needs is off", |it| it.brokers_on() < 3),
+    ("has no leader", |it| it.leader(it.world()) < 0),
+    ("demands two copies", |it| it.brokers_on() < 2),
+];
+
+/// The phrases that ask the visitor to act. They are true only if the problem would not go away by itself.
+const ADVICE: [(&str, Claim); 2] = [
+    ("Switch a broker on", |it| !it.is_stored(&it.left_alone())),
+    ("Switch the brokers back on", |it| it.brokers_on() < 3 && it.leader(&it.left_alone()) < 0),
+];
+
+impl Sentence<'_> {
+    fn world(&self) -> &World {
+        self.playback.lab().world()
+    }
+
+    /// The cluster half a minute later, if the visitor does nothing.
+    fn left_alone(&self) -> World {
+        let mut lab = self.playback.lab().clone();
+        lab.advance_to(lab.now() + 30 * SECOND, usize::MAX);
+        lab.world().clone()
+    }
+
+    fn number_after(&self, noun: &str) -> i32 {
+        let text = self.text.to_lowercase();
+        text.split(noun).skip(1).find_map(|rest| rest.get(1..2)?.parse().ok()).expect("a number after the noun")
+    }
+
+    fn broker(&self) -> i32 {
+        self.number_after("broker")
+    }
+
+    fn partition(&self) -> TopicPartition {
+        TopicPartition::new(&"orders".into(), self.number_after("partition"))
+    }
+
+    fn state(&self) -> BrokerState {
+        self.world().brokers.get(&self.broker()).expect("a broker").state
+    }
+
+    fn brokers_on(&self) -> usize {
+        (1..=3).filter(|broker| self.world().is_up(NodeId(*broker))).count()
+    }
+
+    fn leader(&self, world: &World) -> i32 {
+        world.metadata().and_then(|image| image.partition(&self.partition())).expect("a partition").leader
+    }
+
+    fn leaders(&self) -> Vec<i32> {
+        self.playback.figure_view().cluster.partitions().filter_map(|partition| partition.leader).collect()
+    }
+
+    fn isrs(&self) -> Vec<Vec<i32>> {
+        self.playback.figure_view().cluster.partitions().map(|partition| partition.isr.to_vec()).collect()
+    }
+
+    /// Whether the producer has its ack for the last record.
+    fn is_stored(&self, world: &World) -> bool {
+        let (node, producer) = world.producers().next().expect("a producer");
+        let last = world.ledger.recent_sends(*node).find(|sent| sent.record.number + 1 == producer.client.next_record_id().number);
+        last.is_some_and(|sent| matches!(sent.status, SendStatus::Acknowledged(_)))
+    }
+
+    /// Whether the broker's logs have every acknowledged record of one partition, or of all.
+    fn has_stored_records(&self, partition: Option<i32>) -> bool {
+        let world = self.world();
+        let (node, _) = world.producers().next().expect("a producer");
+        world.ledger.recent_sends(*node).filter(|sent| partition.is_none_or(|only| only == sent.partition.partition)).all(|sent| {
+            let SendStatus::Acknowledged(at) = sent.status else { return true };
+            let log = world.brokers.get(&self.broker()).and_then(|broker| broker.log(&sent.partition));
+            log.is_some_and(|log| at.offset < log.end_offset() && log.epochs.epoch_for_offset(at.offset) == Some(at.epoch))
+        })
+    }
+}
+
 /// A simulated visitor's session with one figure.
 struct Visit {
     playback: Playback,
@@ -242,11 +351,66 @@ struct Visit {
     /// The button presses and waits so far, for failure messages.
     history: String,
     seen: BTreeSet<CaptionTrigger>,
+    /// The phrases of [`CLAIMS`] and [`ADVICE`] that were checked.
+    phrases: BTreeSet<&'static str>,
+    /// The caption whose advice was checked last. Each check simulates half a minute, so it is not repeated in every frame.
+    advised: String,
+    /// Whether a caption said that a broker is back while one of its logs was shorter than the leader's.
+    was_back_but_behind: bool,
 }
 
 impl Visit {
+    fn new(playback: Playback) -> Visit {
+        Visit {
+            playback,
+            shown_for: 0,
+            history: String::new(),
+            seen: BTreeSet::new(),
+            phrases: BTreeSet::new(),
+            advised: String::new(),
+            was_back_but_behind: false,
+        }
+    }
+
+    fn check_words(&mut self, playback: &Playback) -> Result<(), String> {
+        if playback.figure().name != "first" {
+            return Ok(());
+        }
+        let sentence = Sentence { playback, text: playback.caption_sentences().joined().text() };
+        let advice = if self.advised == sentence.text { &[][..] } else { &ADVICE[..] };
+        for (phrase, holds) in CLAIMS.iter().chain(advice).filter(|(phrase, _)| sentence.text.contains(phrase)) {
+            self.phrases.insert(phrase);
+            if !holds(&sentence) {
+                return Err(format!("not true: {phrase:?} in {:?}", sentence.text));
+            }
+        }
+        self.was_back_but_behind |= sentence.text.contains("is back")
+            && playback.figure_view().cluster.partitions().any(|partition| {
+                let end = |broker: i32| partition.replica_on(broker).map(|log| log.end_offset);
+                partition.leader.is_some_and(|leader| end(sentence.broker()) < end(leader))
+            });
+        self.advised = sentence.text;
+        Ok(())
+    }
+
+    /// Whether the figure shows nothing but the minutes until the producer gives up.
+    fn waits_for_timeout(&self) -> bool {
+        self.playback.control() == Some(PlaybackControl::Skip) && self.playback.figure_view().countdown.is_none()
+    }
+
+    /// Presses a control, and watches all that follows from it. Skips the controller's waits, which show one caption for many frames.
+    fn press_and_watch(&mut self, press: ControlPress) {
+        self.press(press);
+        while self.playback.needs_frames() && !self.waits_for_timeout() {
+            self.watch(SECOND);
+            if self.playback.figure_view().countdown.is_some() {
+                self.press(ControlPress::Skip);
+            }
+        }
+    }
+
     fn verify(&mut self, playback: &Playback, is_over: bool) {
-        if let Err(why) = FigureFrame::of(playback).check(is_over) {
+        if let Err(why) = FigureFrame::of(playback).check(is_over).and_then(|()| self.check_words(playback)) {
             let (caption, at) = (playback.caption(), playback.lab().now() - kafka_playground::sim::EPOCH);
             panic!("{}: {why}\n{caption:?} at {at}\nafter{}\n{}", playback.figure().name, self.history, playback.lab().scenario_so_far());
         }
@@ -265,11 +429,11 @@ impl Visit {
         self.verify(&self.playback.clone(), self.playback.is_finished());
     }
 
-    /// Plays for `real` microseconds of real time, or until the figure stops, and checks the caption in every frame.
+    /// Plays for `real` microseconds of real time, or until the figure stops or waits for the producer's timeout, and checks the caption in every frame.
     fn watch(&mut self, real: Micros) {
         self.history += &format!(" {}ms", real / MILLISECOND);
         let mut left = real;
-        while left > 0 && self.playback.needs_frames() {
+        while left > 0 && self.playback.needs_frames() && !self.waits_for_timeout() {
             let (step, needed) =
                 (self.playback.progress().0, reading_time(self.playback.lang(), &self.playback.caption_sentences().joined()));
             let mut playback = self.playback.clone();
@@ -302,7 +466,7 @@ impl Visit {
 
 /// Presses a figure's controls in random order, once per seed. Returns the triggers of the captions that appeared.
 fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
-    let starts = [Lang::En, Lang::Ko].map(|lang| crate::story::start_figure(&front_page(lang), name));
+    let starts = [Lang::En, Lang::Ko].map(|lang| start_figure(&front_page(lang), name));
     let figure = starts[0].figure().clone();
     let mut presses: Vec<ControlPress> = (0..figure.actions().len()).map(ControlPress::Action).collect();
     presses = presses.repeat(3);
@@ -314,7 +478,7 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
         let mut below = |count: usize| rng.up_to(count as i64 - 1) as usize;
         let mut playback = starts[below(2)].clone();
         playback.reduced_motion = below(8) == 0;
-        let mut visit = Visit { playback, shown_for: 0, history: format!(" seed {seed}:"), seen };
+        let mut visit = Visit { history: format!(" seed {seed}:"), seen, ..Visit::new(playback) };
         for _ in 0..2 + below(11) {
             let offered = match visit.playback.control() {
                 Some(PlaybackControl::Pause | PlaybackControl::Resume) => ControlPress::Pause,
@@ -334,6 +498,7 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
                 _ if visit.playback.is_finished() => break,
                 Some(PlaybackControl::Resume) => visit.press(ControlPress::Pause),
                 Some(PlaybackControl::Next) => visit.press(ControlPress::Next),
+                Some(PlaybackControl::Skip) if visit.waits_for_timeout() => visit.press(ControlPress::Skip),
                 None => visit.press(ControlPress::Answer(0)),
                 _ => panic!("{name} plays for too long, after{}", visit.history),
             }
@@ -350,7 +515,8 @@ fn the_first_screen_tells_the_truth() {
     let seen = visit("first", 0..1_000);
     // All these caption triggers must occur. Otherwise the random button presses cover too little to prove anything.
     let expected = [
-        Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Behind, Synced,
+        Appended, Copied, Committed, Delivered, Waiting, Delayed, Lagging, Refused, Failed, Silent, Elected, Fenced, Down, Offline,
+        Starting, Behind, Synced,
     ];
     assert_eq!(
         expected.iter().filter(|moment| !seen.contains(moment)).collect::<Vec<_>>(),
@@ -365,6 +531,85 @@ fn the_first_screen_tells_the_truth_with_other_seeds() {
 }
 
 #[test]
+fn every_order_of_switching_three_brokers_off_and_on_is_told_truthfully() {
+    // In a third of these orders, the first screen asked for a third broker that the record did not need. In half of them, it said that a
+    // broker was still starting after it had taken over.
+    const ORDERS: [[i32; 3]; 6] = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
+    let start = start_figure(&front_page(Lang::En), "first");
+    let mut phrases = BTreeSet::new();
+    for off in ORDERS {
+        let mut outage = Visit::new(start.clone());
+        outage.press_and_watch(ControlPress::Action(0));
+        off.into_iter().for_each(|broker| outage.press_and_watch(ControlPress::Switch(broker)));
+        outage.press_and_watch(ControlPress::Action(0));
+        for on in ORDERS {
+            let mut visit = Visit { history: outage.history.clone(), ..Visit::new(outage.playback.clone()) };
+            on.into_iter().for_each(|broker| visit.press_and_watch(ControlPress::Switch(broker)));
+            assert_eq!(FigureFrame::of(&visit.playback).status(), Some(LastRecordStatus::Stored), "after{}", visit.history);
+            phrases.extend(visit.phrases);
+        }
+        phrases.extend(outage.phrases);
+
+        // The same order with a record after each switch, which meets a silent leader, or too few copies.
+        let mut visit = Visit::new(start.clone());
+        for broker in off {
+            visit.press(ControlPress::Switch(broker));
+            visit.press_and_watch(ControlPress::Action(0));
+            visit.press_and_watch(ControlPress::Switch(broker));
+            visit.press_and_watch(ControlPress::Switch(broker));
+        }
+        phrases.extend(visit.phrases);
+    }
+    // A sentence that is reworded needs its claim reworded too.
+    let unchecked: Vec<_> = CLAIMS.iter().chain(&ADVICE).map(|(phrase, _)| phrase).filter(|phrase| !phrases.contains(*phrase)).collect();
+    assert!(unchecked.is_empty(), "no caption said {unchecked:?}");
+}
+
+#[test]
+fn a_broker_that_is_back_has_what_its_caption_says() {
+    // A follower rejoins the ISR once it has the committed records, while its leader may have more. The caption once called it up to date.
+    let start = start_figure(&front_page(Lang::En), "first");
+    let mut was_behind_its_leader = false;
+    for seed in 0..27 {
+        let mut rng = Rng::stream(seed, "back");
+        let mut visit = Visit { history: format!(" seed {seed}:"), ..Visit::new(start.clone()) };
+        visit.press_and_watch(ControlPress::Action(0));
+        let first = rng.up_to(2) as i32;
+        let switches = [first + 1, (first + 1) % 3 + 1].map(ControlPress::Switch);
+        for switch in switches.into_iter().chain(switches) {
+            for _ in 0..rng.up_to(2) {
+                visit.press(ControlPress::Choose(rng.up_to(3) as usize));
+                visit.press(ControlPress::Action(0));
+                visit.watch(rng.up_to(2 * SECOND));
+            }
+            visit.press_and_watch(switch);
+        }
+        was_behind_its_leader |= visit.was_back_but_behind;
+    }
+    assert!(was_behind_its_leader, "these seeds miss the case that the test is about");
+}
+
+#[test]
+fn the_error_that_the_second_chapter_promises_comes() {
+    // The text says that the producer "tries for a minute or two, then reports an error". The figure's clock used to stop before that.
+    for reduced_motion in [false, true] {
+        let mut playback = start_figure(&front_page(Lang::En), "alone");
+        playback.reduced_motion = reduced_motion;
+        playback.press(ControlPress::Switch(1)).and_then(|()| playback.press(ControlPress::Action(0))).expect("a press");
+        let (sent_at, mut watched) = (playback.lab().now(), 0);
+        while !playback.caption_sentences().joined().text().starts_with("The producer gives up") {
+            assert!(!playback.is_finished(), "the figure stops at {:?}", playback.caption());
+            playback.press(ControlPress::Next).expect("a press");
+            playback.advance(FRAME);
+            watched += FRAME;
+        }
+        assert!((60 * SECOND..=121 * SECOND).contains(&(playback.lab().now() - sent_at)));
+        assert_eq!(FigureFrame::of(&playback).status(), Some(LastRecordStatus::Failed));
+        assert!(reduced_motion || watched > 45 * SECOND, "the visitor has no time to switch the broker on");
+    }
+}
+
+#[test]
 fn every_chapter_tells_the_truth() {
     for worded in front_page(Lang::En).figures().skip(1) {
         visit(&worded.figure.name, 0..if worded.figure.switches.is_empty() { 100 } else { 400 });
@@ -374,7 +619,7 @@ fn every_chapter_tells_the_truth() {
 #[test]
 fn ten_quick_clicks_make_ten_records_flow() {
     // The Send button never blocks: each record is drawn on its way to the leader, and all records arrive.
-    let mut playback = crate::story::start_figure(&front_page(Lang::En), "first");
+    let mut playback = start_figure(&front_page(Lang::En), "first");
     let mut flown = BTreeSet::new();
     for frame in 0..3_000 {
         if frame < 100 && frame % 10 == 0 {
@@ -395,8 +640,8 @@ fn ten_quick_clicks_make_ten_records_flow() {
 #[test]
 fn a_delivered_record_is_not_narrated_again_after_an_election() {
     // This is the button sequence that the page suggests. It once made a caption about the earlier record replace the election's caption.
-    let playback = crate::story::start_figure(&front_page(Lang::En), "first");
-    let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
+    let playback = start_figure(&front_page(Lang::En), "first");
+    let mut visit = Visit::new(playback);
     for press in [ControlPress::Action(0), ControlPress::Switch(2)] {
         visit.press(press);
         visit.watch(MAX_PLAY_DURATION);
@@ -408,8 +653,8 @@ fn a_delivered_record_is_not_narrated_again_after_an_election() {
 fn a_producer_that_gives_up_says_so() {
     // A visitor who keeps switching brokers off and on can exceed `delivery.timeout.ms` (two minutes). Random button presses rarely reach
     // that timeout.
-    let playback = crate::story::start_figure(&front_page(Lang::En), "first");
-    let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
+    let playback = start_figure(&front_page(Lang::En), "first");
+    let mut visit = Visit::new(playback);
     let presses =
         [ControlPress::Action(0), ControlPress::Switch(2), ControlPress::Switch(3), ControlPress::Switch(1), ControlPress::Action(0)];
     for press in presses.into_iter().chain([ControlPress::Switch(3); 40]) {

@@ -40,7 +40,9 @@ pub enum CaptionTrigger {
     Waiting,
     /// The record needs a broker that is starting.
     Delayed,
-    /// The record's partition has fewer in-sync replicas than `min.insync.replicas`, because a broker is off.
+    /// The record needs a broker that runs again, but is not in sync yet.
+    Lagging,
+    /// Fewer of the brokers with the record's partition are on than `min.insync.replicas` demands.
     Refused,
 
     // ---- brokers
@@ -58,7 +60,7 @@ pub enum CaptionTrigger {
     Starting,
     /// A broker runs again, but is not in sync yet.
     Behind,
-    /// A broker is back in the ISR of all its partitions.
+    /// A broker is back in the ISR of all its partitions. It has every committed record, but may lack newer ones.
     Synced,
 }
 
@@ -74,7 +76,7 @@ impl CaptionTrigger {
             Sent | Refused => &["key", "partition"],
             Appended | Copied | Committed | Delivered => &["key", "partition", "offset", "broker"],
             Failed | Searching | Waiting => &["key"],
-            Delayed => &["key", "broker"],
+            Delayed | Lagging => &["key", "broker"],
             Together | Offline => &["partition"],
             Apart | Split => &[],
             Elected => &["partition", "broker"],

@@ -47,8 +47,7 @@ impl Figure {
             self.check_size(&playback)?;
             for press in (0..self.actions().len()).map(ControlPress::Action).chain(self.switches.iter().copied().map(ControlPress::Switch))
             {
-                playback.press(press)?;
-                playback.finish();
+                playback.press_and_finish(press)?;
                 self.check_size(&playback)?;
             }
         }
@@ -150,12 +149,12 @@ fn play(start: &Playback, check: &FigureCheck) -> Result<(Playback, Vec<Sentence
             .or_else(|| figure.switches.iter().find(is_switch).copied().map(ControlPress::Switch));
         let wrong = || figure.error(check.line, format!("found `{name}`, expected a button, a choice, or a switch as `off-1` or `on-1`"));
         let (press, commands) = (press.ok_or_else(wrong)?, playback.lab().commands().len());
-        playback.press(press)?;
+        let shown = playback.press_and_finish(press)?;
         if !matches!(press, ControlPress::Choose(_)) {
             if playback.lab().commands().len() == commands {
                 return Err(figure.error(check.line, format!("found `{name}`, expected the steps in their order, each once")));
             }
-            captions.extend(playback.finish());
+            captions.extend(shown);
         }
     }
     Ok((playback, captions))

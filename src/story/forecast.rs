@@ -15,6 +15,17 @@ use std::rc::Rc;
 
 /// The fork stops when nothing has happened for this long. A broker's session takes 9 s to expire.
 const IDLE_TIMEOUT: Micros = 15 * SECOND;
+/// The longest wait for the producer to give up. By default, `max.block.ms` and `delivery.timeout.ms` add up to three minutes.
+const MAX_PRODUCER_WAIT: Micros = 200 * SECOND;
+
+/// What a forecast does with a record that stays unacknowledged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Horizon {
+    /// The forecast ends when the cluster is idle.
+    Idle,
+    /// The forecast continues until the producer gives up.
+    ProducerTimeout,
+}
 
 /// The user's latest actions, which determine what the captions are about.
 #[derive(Clone, Debug, Default)]
@@ -50,6 +61,8 @@ pub(super) struct Forecast {
     pub(super) flights: Vec<Range<Micros>>,
     /// The times at which the controller will fence brokers that are off, each with the broker's id.
     pub(super) fencings: Vec<(Micros, i32)>,
+    /// The time at which the producer gives up on the record, if the forecast has waited for that.
+    pub(super) timeout: Option<Micros>,
 }
 
 /// The partitions of a figure's topic, according to the controller.
@@ -106,7 +119,7 @@ fn is_progress(fact: &Fact) -> bool {
 }
 
 /// Runs a fork from the playhead of `lab` until nothing is left to happen, and at least until `script_end`.
-pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros) -> Forecast {
+pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros, horizon: Horizon) -> Forecast {
     let mut lab = lab.clone();
     let mut observer = Observer::new(&lab, focus);
     let mut forecast = Forecast::default();
@@ -142,13 +155,19 @@ pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros) -> F
             if !events.is_empty() {
                 last_news = last_news.max(now);
             }
+            if horizon == Horizon::ProducerTimeout
+                && events.iter().any(|event| matches!(event, ForecastEvent::Change(CaptionTrigger::Failed, _)))
+            {
+                forecast.timeout = Some(now);
+            }
             forecast.events.extend(events.into_iter().map(|event| (now, event)));
             if now >= script_end && is_settled(world) {
                 return forecast;
             }
         }
+        let idle_timeout = if horizon == Horizon::ProducerTimeout && !observer.has_failed { MAX_PRODUCER_WAIT } else { IDLE_TIMEOUT };
         match lab.next_at() {
-            Some(next) if next <= last_news + IDLE_TIMEOUT && (next <= script_end || now > script_end || !is_settled(lab.world())) => {
+            Some(next) if next <= last_news + idle_timeout && (next <= script_end || now > script_end || !is_settled(lab.world())) => {
                 now = next
             }
             _ => return forecast,
@@ -168,6 +187,8 @@ struct Observer<'a> {
     is_spread_reported: bool,
     /// The brokers that were switched off and have not caught up since.
     unsynced: Vec<i32>,
+    /// The elections whose new leader does not run yet. The controller elects a starting broker before that broker knows it.
+    elected: Vec<(TopicPartition, i32)>,
     state: Option<Vec<(CaptionTrigger, CaptionSubject)>>,
 }
 
@@ -183,6 +204,7 @@ impl<'a> Observer<'a> {
             reached: None,
             is_spread_reported: focus.is_record_older,
             unsynced: world.brokers.keys().copied().filter(|broker| !is_synced(world, *broker)).collect(),
+            elected: Vec::new(),
             state: None,
         };
         if focus.is_record_older {
@@ -234,10 +256,13 @@ impl<'a> Observer<'a> {
             _ => None,
         });
         let own = self.focus.records.last().and_then(|record| ledger_entry(world, *record)).map(|sent| &sent.partition);
-        // The controller may elect a broker that is off, because it has not noticed yet.
-        let takeovers = elections.clone().filter(|(_, _, to)| is_running(world, *to) || was_unfenced(facts, *to));
+        self.elected.extend(elections.clone().map(|(partition, _, to)| (partition.clone(), to)));
+        self.elected.retain(|(partition, to)| {
+            world.metadata().and_then(|image| image.partition(partition)).is_some_and(|state| state.leader == *to)
+        });
+        let takeovers: Vec<_> = self.elected.extract_if(.., |(_, to)| is_running(world, *to)).collect();
         let mut events = Vec::new();
-        if let Some((partition, _, to)) = takeovers.min_by_key(|(partition, ..)| Some(*partition) != own) {
+        if let Some((partition, to)) = takeovers.into_iter().min_by_key(|(partition, _)| Some(partition) != own) {
             let subject = CaptionSubject { partition: Some(partition.partition), broker: Some(to), ..CaptionSubject::default() };
             events.push(ForecastEvent::Change(CaptionTrigger::Elected, subject));
         }
@@ -378,6 +403,12 @@ impl<'a> Observer<'a> {
             Some((_, state)) if !is_running(world, state.leader) => (CaptionTrigger::Waiting, vec![state.leader]),
             Some(_) if world.producers().any(|(_, producer)| producer.client.config().acks != -1) => return None,
             Some((partition, state)) if state.isr.len() < world.required_isr_size(&partition.topic, state.replicas.len()) => {
+                // If enough brokers run, the record waits only for one of them to rejoin the ISR.
+                let running = || state.replicas.iter().copied().filter(|broker| is_running(world, *broker));
+                if running().count() >= world.required_isr_size(&partition.topic, state.replicas.len()) {
+                    let broker = running().find(|broker| !state.isr.contains(broker));
+                    return Some((CaptionTrigger::Lagging, CaptionSubject { broker, ..subject }));
+                }
                 (CaptionTrigger::Refused, state.replicas.clone())
             }
             Some((_, state)) => (CaptionTrigger::Waiting, state.isr.clone()),
@@ -388,9 +419,4 @@ impl<'a> Observer<'a> {
             None => needed.iter().any(|broker| is_off(world, *broker)).then_some((moment, subject)),
         }
     }
-}
-
-/// Whether the controller has just unfenced broker `id`. The broker itself learns this slightly later.
-fn was_unfenced(facts: &[&TraceEntry], id: i32) -> bool {
-    facts.iter().any(|entry| matches!(entry.fact, Fact::BrokerUnfenced { broker } if broker == id))
 }

@@ -123,7 +123,7 @@ impl Playback {
         tokens
     }
 
-    fn last_record(&self) -> Option<(RecordKey, LastRecordStatus)> {
+    pub(super) fn last_record(&self) -> Option<(RecordKey, LastRecordStatus)> {
         let world = self.lab().world();
         let [record] = self.focus.records[..] else { return None };
         let producer = &world.producer(NodeId(record.producer))?.client;

@@ -41,7 +41,7 @@ enum CaptionValidity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Motion {
     Flights,
-    /// The controller waits for a broker's heartbeat, in real time.
+    /// The controller waits for a broker's heartbeat, or the producer for its timeout, in real time.
     Countdown,
     Idle,
 }
@@ -61,6 +61,8 @@ pub(super) struct PlaybackPlan {
     pub(super) beats: Vec<TimedCaption>,
     segments: Vec<SpeedSegment>,
     fencings: Vec<(Micros, i32)>,
+    /// The time at which the producer gives up on the record, if playback waits for that.
+    timeout: Option<Micros>,
     /// The instant at which playback stops again.
     pub(super) end: Micros,
 }
@@ -80,7 +82,7 @@ impl PlaybackPlan {
     /// The plan of a figure before the first button press.
     pub(super) fn start(now: Micros) -> PlaybackPlan {
         let beat = TimedCaption { caption: FigureCaption::Text("start".into()), from: now, until: now, kind: CaptionValidity::Lasting };
-        PlaybackPlan { beats: vec![beat], segments: Vec::new(), fencings: Vec::new(), end: now }
+        PlaybackPlan { beats: vec![beat], segments: Vec::new(), fencings: Vec::new(), timeout: None, end: now }
     }
 
     /// Builds a plan. `has_words` returns whether the story has a text for a trigger. `counts_down` is true if the figure draws the
@@ -92,7 +94,7 @@ impl PlaybackPlan {
         has_words: impl Fn(CaptionTrigger) -> bool,
         counts_down: bool,
     ) -> PlaybackPlan {
-        let Forecast { mut events, mut flights, mut fencings } = forecast;
+        let Forecast { mut events, mut flights, mut fencings, timeout } = forecast;
         if script.stops {
             events.retain(|(at, _)| *at <= script.end);
             flights.retain(|flight| flight.end <= script.end);
@@ -122,7 +124,7 @@ impl PlaybackPlan {
             next_from = Some(beat.from);
         }
         fencings.retain(|(at, _)| counts_down && *at <= end);
-        let mut plan = PlaybackPlan { beats, segments: Vec::new(), fencings, end };
+        let mut plan = PlaybackPlan { beats, segments: Vec::new(), fencings, timeout, end };
         plan.set_speeds(now, flights);
         plan
     }
@@ -135,6 +137,11 @@ impl PlaybackPlan {
     /// The time at which the controller will next fence a broker that is off, and that broker's id.
     pub(super) fn next_fencing(&self, now: Micros) -> Option<(Micros, i32)> {
         self.fencings.iter().copied().find(|(at, _)| *at > now)
+    }
+
+    /// The time at which the next wait that is shown in real time ends.
+    pub(super) fn countdown_end(&self, now: Micros) -> Option<Micros> {
+        self.next_fencing(now).map(|(at, _)| at).into_iter().chain(self.timeout.filter(|at| *at > now)).min()
     }
 
     fn set_speeds(&mut self, start: Micros, mut flights: Vec<std::ops::Range<Micros>>) {
@@ -156,7 +163,7 @@ impl PlaybackPlan {
                 None if until - from <= LEAD_IN_DURATION => {
                     (Motion::Idle, rate(until - from, SHORT_IDLE_DURATION).max(rate(3 * MILLISECOND, FLIGHT_DURATION)))
                 }
-                None if self.next_fencing(from).is_some() => (Motion::Countdown, REAL_TIME),
+                None if self.countdown_end(from).is_some() => (Motion::Countdown, REAL_TIME),
                 None => (Motion::Idle, rate(until - from, LONG_IDLE_DURATION).max(REAL_TIME)),
             };
             self.segments.push(SpeedSegment { until, rate, motion });

@@ -3,7 +3,8 @@
 use super::StoryError;
 use super::caption::{CaptionTrigger, FigureCaption, Sentences, lookup};
 use super::figure::{Figure, FigureAction, FigureDetail, sent_by};
-use super::forecast::{CaptionFocus, forecast};
+use super::forecast::{CaptionFocus, Horizon, forecast};
+use super::picture::LastRecordStatus;
 use super::plan::{ActionScript, Motion, PlaybackPlan, TimedCaption};
 use crate::kafka::record::RecordId;
 use crate::lab::player::Player;
@@ -40,7 +41,7 @@ pub enum ControlPress {
     Back,
     /// Pauses or resumes.
     Pause,
-    /// Ends the controller's countdown.
+    /// Ends the wait for the controller, or for the producer's timeout.
     Skip,
     Restart,
 }
@@ -84,6 +85,8 @@ pub struct Playback {
     pub(super) plan: PlaybackPlan,
     /// The time at which the commands of the last button press complete.
     script_end: Micros,
+    /// The run and the script that the plan was made from, until [`Playback::wait_for_timeout`] has extended the plan.
+    planned_from: Option<Rc<(Lab, ActionScript)>>,
     /// The index of the current caption in the plan.
     beat: usize,
     pacer: Pacer<usize>,
@@ -129,6 +132,7 @@ impl Playback {
             focus: CaptionFocus::default(),
             plan: PlaybackPlan::start(now),
             script_end: now,
+            planned_from: None,
             beat: 0,
             pacer: Pacer::default(),
             quiz: None,
@@ -271,7 +275,21 @@ impl Playback {
         if self.pacer.is_read() && next_from.is_some_and(|from| self.lab().now() >= from) {
             self.show(self.beat + 1);
         }
+        self.wait_for_timeout();
         self.catch_up();
+    }
+
+    /// If the plan has ended with the record still waiting, extends it until the producer gives up. That takes minutes to happen, and most
+    /// users press something earlier, so it is not simulated at every press.
+    fn wait_for_timeout(&mut self) {
+        let is_waiting = self.is_finished() && self.last_record().is_some_and(|(_, status)| status == LastRecordStatus::Waiting);
+        if !is_waiting || !self.has_words(CaptionTrigger::Failed) {
+            return;
+        }
+        let Some((lab, script)) = self.planned_from.take().map(Rc::unwrap_or_clone) else { return };
+        // The run is deterministic, so the longer plan begins with the same captions.
+        self.plan = self.plan_from(&lab, script, Horizon::ProducerTimeout);
+        self.beat = self.beat.min(self.plan.beats.len() - 1);
     }
 
     /// Shows the caption with this index in the plan, and moves the playhead to it.
@@ -311,6 +329,21 @@ impl Playback {
     /// # Errors
     /// Returns the line of a command that the cluster refused. The run is then left unchanged.
     pub fn press(&mut self, press: ControlPress) -> Result<(), StoryError> {
+        self.apply_press(press)?;
+        self.wait_for_timeout();
+        Ok(())
+    }
+
+    /// Handles a press and skips to the end of its plan, without waiting for the producer's timeout. Returns the captions on the way.
+    pub(super) fn press_and_finish(&mut self, press: ControlPress) -> Result<Vec<Sentences>, StoryError> {
+        self.apply_press(press)?;
+        let captions = self.plan.beats[self.beat..].iter().map(|beat| beat.caption.sentences(&self.words, self.choice_name())).collect();
+        self.beat = self.plan.beats.len() - 1;
+        self.player.lab.seek(self.plan.end);
+        Ok(captions)
+    }
+
+    fn apply_press(&mut self, press: ControlPress) -> Result<(), StoryError> {
         match press {
             ControlPress::Action(index) => match self.figure.actions().get(index) {
                 Some(action) if !action.is_step || self.control() == Some(PlaybackControl::Step(index)) => self.act(index)?,
@@ -338,14 +371,6 @@ impl Playback {
         Ok(())
     }
 
-    /// Skips to the end of the plan, and returns the captions from the current one on.
-    pub(super) fn finish(&mut self) -> Vec<Sentences> {
-        let captions = self.plan.beats[self.beat..].iter().map(|beat| beat.caption.sentences(&self.words, self.choice_name())).collect();
-        self.beat = self.plan.beats.len() - 1;
-        self.player.lab.seek(self.plan.end);
-        captions
-    }
-
     fn restart(&mut self, choice: usize) -> Result<(), StoryError> {
         *self = Playback {
             reduced_motion: self.reduced_motion,
@@ -355,7 +380,7 @@ impl Playback {
     }
 
     fn skip(&mut self) {
-        let Some((at, _)) = self.plan.next_fencing(self.lab().now()) else { return };
+        let Some(at) = self.plan.countdown_end(self.lab().now()) else { return };
         // If captions begin at exactly `at`, show the first of them, so that none is skipped.
         match self.plan.beats.iter().position(|beat| beat.from >= at).filter(|beat| self.plan.beats[*beat].from == at) {
             Some(beat) => self.show(beat),
@@ -441,14 +466,22 @@ impl Playback {
     /// Builds the playback plan from the playhead of `lab` onwards, and shows its first caption.
     fn play(&mut self, lab: Lab, script: ActionScript) {
         self.script_end = script.end;
-        let forecast = forecast(&lab, &self.focus, script.end);
-        let has_words = |moment: CaptionTrigger| lookup(&self.words, moment.key(), self.choice_name()).is_some();
-        let counts_down = self.figure.has_detail(FigureDetail::Controller) || self.figure.has_detail(FigureDetail::Heartbeats);
-        self.plan = PlaybackPlan::new(lab.now(), script, forecast, has_words, counts_down);
+        self.planned_from = (!script.stops).then(|| Rc::new((lab.clone(), script.clone())));
+        self.plan = self.plan_from(&lab, script, Horizon::Idle);
         self.player = Player::from_lab(lab);
         self.player.playing = true;
         self.pacer = Pacer::default();
         self.show(0);
+    }
+
+    fn plan_from(&self, lab: &Lab, script: ActionScript, horizon: Horizon) -> PlaybackPlan {
+        let forecast = forecast(lab, &self.focus, script.end, horizon);
+        let counts_down = self.figure.has_detail(FigureDetail::Controller) || self.figure.has_detail(FigureDetail::Heartbeats);
+        PlaybackPlan::new(lab.now(), script, forecast, |moment| self.has_words(moment), counts_down)
+    }
+
+    fn has_words(&self, moment: CaptionTrigger) -> bool {
+        lookup(&self.words, moment.key(), self.choice_name()).is_some()
     }
 }
 

@@ -134,6 +134,16 @@ fn replica(
             (.., true) => "record is-committed",
             (.., false) => "record is-copy",
         };
+        // A figure that numbers its records shows the whole log, so the records that don't fit share the first slot.
+        if layout.shows_detail(FigureDetail::Offsets) && cell.offset == window.first && cell.offset > log.start_offset {
+            let offsets = format!("{}–{}", log.start_offset, cell.offset);
+            return html! {
+                <>
+                    { pile(class, place, cell.offset - log.start_offset + 1) }
+                    { text("pale centered", place.center().x, area.bottom() + layout.pick(14.0, 11.0), layout.pick(14.0, 12.0), offsets) }
+                </>
+            };
+        }
         html! {
             <>
                 { record(class, place, radius, &cell.key.clone().filter(|_| is_keyed)) }
@@ -171,12 +181,20 @@ fn replica(
             }
             { for free.map(|place| rect("free", layout.slot_rect(broker.id, number, place, 1), radius)) }
             { for cells }
-            if window.first > 0 {
+            if window.first > 0 && !layout.shows_detail(FigureDetail::Offsets) {
                 { path("earlier", format!("M{}l-4 4 4 4", Point::new(area.x + layout.pick(6.0, 3.0), layout.slot_rect(broker.id, number, 0, 1).center().y - 4.0))) }
             }
             { for bookmark }
         </g>
     }
+}
+
+/// Draws `count` records as thin bars that share one slot.
+fn pile(class: &'static str, slot: Rect, count: i64) -> Html {
+    const GAP: f64 = 2.0;
+    let bars = count.min((slot.width / (2.0 * GAP)) as i64);
+    let pitch = (slot.width + GAP) / bars as f64;
+    (0..bars).map(|bar| record(class, Rect { x: slot.x + bar as f64 * pitch, width: pitch - GAP, ..slot }, 1.0, &None)).collect()
 }
 
 /// Draws a cross between each pair of brokers whose network link is cut.
