@@ -1,10 +1,11 @@
 //! The browser-independent content of Kafka Playground's pages: views of a cluster, texts in English and Korean, questions and stories.
 //!
 //! The simulation itself is in [`kafka_lab`], whose modules are re-exported here. Each module may use only those before it in this list:
-//! [`scene`], [`text`], [`question`], [`story`].
+//! [`scene`], [`text`], [`question`], [`saved`], [`story`].
 #![forbid(unsafe_code)]
 
 pub mod question;
+pub mod saved;
 pub mod scene;
 pub mod story;
 pub mod text;

@@ -21,6 +21,8 @@ mod incident;
 mod inside;
 #[path = "browser/live.rs"]
 mod live;
+#[path = "browser/loading.rs"]
+mod loading;
 #[path = "browser/questions.rs"]
 mod questions;
 #[path = "browser/runs.rs"]
@@ -34,6 +36,8 @@ mod served;
 mod server;
 #[path = "browser/space_time.rs"]
 mod space_time;
+#[path = "browser/storage.rs"]
+mod storage;
 #[path = "browser/story.rs"]
 mod story;
 

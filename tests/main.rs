@@ -2,6 +2,7 @@
 
 mod attribution;
 mod attribution_of_pipelines;
+mod browser_storage;
 mod captions;
 mod causes;
 mod grammar;

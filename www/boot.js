@@ -63,7 +63,7 @@ async function showProgress(response) {
   }
 }
 
-if (CSS.supports("color", "light-dark(white, black)")) {
+if (CSS.supports("(color: light-dark(white, black)) and selector(:has(a))")) {
   let program;
   // The program reports its own panics. This handles stack overflows and calls into a program that has already crashed.
   addEventListener("error", ({ error }) => {

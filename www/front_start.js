@@ -7,6 +7,7 @@ const isEmbedded = figures[0].dataset.place === "frame";
 function remember(name, value) {
   try {
     localStorage.setItem(name, value);
+    localStorage.setItem("settings", document.querySelector("meta[name=settings-format]").content);
   } catch {
     // If storage is unavailable, the choice applies to this page only.
   }
@@ -85,7 +86,7 @@ async function start(program, figure) {
   }
 }
 
-if (CSS.supports("color", "light-dark(white, black)")) {
+if (CSS.supports("(color: light-dark(white, black)) and selector(:has(a))")) {
   announce("loading");
   showProgress(0);
   addEventListener("error", ({ error }) => error instanceof WebAssembly.RuntimeError && announce("stopped"));

@@ -2,6 +2,7 @@
 //! JavaScript.
 
 use crate::figure::{FigurePlacement, PageContext, figure, icon, render_sentences};
+use kafka_playground::saved;
 use kafka_playground::story::article::{Article, ArticleBlock, Chapter, LabLink, LocalizedFigure};
 use kafka_playground::story::{Playback, Sentences, transcript};
 use kafka_playground::text::Lang;
@@ -157,6 +158,7 @@ impl Page<'_> {
                 <meta property="og:title" content={title.to_owned()} />
                 <meta property="og:description" content={description.clone()} />
                 <meta property="og:image" content={format!("{public}preview-{}.png", lang.tag())} />
+                <meta name="settings-format" content={saved::settings_format()} />
                 <meta name="twitter:card" content="summary_large_image" />
                 for (lang, address) in alternates {
                     <link rel="alternate" hreflang={lang.tag()} href={format!("{public}{address}")} />

@@ -56,7 +56,8 @@ pub use questions::{
 pub use refusal::{describe_input_refusal, describe_waiting_restart};
 pub use rich::{Arg, PieceStyle, Rich, RichPiece, fill_template, format_ids, format_list};
 pub use runs::{
-    branch_name, describe_open_error, empty_branch_name, incident_run_name, link_copied_notice, shared_run_notice, simulated_branch_name,
+    branch_name, damaged_run_error, describe_open_error, empty_branch_name, incident_run_name, link_copied_notice, newer_run_error,
+    shared_run_notice, simulated_branch_name,
 };
 pub use say::*;
 pub use state::*;

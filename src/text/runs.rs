@@ -41,3 +41,18 @@ pub fn link_copied_notice(lang: Lang, at: &str) -> String {
 pub fn describe_open_error(lang: Lang, line: usize, error: &LineError) -> Rich {
     say(lang, "Could not open it. Line %0: ", "열지 못했습니다. %0번째 줄: ", &[Arg::Text(&line)]).append(describe_line_error(lang, error))
 }
+
+/// Explains that a later release has saved a run.
+pub fn newer_run_error(lang: Lang, release: &str) -> Rich {
+    say(
+        lang,
+        "Release %0 saved it in a newer format. Reload the page to get that release.",
+        "%0 버전이 더 새로운 형식으로 저장한 실행입니다. 페이지를 새로 고쳐 그 버전을 받으세요.",
+        &[Arg::Text(&release)],
+    )
+}
+
+/// Explains that a saved run's data is damaged. `detail` is the JSON parser's message.
+pub fn damaged_run_error(lang: Lang, detail: &str) -> Rich {
+    say(lang, "Its saved data is damaged: %0", "저장된 데이터가 손상됐습니다: %0", &[Arg::Code(&detail)])
+}

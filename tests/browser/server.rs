@@ -13,7 +13,12 @@ pub(crate) fn serve(listener: &TcpListener, folder: &Path) {
 }
 
 /// Responds to one request for a file in `folder`, which is served at the URL path `base`.
-pub(crate) fn handle_request(mut stream: TcpStream, base: &str, folder: &Path) {
+pub(crate) fn handle_request(stream: TcpStream, base: &str, folder: &Path) {
+    respond(stream, base, folder, "no-cache");
+}
+
+/// Like [`handle_request`], with this value of the `Cache-Control` header.
+pub(crate) fn respond(mut stream: TcpStream, base: &str, folder: &Path, cache_control: &str) {
     let mut reader = BufReader::new(&stream);
     let mut line = String::new();
     if reader.read_line(&mut line).is_err() {
@@ -33,7 +38,7 @@ pub(crate) fn handle_request(mut stream: TcpStream, base: &str, folder: &Path) {
         None => ("404 Not Found", b"not found".to_vec()),
     };
     let head = format!(
-        "HTTP/1.1 {status}\r\nContent-Type: {}\r\nContent-Length: {}\r\nCache-Control: no-cache\r\nConnection: close\r\n\r\n",
+        "HTTP/1.1 {status}\r\nContent-Type: {}\r\nContent-Length: {}\r\nCache-Control: {cache_control}\r\nConnection: close\r\n\r\n",
         content_type(&path),
         body.len()
     );

@@ -97,7 +97,7 @@ fn whole_story(lang: Lang, options: &Options) -> TestResult {
     let figures: [(&str, &[&str], [&str; 2]); 9] = [
         ("first", &["choose-1", "send", "switch-1", "switch-1"], ["Broker 1 is back", "1번 브로커가 돌아왔고"]),
         ("log", &["send", "again"], ["The bookmark goes back", "책갈피를 0번으로"]),
-        ("alone", &["switch-1", "send", "switch-1"], ["fig is stored and read", "fig 레코드가 저장되고"]),
+        ("alone", &["switch-1", "send", "switch-1", "send"], ["plum is stored and read", "plum 레코드가 저장되고"]),
         ("copies", &["send"], ["Only now does the producer", "이제야 프로듀서가"]),
         ("failover", &["step"], ["It follows now", "팔로워가 되어"]),
         ("keys", &["choose-3", "send"], ["mango is in partition 1", "mango 레코드는 2번 브로커"]),
@@ -144,6 +144,70 @@ fn the_whole_story_in_english_by_keyboard() -> TestResult {
 #[test]
 fn the_whole_story_in_korean_on_a_dark_phone() -> TestResult {
     whole_story(Lang::Ko, &Options { size: (360, 780), dark: true, ..options(Lang::Ko) })
+}
+
+/// Double-clicks a control of a figure, without moving the pointer between the clicks.
+fn double_click(browser: &Browser, figure: &str, control: &str) -> TestResult {
+    let point = browser.js(&format!(
+        "{FIGURE_HELPERS} const button = control('{figure}', '{control}');
+         button.scrollIntoView({{ block: 'nearest', behavior: 'instant' }});
+         const {{ x, y, height }} = button.getBoundingClientRect();
+         return [x + 20, y + height / 2]"
+    ))?;
+    for count in [1, 2] {
+        for kind in ["mousePressed", "mouseReleased"] {
+            let event = json!({"type": kind, "x": point[0], "y": point[1], "button": "left", "clickCount": count});
+            browser.devtools_command("Input.dispatchMouseEvent", &event)?;
+        }
+        browser.js("await new Promise((done) => requestAnimationFrame(() => setTimeout(done)))")?;
+    }
+    Ok(())
+}
+
+#[test]
+fn a_double_click_does_not_press_what_has_moved_under_the_pointer() -> TestResult {
+    // Why: the second click changed `acks` and so reset the figure, or followed a link a whole screen down.
+    let (browser, _site) = open(&Options::default())?;
+    double_click(&browser, "first", "send")?;
+    wait(&browser, "one('img', 'Broker 2').ariaLabel.includes('apple, apple')")?;
+    press(&browser, "first", "switch-2")?;
+    wait(&browser, "one('button', 'Skip')")?;
+    double_click(&browser, "first", "step")?;
+    wait(&browser, "said('first').includes('takes over') && location.hash === '' && !one('button', 'Continue')")?;
+    double_click(&browser, "acks", "step")?;
+    wait(&browser, "one('button', 'Switch the leader off', figure('acks')) && control('acks', 'choose-0').checked")
+}
+
+#[test]
+fn no_record_leaves_the_list_of_the_first_chapter() -> TestResult {
+    // Why: at the fifth record, the first one left the picture above the words "It takes nothing out of the list".
+    let (browser, _site) = open(&Options { reduced_motion: true, ..Options::default() })?;
+    for sent in 1..=6 {
+        press(&browser, "log", "send")?;
+        wait(&browser, "(control('log', 'step')?.click(), said('log').includes('takes nothing out') && !control('log', 'step'))")?;
+        let offsets = browser.js(&format!(
+            "{FIGURE_HELPERS} const labels = all('text', '', one('img', 'Broker', figure('log'))).map((text) => text.textContent.match(/^(\\d+)(?:–(\\d+))?$/));
+             return labels.filter(Boolean).flatMap(([, first, last = first]) => Array.from({{ length: last - first + 1 }}, (_, index) => +first + index))"
+        ))?;
+        ensure(offsets == json!(Vec::from_iter(0..sent)), || format!("after {sent} records, the picture has the offsets {offsets}"))?;
+    }
+    Ok(())
+}
+
+#[test]
+fn the_closing_card_searches_the_opening_scene() -> TestResult {
+    // Why: it used to search whichever figure had last been opened in the lab, and answered "Not tested".
+    let (browser, site) = open(&Options::default())?;
+    press(&browser, "alone", "switch-1")?;
+    browser.js(&format!("{FIGURE_HELPERS} one('a', 'Open this in the lab', figure('alone')).focus()"))?;
+    browser.press(&[key::ENTER])?;
+    browser.wait_for("return !!window.playground && hits('b').length === 1")?;
+    browser.navigate(&site.address)?;
+    browser.js("one('a', 'Can this lose my data?').click()")?;
+    browser.wait_for(IS_READY_SCRIPT)?;
+    browser.wait_for("return !!section('Can this lose my data?') && !!one('button', 'Runs: Opening scene')")?;
+    browser.click("one('button', 'Runs:')")?;
+    browser.wait_for("return !!one('button', 'One machine is not enough', section('Runs'))").map(|_| ())
 }
 
 #[test]

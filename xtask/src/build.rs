@@ -194,10 +194,9 @@ pub fn build_binary_with_page(site: &Path, profile: &str, target: Option<&str>) 
 /// Writes the version and the list of files to cache into the service worker.
 fn fill_service_worker(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
-    files.retain(|file| !UNHASHED_FILES.contains(&file.as_str()) && !is_on_demand(file) && !file.contains("figures/"));
-    // The HTML pages refer, directly or indirectly, to every other file by its hashed name, so a hash of the pages identifies the version.
-    let pages = files.iter().filter(|file| file.ends_with(".html")).map(|page| with_path(site, fs::read(site.join(page))));
-    let version = hash(&pages.collect::<Result<Vec<_>, _>>()?.concat());
+    files.retain(|file| !UNHASHED_FILES.contains(&file.as_str()) && file != "sw.js");
+    let contents = files.iter().map(|file| with_path(site, fs::read(site.join(file))));
+    let version = hash(&contents.collect::<Result<Vec<_>, _>>()?.concat());
     let worker = site.join("sw.js");
     let text = with_path(&worker, fs::read_to_string(&worker))?;
     with_path(&worker, fs::write(&worker, text.replace("VERSION", &version).replace("[/* files */]", &format!("{files:?}"))))

@@ -82,12 +82,10 @@ impl Page {
     /// Opens the panel named by the `open=` query parameter, and removes the parameters from the URL so that a reload doesn't apply them
     /// again.
     pub(super) fn open_named_panel(&mut self) {
-        match query_parameter("open").as_deref() {
-            Some("questions") => self.act(Act::Open(RailPage::Questions)),
-            Some("search") => self.act(Act::Open(RailPage::Search)),
-            Some("application") => self.act(Act::Open(RailPage::Connect)),
-            None if query_parameter("lang").is_none() => return,
-            _ => {}
+        match named_panel() {
+            Some(panel) => self.act(Act::Open(panel)),
+            None if query_parameter("open").or_else(|| query_parameter("lang")).is_none() => return,
+            None => {}
         }
         if let Some((history, window)) = history().zip(web_sys::window()) {
             _ = history.replace_state_with_url(&JsValue::NULL, "", window.location().pathname().ok().as_deref());
@@ -202,6 +200,16 @@ impl Page {
             }
             self.place = place;
         }
+    }
+}
+
+/// The panel that the `open=` query parameter names.
+pub(super) fn named_panel() -> Option<RailPage> {
+    match query_parameter("open")?.as_str() {
+        "questions" => Some(RailPage::Questions),
+        "search" => Some(RailPage::Search),
+        "application" => Some(RailPage::Connect),
+        _ => None,
     }
 }
 

@@ -23,6 +23,7 @@ use crate::app::ui::notice::NoticeBar;
 use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
 use bar::TopBar;
+use kafka_playground::saved::{QuestionProgress, SavedRun};
 use kafka_playground::scene::place::ViewState;
 use kafka_playground::text::Word;
 use std::rc::Rc;
@@ -98,7 +99,7 @@ impl Component for Page {
         }
         session.player.playing &= session.player.lab.is_remote() || !settings.prefers_reduced_motion && !settings.is_embedded;
         session.is_paused_by_user = settings.prefers_reduced_motion || settings.is_embedded;
-        let is_held_back = session.runs.is_held_back;
+        let has_failed_to_restore = session.runs.has_failed_to_restore();
         let run = RunView::new(session, link.callback(Msg::Size), &link.callback(Msg::PaneSize), &link.callback(Msg::Act));
         js::set_active_session(run.session.clone(), link.callback(Msg::Changed));
         settings.apply_theme();
@@ -123,11 +124,16 @@ impl Component for Page {
             since_refresh: 0,
             refresh_duration: 0,
         };
-        if is_held_back {
+        if has_failed_to_restore {
             page.screen.open.show_page(RailPage::Runs);
         }
-        if !page.open_link() && !is_held_back && !page.screen.settings.is_embedded {
-            page.restore_view_state();
+        if !page.open_link() && !page.screen.settings.is_embedded {
+            match history::named_panel() {
+                // A link to such a panel promises a result. The last visit's run may have none, or one that the visitor would not expect.
+                Some(panel) if panel.uses_run_snapshot() && ctx.props().connection.is_none() => page.act(Act::StartOver),
+                None if !has_failed_to_restore => page.restore_view_state(),
+                _ => {}
+            }
         }
         page.refresh(0);
         if !page.screen.settings.is_embedded {
@@ -157,7 +163,9 @@ impl Component for Page {
             }
             Msg::HashChanged => _ = self.open_link(),
             Msg::HistoryPopped => self.on_history_popped(),
-            Msg::StorageChanged(name) => run.session.borrow_mut().runs.on_storage_changed(&name),
+            Msg::StorageChanged(key) if key.starts_with(SavedRun::KEY_PREFIX) => run.session.borrow_mut().runs.sync(),
+            Msg::StorageChanged(key) if key.starts_with(QuestionProgress::KEY_PREFIX) => self.panels.questions.sync_progress(),
+            Msg::StorageChanged(_) => return false,
             Msg::ServerUpdate => {
                 let is_new = run.session.borrow_mut().on_server_events();
                 if !is_new {

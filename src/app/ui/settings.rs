@@ -24,7 +24,7 @@ impl Settings {
         // A link from the front page passes on that page's language in the `lang` parameter.
         let linked = query_parameter("lang");
         if let Some(tag) = linked.as_ref().filter(|_| !is_embedded) {
-            _ = storage::set("lang", Lang::from_tag(tag).tag());
+            storage::set_setting("lang", Lang::from_tag(tag).tag());
         }
         let language = linked.or_else(|| storage::get("lang")).or_else(|| web_sys::window()?.navigator().language()).unwrap_or_default();
         Settings {
@@ -44,12 +44,12 @@ impl Settings {
         match setting {
             PageSetting::Language(lang) => {
                 self.lang = lang;
-                _ = storage::set("lang", lang.tag());
+                storage::set_setting("lang", lang.tag());
             }
             PageSetting::Theme => {
                 let is_dark = !self.is_dark.unwrap_or_else(|| matches_media("(prefers-color-scheme: dark)"));
                 self.is_dark = Some(is_dark);
-                _ = storage::set("theme", theme(is_dark));
+                storage::set_setting("theme", theme(is_dark));
             }
             PageSetting::Background(is_shown) => self.has_background = is_shown,
             PageSetting::SingleKeys(is_on) => self.has_single_keys = storage::set_flag("keys", is_on),

@@ -4,11 +4,11 @@ mod acts;
 mod foot;
 mod own;
 mod panel;
-mod progress;
 mod shelf;
 mod trials;
 
 use crate::app::act::Selected;
+use crate::app::browser::storage;
 use crate::app::panels::selection::names::to_selected;
 use crate::app::screen::Screen;
 use crate::app::session::Session;
@@ -27,19 +27,24 @@ use kafka_playground::lab::why::{CauseStep, WhyTarget as Cause, cause_chain};
 use kafka_playground::lab::{CommandPrefix, Lab};
 use kafka_playground::question::index::{self, IndexEntry, IndexSection, titles};
 use kafka_playground::question::{AxisChoice, Question, QuestionError, QuestionFiles, QuestionRun, SceneObject};
+use kafka_playground::saved::{QuestionProgress, QuestionStatus, is_of_lesson};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Lang, Rich, Word, question_number_label, result_announcement};
 use kafka_playground::world::World;
 use own::OwnRunQuestion;
 use panel::{QuestionPanel, QuestionView};
-use progress::{QuestionProgress, QuestionStatus};
 use std::rc::Rc;
 use trials::{Trials, TrialsView};
 use yew::{AttrValue, Html, html};
 
-/// Whether a question belongs to a lesson rather than to the built-in list.
-fn is_of_lesson(name: &str) -> bool {
-    name.contains('/')
+/// Why a question or the list of questions was not opened.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum LoadError {
+    IndexNotFetched,
+    /// The files of the question with this name could not be fetched.
+    QuestionNotFetched(Rc<str>),
+    /// A file has a mistake.
+    Invalid(QuestionError),
 }
 
 /// The progress of an open question.
@@ -89,8 +94,8 @@ pub(crate) struct QuestionsState {
     /// The lesson that was opened last.
     lesson: Rc<Vec<IndexSection>>,
     progress: Rc<QuestionProgress>,
-    /// The error from the last question or question list that failed to load. An empty string means that the fetch failed.
-    error: Option<Rc<str>>,
+    /// The error from the last question or question list that failed to load.
+    error: Option<LoadError>,
     asked: Option<OpenQuestion>,
     /// The open question about the user's own run, if any. The user is asked this question only once (see `has_asked_own`).
     own: Option<OwnRunQuestion>,
@@ -103,7 +108,15 @@ pub(crate) struct QuestionsState {
 impl QuestionsState {
     /// Creates the state with the progress that earlier visits saved in the browser.
     pub(crate) fn load() -> QuestionsState {
-        QuestionsState { progress: Rc::new(QuestionProgress::load()), ..QuestionsState::default() }
+        let mut state = QuestionsState::default();
+        state.sync_progress();
+        state
+    }
+
+    /// Adds the progress in browser storage, where other tabs save theirs too.
+    pub(crate) fn sync_progress(&mut self) {
+        let progress = Rc::make_mut(&mut self.progress);
+        storage::entries(QuestionProgress::KEY_PREFIX).iter().for_each(|(key, text)| progress.merge(key, text));
     }
 
     // ---- the list
@@ -120,19 +133,16 @@ impl QuestionsState {
     fn on_index_fetched(&mut self, text: Option<&str>) {
         match text.map(index::parse_index) {
             Some(Ok(shelf)) => {
-                self.error.take_if(|trouble| trouble.is_empty());
-                Rc::make_mut(&mut self.progress)
-                    .set_questions(shelf.iter().flat_map(|section| &section.entries).map(|entry| &*entry.folder));
+                self.error.take_if(|error| *error == LoadError::IndexNotFetched);
+                let folders = shelf.iter().flat_map(|section| &section.entries).map(|entry| entry.folder.clone()).collect();
+                let (key, text) = Rc::make_mut(&mut self.progress).set_questions(folders);
+                storage::set(key, &text);
                 self.shelf = Rc::new(shelf);
             }
-            Some(Err(wrong)) => self.set_error(&wrong),
-            None => self.error = Some(Rc::default()),
+            Some(Err(wrong)) => self.error = Some(LoadError::Invalid(wrong)),
+            // The list also opens to show a question's error, which is the more useful one.
+            None => _ = self.error.get_or_insert(LoadError::IndexNotFetched),
         }
-    }
-
-    /// Records the error that prevents a question from being asked.
-    fn set_error(&mut self, wrong: &QuestionError) {
-        self.error = Some(wrong.to_string().into());
     }
 
     /// Returns the questions of the open lesson in order, or the built-in questions if the open question is not from a lesson.
@@ -186,11 +196,11 @@ impl QuestionsState {
         let (question, run) = match texts.map(|texts| self.read(&folder, texts)) {
             Some(Ok(read)) => read,
             Some(Err(wrong)) => {
-                self.set_error(&wrong);
+                self.error = Some(LoadError::Invalid(wrong));
                 return false;
             }
             None => {
-                self.error = Some(Rc::default());
+                self.error = Some(LoadError::QuestionNotFetched(folder));
                 return false;
             }
         };
@@ -201,7 +211,7 @@ impl QuestionsState {
         session.open(Player::from_lab(shown.clone()), source);
         let (trials, choice) = (Trials::for_question(&question), question.default_choice());
         // Save the status as paused now, so that it is correct if the user closes the page before seeing the outcome.
-        Rc::make_mut(&mut self.progress).set_status(&folder, QuestionStatus::Paused);
+        save_status(&mut self.progress, &folder, QuestionStatus::Paused);
         let (phase, guess, causes, seen) = (QuestionPhase::Asking, None, Vec::new(), Horizon::at_playhead(&shown, false));
         self.asked = Some(OpenQuestion { folder, question, run, phase, guess, trials, causes, choice, shown, previous_run: before, seen });
         true
@@ -324,7 +334,7 @@ impl QuestionsState {
                 // commands instead.
                 let traced = outcome.filter(|_| !matches!(asked.run.highlight_at(player.lab.now()), Some(SceneObject::Topic(_))));
                 asked.causes = traced.map(|fact| cause_chain(&player.lab, &Cause::Fact(fact))).unwrap_or_default();
-                Rc::make_mut(&mut self.progress).set_status(&asked.folder, QuestionStatus::Answered);
+                save_status(&mut self.progress, &asked.folder, QuestionStatus::Answered);
                 return Some(QuestionEvent::Decided { outcome, is_judged: asked.run.correct_option.is_some() });
             }
             QuestionPhase::Decided if player.lab.now() > asked.seen.at => asked.seen = Horizon::at_playhead(&player.lab, false),
@@ -513,6 +523,12 @@ impl OpenQuestion {
             lab.branch();
             session.runs.set_question_commands(lab.commands().len());
         }
+    }
+}
+
+fn save_status(progress: &mut Rc<QuestionProgress>, folder: &str, status: QuestionStatus) {
+    if let Some((key, text)) = Rc::make_mut(progress).set_status(folder, status, storage::get) {
+        storage::set(&key, &text);
     }
 }
 

@@ -1,10 +1,10 @@
 //! The list of questions. Each entry has a thumbnail of the cluster at the time of the question.
 
-use super::QuestionsState;
-use super::progress::{QuestionProgress, QuestionStatus};
+use super::{LoadError, QuestionsState};
 use crate::app::act::{Act, QuestionAct};
 use crate::app::ui::{Ui, icon};
 use kafka_playground::question::index::{IndexEntry, IndexSection, ThumbnailCell};
+use kafka_playground::saved::{QuestionProgress, QuestionStatus};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::text::{Word, answered_count_label};
 use std::rc::Rc;
@@ -17,7 +17,7 @@ pub(crate) struct QuestionListProps {
     sections: Rc<Vec<IndexSection>>,
     progress: Rc<QuestionProgress>,
     next: Option<Rc<str>>,
-    trouble: Option<Rc<str>>,
+    trouble: Option<LoadError>,
 }
 
 impl QuestionsState {
@@ -44,11 +44,18 @@ pub(crate) fn QuestionList(QuestionListProps { ui, lesson, sections, progress, n
             </>
         }
     };
+    let explain = |error: &LoadError| match error {
+        LoadError::Invalid(mistake) => html! { <>{ ui.translate(Word::QuestionInvalid) }{ " " }<code>{ mistake.to_string() }</code></> },
+        LoadError::QuestionNotFetched(name) if !sections.is_empty() && entries().all(|entry| *entry.folder != **name) => {
+            html! { <>{ ui.translate(Word::QuestionUnknown) }{ " " }<code>{ &**name }</code></> }
+        }
+        LoadError::QuestionNotFetched(_) | LoadError::IndexNotFetched => html! { ui.translate(Word::QuestionUnavailable) },
+    };
     html! {
         <section class="panel shelf">
             { ui.panel_header(Word::Questions, html! { <span class="kicker num">{ answered_count_label(ui.lang, progress.answered_count(), progress.total) }</span> }) }
             if let Some(trouble) = trouble {
-                <p class="bad" role="alert">{ ui.translate(Word::QuestionUnavailable) }{ " " }<code>{ &**trouble }</code></p>
+                <p class="bad" role="alert">{ explain(trouble) }</p>
             }
             <ol class="shelf-progress" aria-hidden="true">{ for entries().map(dot) }</ol>
             <div class="shelf-list">{ for lesson.iter().chain(&**sections).map(section) }</div>

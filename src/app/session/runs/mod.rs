@@ -9,16 +9,15 @@ use crate::app::ui::{format_run_time, set_if_changed};
 use js_sys::Date;
 use kafka_playground::lab::player::{PlaybackRate, Player};
 use kafka_playground::lab::{Lab, format_scenario};
+use kafka_playground::saved::{self, RunThumbnail, SavedRun, UnreadableRun};
+pub(crate) use kafka_playground::saved::{RunId, RunSource};
 use kafka_playground::scene::timeline::TimelineLayout;
-use kafka_playground::sim::{EPOCH, Micros};
-use kafka_playground::text::twin::twin_name;
-use kafka_playground::text::{Lang, Rich, Word, branch_name, empty_branch_name, incident_run_name, simulated_branch_name};
-use kafka_playground::world::command::Command;
-use kafka_playground::world::command::When;
+use kafka_playground::sim::Micros;
+use kafka_playground::text::{Lang, Rich};
 use kafka_playground::world::error::ScenarioError;
-use picture::RunThumbnail;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use view::{CopiedText, RunRow, RunsView};
 
@@ -29,81 +28,7 @@ const MAX_UNMODIFIED_LINK_RUNS: usize = 5;
 const SAVE_INTERVAL_MS: f64 = 1_000.0;
 /// How long a run must be open without a panic before it is no longer suspected of crashing the program.
 const CRASH_PROBATION_MS: f64 = 3_000.0;
-/// The prefix of each saved run's key in browser storage.
-const RUN_KEY_PREFIX: &str = "run.";
 const CURRENT_RUN_KEY: &str = "present";
-
-/// Identifies a run by its wall-clock creation time, in milliseconds since the Unix epoch.
-pub(crate) type RunId = u64;
-
-/// Where a run comes from.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) enum RunSource {
-    /// The default scenario, which the page opens with.
-    #[default]
-    Opening,
-    /// A branch of another run from instant `at`. The two runs share their first `shared` commands.
-    Branch {
-        at: Micros,
-        shared: usize,
-    },
-    /// The live cluster of this page's server, with its address.
-    Live {
-        address: Rc<str>,
-    },
-    /// A simulated branch of the live cluster, starting at instant `at`. No applications are connected to the branch. The two runs have
-    /// their first `shared` commands in common.
-    Simulation {
-        at: Micros,
-        shared: usize,
-    },
-    /// A cluster that was pasted, or created in the console.
-    Cluster,
-    /// A twin of another run, with `change` applied. `shared` is the number of initial commands that don't count as the user's own.
-    Twin {
-        change: String,
-        shared: usize,
-        /// The number of initial commands that are the scenario's setup. They are included in `shared`.
-        #[serde(default)]
-        opening: usize,
-    },
-    /// A real cluster as it was at this time, in milliseconds since the Unix epoch.
-    Incident {
-        time: i64,
-    },
-    Link,
-    /// A file with this name.
-    File(String),
-    /// A question's run, with the question's title in English and Korean. `shared` is the number of initial commands that belong to the
-    /// question.
-    Question {
-        folder: String,
-        title: [String; 2],
-        shared: usize,
-    },
-}
-
-/// A run as it is saved in browser storage.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-struct SavedRun {
-    id: RunId,
-    parent: Option<RunId>,
-    source: RunSource,
-    /// The name that the user gave the run.
-    name: Option<String>,
-    /// The title and the command count of the shared URL that opened this run.
-    #[serde(default)]
-    linked: (String, usize),
-    /// The time and text of the first command that the user added to this run.
-    first: Option<(Micros, String)>,
-    /// The run's commands as scenario text.
-    scenario: String,
-    playhead: Micros,
-    end: Micros,
-    /// The time at which the run was last displayed, in milliseconds since the Unix epoch.
-    used: f64,
-    picture: RunThumbnail,
-}
 
 /// The playback state of the current run that is restored after a reload.
 #[derive(Serialize, Deserialize)]
@@ -120,6 +45,9 @@ pub(crate) struct RunsState {
     present: SavedRun,
     /// The other runs, most recently used first.
     others: Vec<SavedRun>,
+    unreadable: Vec<UnreadableRun>,
+    /// Each run's text in browser storage, as this tab last read or wrote it. A difference means that another tab has changed the run.
+    stored: BTreeMap<RunId, String>,
     /// Whether runs are saved to browser storage.
     is_persisted: bool,
     /// Whether the browser refused to store the runs.
@@ -133,114 +61,14 @@ pub(crate) struct RunsState {
     pub(crate) error: Option<ScenarioError>,
     /// Whether the last visit's run crashed the program, and was therefore not restored.
     pub(crate) is_held_back: bool,
+    /// Whether the last visit's run can't be opened.
+    is_last_run_unreadable: bool,
     /// The id and command count of the current run when it was last saved.
     saved: (RunId, usize),
     saved_at: f64,
     /// The time at which the current run was marked as a possible cause of a crash, or `None` if it is not marked.
     suspect_since: Option<f64>,
     pub(crate) view: Rc<RunsView>,
-}
-
-impl SavedRun {
-    fn new(id: RunId, source: RunSource) -> SavedRun {
-        SavedRun { id, source, ..SavedRun::default() }
-    }
-
-    /// Updates the saved commands, playhead and end from `lab`.
-    fn record(&mut self, lab: &Lab) {
-        self.first = self.first_of(lab);
-        if !self.is_live() {
-            self.scenario = format_scenario(lab.commands(), lab.sequential_len());
-        }
-        self.playhead = lab.now();
-        self.end = lab.end_at();
-        self.used = Date::now();
-    }
-
-    fn first_of(&self, lab: &Lab) -> Option<(Micros, String)> {
-        let shared = match self.source {
-            RunSource::Opening | RunSource::Incident { .. } | RunSource::Live { .. } => lab.setup_len(),
-            RunSource::Branch { shared, .. }
-            | RunSource::Simulation { shared, .. }
-            | RunSource::Twin { shared, .. }
-            | RunSource::Question { shared, .. } => shared,
-            RunSource::Link => self.linked.1,
-            RunSource::Cluster | RunSource::File(_) => 0,
-        };
-        // Avoid naming the run after a `rate` command. "What if" starts traffic before it applies a failure, and the failure is the better
-        // name.
-        let fault = lab.user_actions(shared).find(|(_, given)| !matches!(*given.command, Command::Rate { .. }));
-        let (_, first) = fault.or_else(|| lab.user_actions(shared).next())?;
-        Some((first.when.at, first.command.to_string()))
-    }
-
-    /// Whether the user has named the run or added a command to it.
-    fn has_user_changes(&self, lab: &Lab) -> bool {
-        self.name.is_some() || self.first_of(lab).is_some()
-    }
-
-    /// The run's explicit name, from the user, its file or its link. Empty if it has none.
-    fn given_title(&self) -> &str {
-        match (&self.name, &self.source) {
-            (Some(name), _) | (None, RunSource::File(name)) => name,
-            _ => &self.linked.0,
-        }
-    }
-
-    /// Whether the run came from a shared URL and is unmodified, so that the URL can restore it.
-    fn is_unmodified_link(&self) -> bool {
-        self.source == RunSource::Link && self.first.is_none()
-    }
-
-    /// Whether this is the server's run, which the server can resend at any time.
-    fn is_live(&self) -> bool {
-        matches!(self.source, RunSource::Live { .. })
-    }
-
-    fn is_question(&self) -> bool {
-        matches!(self.source, RunSource::Question { .. })
-    }
-
-    /// The folder of the question that this run belongs to. `None` for other runs, and once the user has modified the run.
-    fn question(&self) -> Option<&str> {
-        match &self.source {
-            RunSource::Question { folder, .. } if self.name.is_none() && self.first.is_none() => Some(folder),
-            _ => None,
-        }
-    }
-
-    /// The instant at which the run branched from its parent, or the start if it isn't a branch.
-    fn begins_at(&self) -> Micros {
-        if let RunSource::Branch { at, .. } | RunSource::Simulation { at, .. } = self.source { at } else { EPOCH }
-    }
-
-    fn title(&self, lang: Lang, first: Option<&(Micros, String)>) -> Rich {
-        match (&self.name, &self.source, first) {
-            (Some(name), ..) => Rich::plain(name),
-            (None, RunSource::Branch { .. }, Some((at, line))) => branch_name(lang, line, at - EPOCH),
-            (None, RunSource::Branch { at, .. }, None) => empty_branch_name(lang, at - EPOCH),
-            (None, RunSource::Simulation { .. }, Some((at, line))) => simulated_branch_name(lang, &branch_name(lang, line, at - EPOCH)),
-            (None, RunSource::Simulation { at, .. }, None) => simulated_branch_name(lang, &empty_branch_name(lang, at - EPOCH)),
-            (None, RunSource::Live { address }, _) => Rich::plain(address),
-            (None, RunSource::Opening, _) => Rich::plain(Word::OpeningScene.of(lang)),
-            (None, RunSource::Question { title, .. }, _) => Rich::plain(lang.select(title)),
-            (None, RunSource::File(name), _) => Rich::plain(name),
-            (None, RunSource::Link, _) if !self.linked.0.is_empty() => Rich::plain(&self.linked.0),
-            (None, RunSource::Link, _) => Rich::plain(Word::FromLink.of(lang)),
-            (None, RunSource::Cluster, _) => Rich::plain(Word::NewCluster.of(lang)),
-            (None, RunSource::Twin { change, .. }, _) => twin_name(lang, change),
-            (None, RunSource::Incident { time }, _) => incident_run_name(lang, *time),
-        }
-    }
-
-    fn open(&self) -> Result<Player, ScenarioError> {
-        let mut player = Player::open(&format!("{}{}\n", self.scenario, When { at: self.end, steps: None }))?;
-        if let RunSource::Twin { opening, .. } = self.source {
-            player.lab.mark_setup(opening);
-        }
-        player.lab.seek(self.playhead);
-        Ok(player)
-    }
 }
 
 impl RunsState {
@@ -251,6 +79,7 @@ impl RunsState {
 
     /// Makes a new run from `source` the current run. `lab` holds the old run, which is saved if it is worth keeping.
     pub(crate) fn start_new_run(&mut self, lab: &Lab, source: RunSource) {
+        self.sync();
         let is_branch = matches!(source, RunSource::Branch { .. } | RunSource::Simulation { .. });
         // Discard the default scenario when the live cluster connects: it was only a placeholder.
         let is_same = source == self.present.source || matches!(source, RunSource::Live { .. });
@@ -260,15 +89,16 @@ impl RunsState {
         if is_branch || !is_same || left.is_live() || left.source == RunSource::Link || left.has_user_changes(lab) {
             self.keep(left, lab);
         } else {
-            storage::remove(&left.key());
+            self.remove(left.id);
         }
     }
 
     /// Replaces the current run with the run from a shared URL. If a saved run has the same title and commands, it is reused.
     pub(crate) fn open_link(&mut self, lab: &Lab, linked: &Lab, title: &str) {
+        self.sync();
         let scenario = format_scenario(linked.commands(), linked.sequential_len());
         let is_same = |run: &&SavedRun| !run.is_question() && run.scenario == scenario && [run.given_title(), ""].contains(&title);
-        self.present.record(lab);
+        self.present.record(lab, Date::now());
         if is_same(&&self.present) {
             return;
         }
@@ -294,6 +124,7 @@ impl RunsState {
     /// Records an undo: the current run continues without its last command, and the version with that command is saved as a branch.
     /// Repeated undos add no further branches.
     pub(crate) fn undo(&mut self, lab: &Lab, branch: RunSource) {
+        self.sync();
         let mut undone = SavedRun::new(self.new_id(), branch.clone());
         undone.parent = Some(self.present.id);
         let scenario = format_scenario(lab.commands(), lab.sequential_len());
@@ -311,14 +142,19 @@ impl RunsState {
     /// Simulates a saved run and returns its player. The simulation might crash the program, so the run is marked as suspect for a while.
     /// The next visit doesn't restore a suspect run.
     pub(crate) fn open(&mut self, id: RunId) -> Result<Option<Player>, ScenarioError> {
-        let Some(run) = self.others.iter().find(|run| run.id == id) else { return Ok(None) };
+        self.sync();
+        let Some(index) = self.others.iter().position(|run| run.id == id) else { return Ok(None) };
         panic_report::mark_suspect();
         self.suspect_since = Some(Date::now());
-        run.open().map(Some)
+        self.others[index]
+            .open()
+            .map(Some)
+            .inspect_err(|error| self.unreadable.push(self.others.remove(index).into_unreadable(error.clone())))
     }
 
     /// Replaces the current run with a saved one.
     pub(crate) fn return_to(&mut self, lab: &Lab, id: RunId) {
+        self.sync();
         let Some(index) = self.others.iter().position(|run| run.id == id) else { return };
         let next = self.others.remove(index);
         let left = std::mem::replace(&mut self.present, next);
@@ -326,7 +162,7 @@ impl RunsState {
         if has_branches || left.is_live() || left.is_question() || left.source == RunSource::Link || left.has_user_changes(lab) {
             self.keep(left, lab);
         } else {
-            storage::remove(&left.key());
+            self.remove(left.id);
         }
     }
 
@@ -357,8 +193,8 @@ impl RunsState {
     }
 
     fn keep(&mut self, mut run: SavedRun, lab: &Lab) {
-        run.record(lab);
-        run.picture = RunThumbnail::from_run(lab, run.begins_at());
+        run.record(lab, Date::now());
+        run.picture = picture::of_run(lab, run.begins_at());
         self.write(&run);
         let (mut unnamed, mut only_seen) = (0, usize::from(run.is_unmodified_link()));
         self.others.retain(|other| {
@@ -376,7 +212,8 @@ impl RunsState {
                 }
             };
             if !is_kept {
-                storage::remove(&other.key());
+                storage::remove(&SavedRun::key(other.id));
+                self.stored.remove(&other.id);
             }
             is_kept
         });
@@ -384,24 +221,33 @@ impl RunsState {
     }
 
     pub(crate) fn rename(&mut self, id: RunId, name: &str) {
+        self.sync();
         let Some(run) = self.others.iter_mut().chain([&mut self.present]).find(|run| run.id == id) else { return };
         run.name = Some(name.trim().to_owned()).filter(|name| !name.is_empty());
         let run = run.clone();
         self.write(&run);
+        // Firefox asks the user for permission, so wait until there is a run that they want to keep.
+        if self.is_persisted && run.name.is_some() {
+            storage::request_persistence();
+        }
     }
 
     pub(crate) fn delete(&mut self, id: RunId) {
+        self.sync();
+        if self.unreadable.extract_if(.., |run| run.id == id).count() > 0 {
+            self.remove(id);
+        }
         let Some(index) = self.others.iter().position(|run| run.id == id) else { return };
         let deleted = self.others.remove(index);
-        storage::remove(&deleted.key());
+        self.remove(id);
         for run in self.others.iter_mut().chain([&mut self.present]).filter(|run| run.parent == Some(id)) {
             run.parent = deleted.parent;
         }
     }
 
     fn new_id(&self) -> RunId {
-        let newest = self.others.iter().map(|run| run.id).fold(self.present.id, RunId::max);
-        (Date::now() as RunId).max(newest + 1)
+        let newest = self.others.iter().map(|run| run.id).chain(self.stored.keys().copied()).fold(self.present.id, RunId::max);
+        (Date::now() as RunId).max(newest.saturating_add(1))
     }
 
     // ---- browser storage
@@ -409,39 +255,46 @@ impl RunsState {
     /// Loads the runs of earlier visits and enables saving.
     pub(crate) fn load_saved(&mut self) {
         self.is_persisted = true;
-        self.others = storage::read_all(RUN_KEY_PREFIX);
-        self.others.sort_by_cached_key(|run| Reverse(run.used as RunId));
+        self.sync();
     }
 
     /// Loads the runs of earlier visits. Returns the player of the run that was displayed last, and the user's fixed speed, if any.
     pub(crate) fn restore(&mut self) -> Option<(Player, Option<PlaybackRate>)> {
         self.load_saved();
         let PlaybackState { run, playhead, end, is_playing, fixed } = storage::read_for_tab(CURRENT_RUN_KEY)?;
-        let index = self.others.iter().position(|other| other.id == run)?;
-        let run = self.others.get_mut(index)?;
-        (run.playhead, run.end) = (playhead, end);
+        self.is_last_run_unreadable = self.unreadable.iter().any(|other| other.id == run);
+        let run = self.others.iter_mut().find(|other| other.id == run)?;
+        // Another tab may have continued the run since.
+        (run.playhead, run.end) = (playhead, end.max(run.end));
         self.is_held_back = panic_report::is_suspect();
         if self.is_held_back {
             self.suspect_since = Some(Date::now());
             return None;
         }
         let id = run.id;
-        let mut player = self.open(id).ok()??;
+        let opened = self.open(id);
+        self.is_last_run_unreadable = opened.is_err();
+        let mut player = opened.ok()??;
         player.playing = is_playing;
+        let index = self.others.iter().position(|other| other.id == id)?;
         self.present = self.others.remove(index);
         self.saved = (id, player.lab.commands().len());
         Some((player, fixed))
     }
 
+    /// Whether the last visit's run was not restored. The list of runs then says why.
+    pub(crate) fn has_failed_to_restore(&self) -> bool {
+        self.is_held_back || self.is_last_run_unreadable
+    }
+
     /// Saves new commands immediately, and the playhead periodically. Returns true the first time that saving fails.
     pub(crate) fn save(&mut self, player: &Player, fixed: Option<PlaybackRate>, at_once: bool) -> bool {
         let (lab, now) = (&player.lab, Date::now());
-        let state = (self.present.id, lab.commands().len());
         if self.suspect_since.is_some_and(|since| at_once || now > since + CRASH_PROBATION_MS) {
             self.suspect_since = None;
             panic_report::clear_suspect();
         }
-        let is_new = self.saved != state;
+        let is_new = self.saved != (self.present.id, lab.commands().len());
         // Don't save a live run or an unmodified question as the current run. Reloading during a question then returns to the previous run.
         let is_passing = self.present.is_live() || self.present.is_question() && !self.present.has_user_changes(lab);
         if !self.is_persisted || is_passing || !(is_new || at_once || now > self.saved_at + SAVE_INTERVAL_MS) {
@@ -449,31 +302,68 @@ impl RunsState {
         }
         if is_new {
             self.shared = None;
-            self.present.record(lab);
+        }
+        if is_new || at_once {
+            self.sync();
+            self.present.record(lab, now);
             let run = self.present.clone();
             self.write(&run);
         }
-        let present = PlaybackState { run: self.present.id, playhead: lab.now(), end: lab.end_at(), is_playing: player.playing, fixed };
+        let (playhead, end) = SavedRun::playhead_and_end(lab, saved::MAX_SAVED_STEPS);
+        let present = PlaybackState { run: self.present.id, playhead, end, is_playing: player.playing, fixed };
         self.is_refused |= !storage::write_for_tab(CURRENT_RUN_KEY, &present);
-        (self.saved, self.saved_at) = (state, now);
+        (self.saved, self.saved_at) = ((self.present.id, lab.commands().len()), now);
         self.is_refused && !std::mem::replace(&mut self.is_refusal_reported, self.is_refused)
     }
 
-    /// Handles another tab's change to the storage key `name`. If both tabs continue the same run, this tab's copy gets a new id.
-    pub(crate) fn on_storage_changed(&mut self, name: &str) {
-        if name == self.present.key() {
-            self.present.id = self.new_id();
-            self.saved = (0, 0);
+    /// Takes over what other tabs have changed in browser storage. This precedes every write, because a tab gets no storage events while
+    /// it is frozen or in the browser's back/forward cache.
+    pub(crate) fn sync(&mut self) {
+        if !self.is_persisted {
+            return;
         }
-        self.others.retain(|run| run.key() != name);
-        if let Some(run) = Some(name).filter(|name| name.starts_with(RUN_KEY_PREFIX)).and_then(storage::read) {
-            self.others.insert(0, run);
+        let entries = storage::entries(SavedRun::KEY_PREFIX).into_iter();
+        let before = std::mem::replace(&mut self.stored, entries.filter_map(|(key, text)| Some((SavedRun::id_in(&key)?, text))).collect());
+        let changed: BTreeSet<RunId> =
+            before.keys().chain(self.stored.keys()).copied().filter(|id| before.get(id) != self.stored.get(id)).collect();
+        for &id in &changed {
+            self.others.retain(|run| run.id != id);
+            self.unreadable.retain(|run| run.id != id);
+            let run = self.stored.get(&id).map(|text| SavedRun::read(id, text));
+            if id == self.present.id {
+                match &run {
+                    Some(Ok(run)) if run.scenario == self.present.scenario => {
+                        self.present.name.clone_from(&run.name);
+                        continue;
+                    }
+                    // The other tab has continued or deleted this run, so this tab's version becomes a run of its own.
+                    _ => (self.present.id, self.saved) = (self.new_id(), (0, 0)),
+                }
+            }
+            match run {
+                Some(Ok(run)) => self.others.push(run),
+                Some(Err(run)) => self.unreadable.push(run),
+                None => {}
+            }
+        }
+        if !changed.is_empty() {
+            self.others.sort_by_cached_key(|run| Reverse(run.used as RunId));
         }
     }
 
     fn write(&mut self, run: &SavedRun) {
         if self.is_persisted && !run.is_live() {
-            self.is_refused = !storage::write(&run.key(), run);
+            let text = saved::encode(run);
+            self.is_refused = !storage::set(&SavedRun::key(run.id), &text);
+            if !self.is_refused {
+                self.stored.insert(run.id, text);
+            }
+        }
+    }
+
+    fn remove(&mut self, id: RunId) {
+        if self.stored.remove(&id).is_some() {
+            storage::remove(&SavedRun::key(id));
         }
     }
 
@@ -484,7 +374,7 @@ impl RunsState {
         let title = self.present.title(lang, self.present.first_of(lab).as_ref());
         let name = title.text().into();
         let rows = if is_open {
-            let picture = RunThumbnail::new(timeline, self.present.begins_at());
+            let picture = picture::of_timeline(timeline, self.present.begins_at());
             let present = self.row(&self.present, title, picture, lab.end_at());
             let row = |run: &SavedRun| self.row(run, run.title(lang, run.first.as_ref()), run.picture.clone(), run.end);
             self.in_order().into_iter().map(|run| if run.id == self.present.id { present.clone() } else { row(run) }).collect()
@@ -493,9 +383,13 @@ impl RunsState {
         };
         // Show the "copied" state only briefly, because the copied URL becomes outdated as the run continues.
         self.shared.take_if(|shared| shared.is_copied && Date::now() - self.copied_at > 3_000.0);
-        let (shared, error) = (self.shared.clone(), self.error.clone());
+        let unreadable = if is_open { self.unreadable.clone() } else { Vec::new() };
+        // The row of an unreadable run already shows its error.
+        let is_listed =
+            |error: &ScenarioError| unreadable.iter().any(|run| matches!(&run.cause, saved::ReadError::Scenario(cause) if cause == error));
+        let (shared, error) = (self.shared.clone(), self.error.clone().filter(|error| !is_listed(error)));
         let (is_live, is_refused, is_held_back) = (self.present.is_live(), self.is_refused, self.is_held_back);
-        set_if_changed(&mut self.view, RunsView { name, is_live, rows, shared, error, is_refused, is_held_back });
+        set_if_changed(&mut self.view, RunsView { name, is_live, rows, unreadable, shared, error, is_refused, is_held_back });
     }
 
     fn row(&self, run: &SavedRun, title: Rich, picture: RunThumbnail, end: Micros) -> RunRow {
@@ -535,12 +429,5 @@ impl RunsState {
             root = run;
         }
         root
-    }
-}
-
-impl SavedRun {
-    /// The run's key in browser storage.
-    fn key(&self) -> String {
-        format!("{RUN_KEY_PREFIX}{}", self.id)
     }
 }

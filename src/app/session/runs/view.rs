@@ -1,11 +1,11 @@
 //! The list of runs in the rail. The user can open, rename or delete each run.
 
-use super::RunId;
-use super::picture::RunThumbnail;
+use super::{RunId, picture};
 use crate::app::act::{self, Act, RailPage, ShareFormat};
 use crate::app::browser::files;
 use crate::app::ui::still::{matches_or_contains, use_frozen};
 use crate::app::ui::{Ui, aria_bool, icon, rich};
+use kafka_playground::saved::{RunThumbnail, UnreadableRun};
 use kafka_playground::text::{Rich, Word, describe_open_error};
 use kafka_playground::world::error::ScenarioError;
 use std::rc::Rc;
@@ -51,6 +51,8 @@ pub(crate) struct RunsView {
     pub(crate) is_live: bool,
     /// The rows of the list of runs. Empty while the list is closed.
     pub(crate) rows: Vec<RunRow>,
+    /// The saved runs that can't be opened. Empty while the list is closed.
+    pub(crate) unreadable: Vec<UnreadableRun>,
     pub(crate) shared: Option<CopiedText>,
     /// The line number and error for the last run or file that failed to open.
     pub(crate) error: Option<ScenarioError>,
@@ -98,6 +100,9 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
                 for row in &rows {
                     <Item key={row.id} {ui} row={row.clone()} />
                 }
+                for run in &view.unreadable {
+                    <li key={run.id}>{ unreadable_run(ui, run) }</li>
+                }
             </ol>
             if let Some(ScenarioError { line, cause: error }) = &view.error {
                 <p class="runs-error" role="alert">{ rich(&describe_open_error(ui.lang, *line, error)) }</p>
@@ -122,6 +127,22 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
                 </div>
             }
         </section>
+    }
+}
+
+/// Renders why a saved run can't be opened, with buttons to export and delete it.
+fn unreadable_run(ui: &Ui, run: &UnreadableRun) -> Html {
+    let (file_name, content) = (run.file_name(), run.content.clone());
+    let export = move |_: MouseEvent| _ = files::save(&file_name, &content);
+    html! {
+        <>
+            <p class="run-name strong">{ if run.name.is_empty() { ui.translate(Word::UnreadableRun) } else { &*run.name } }</p>
+            <p class="small bad">{ rich(&run.describe(ui.lang)) }</p>
+            <div class="runs-files">
+                <button type="button" class="button" onclick={export}>{ icon("save") }{ ui.translate(Word::ExportRun) }</button>
+                { button(ui, "x", Word::Delete, act::RunAct::Delete(run.id)) }
+            </div>
+        </>
     }
 }
 
@@ -254,7 +275,7 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
                     }
                 </form>
             }
-            { row.picture.view() }
+            { picture::view(&row.picture) }
         </li>
     }
 }
