@@ -92,7 +92,7 @@ const CANONICAL: &[&str] = &[
     "outside 7 close",
     // If the next two lines stop parsing, all existing recordings of stock clients break too.
     "outside 7 request 2 Fetch AwDAhD0CgICAAYCAgAEBAAABBm9yZGVycwAHAQoBAQA",
-    "outside 1 request 1 Produce AgAAAoCOzhwAAQZvcmRlcnMAT4X0rKABBADQDwIBAQEBTwAAAAAAAAAAAAAAQ_____8CFAs6BQAAAAAAAQAAAAAAAAPoAAAAAAAAA-n__________________wAAAAIQAAAAAmECMQAQAAICAmICMgA",
+    "outside 1 request 1 Produce AgAAAoCOzhwAAQZvcmRlcnMAT4X0rKABBADQDwIBAQEEArvt-IbBiuKwK86t2c7B58KpwQEJAquvrM-HtvHFSt3GlfTTqMeZkgEJAAE AQFPAAAAAAAAAAAAAABD_____wIUCzoFAAAAAAABAAAAAAAAA-gAAAAAAAAD6f__________________AAAAAhAAAAACYQIxABAAAgICYgIyAA",
     "power-loss 1",
     "power-loss 1 keep=orders-0:3,orders-1:0",
     "lose-disk 1",

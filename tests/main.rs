@@ -19,6 +19,7 @@ mod outside_reports;
 mod overwritten;
 mod paste;
 mod questions;
+mod recordings;
 mod scene;
 mod search;
 mod search_application;
@@ -40,6 +41,7 @@ mod space_time;
 #[allow(dead_code)] // the tests of `kafka-lab` use the rest
 #[path = "../crates/lab/tests/stock_clients.rs"]
 mod stock_clients;
+mod stored_runs;
 mod story;
 mod story_captions;
 mod text;

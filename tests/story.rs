@@ -127,7 +127,7 @@ fn every_figure_opens_in_the_lab_as_it_is() {
             }
             if frame % 50 == 15 {
                 let opened = link::open(&playback.url_fragment("A figure")).expect("a link that opens");
-                assert!(opened.ends_as_linked && !opened.player.playing && !opened.player.lab.is_in_past(), "{}", worded.figure.name);
+                assert!(opened.mismatch.is_none() && !opened.player.playing && !opened.player.lab.is_in_past(), "{}", worded.figure.name);
                 assert_eq!(opened.player.lab.world().state_hash(), playback.lab().world().state_hash(), "{}", worded.figure.name);
             }
             playback.advance(100_000);

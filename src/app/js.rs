@@ -272,10 +272,11 @@ pub fn facts(from: f64) -> Result<JsValue, JsValue> {
     to_js(&facts)
 }
 
-/// Returns a URL that opens this page with the whole run and the playhead position.
+/// Returns a URL that opens this page with the whole run and the playhead position. Throws if the run is too long for a link.
 #[wasm_bindgen]
-pub fn link() -> String {
-    text_to_share(&shared().borrow(), ShareFormat::Link, Lang::default())
+pub fn link() -> Result<String, JsValue> {
+    let link = text_to_share(&shared().borrow(), ShareFormat::Link, Lang::default());
+    link.map_err(|why| Error::new(&format!("This run does not fit into a link. {why}")).into())
 }
 
 /// Returns the facts up to the playhead as JSON Lines.

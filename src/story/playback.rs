@@ -233,7 +233,7 @@ impl Playback {
     pub fn url_fragment(&self, title: &str) -> String {
         let mut lab = self.lab().clone();
         lab.branch();
-        link::encode_link(&lab, title, "")
+        link::encode_figure(&lab, title)
     }
 
     pub(super) fn motion(&self) -> Option<Motion> {

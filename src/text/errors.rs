@@ -3,7 +3,7 @@
 use super::say::say;
 use super::{Arg, Lang, Particle, Rich, format_list, particle};
 use crate::kafka::config::{ConfigError, ConfigRequirement, ConfigType, Scope, ValidValues};
-use crate::lab::link::LinkError;
+use crate::lab::link::{LinkError, MAX_LINK_STEPS};
 use crate::world::apply::{Refusal, Requirement};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{ExpectedSyntax, ParseError};
@@ -24,6 +24,12 @@ pub fn describe_line_error(lang: Lang, error: &LineError) -> Rich {
             "This is not UTF-8 text, nor UTF-16 with a byte order mark. Save the file as UTF-8.",
             "UTF-8 텍스트도, BOM이 있는 UTF-16 텍스트도 아닙니다. 파일을 UTF-8로 저장해 주세요.",
             &[],
+        ),
+        LineError::TooNew { release } => say(
+            lang,
+            "Release %0 wrote this in a later format. Open it with that release.",
+            "%0 버전이 더 새로운 형식으로 저장했습니다. 그 버전으로 여세요.",
+            &[Arg::Text(release)],
         ),
         LineError::TooLarge(limit) => say(lang, "The scenario is too large. The limit is ", "시나리오가 너무 큽니다. 한도: ", &[])
             .append(describe_limit(lang, *limit))
@@ -65,6 +71,9 @@ pub fn describe_link_error(lang: Lang, error: &LinkError) -> Rich {
         }
         LinkError::Changed => say(lang, "It was changed after it was created.", "만든 뒤에 내용이 바뀌었습니다.", &[]),
         LinkError::TooLong => say(lang, "It holds more than a megabyte of text.", "1MB가 넘는 텍스트가 들어 있습니다.", &[]),
+        LinkError::TooManySteps => {
+            say(lang, "It takes more than %0 simulation steps.", "시뮬레이션이 %0단계를 넘습니다.", &[Arg::Text(&MAX_LINK_STEPS)])
+        }
         LinkError::Scenario(ScenarioError { line, cause }) => {
             say(lang, "Line %0 of its scenario: ", "시나리오 %0번째 줄: ", &[Arg::Text(line)]).append(describe_line_error(lang, cause))
         }
@@ -221,8 +230,8 @@ fn refused(lang: Lang, refusal: &Refusal) -> Rich {
         ),
         Refusal::World(LoadWorldError::Version) => say(
             lang,
-            "This cluster was stored by another version of this program. Open it with that version.",
-            "이 프로그램의 다른 버전이 저장한 클러스터입니다. 그 버전으로 여세요.",
+            "This cluster was stored by a later release, or by an unreleased build. Open it with that program.",
+            "더 새로운 버전이나 배포되지 않은 빌드가 저장한 클러스터입니다. 그 프로그램으로 여세요.",
             &[],
         ),
     }

@@ -337,8 +337,16 @@ fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Templat
             "그룹 %3|이 읽은 %1|을, 그룹을 알 수 없는 컨슈머도 읽었습니다. 같은 그룹의 컨슈머일 수 있습니다.",
         ),
         Finding::BeginningDiscarded => (
-            "The beginning of this run was discarded. Use --keep 1000h to record all of it.",
-            "이 실행의 앞부분은 삭제되었습니다. 전체를 기록하려면 --keep 1000h를 사용하세요.",
+            "The beginning of this run was discarded. `serve --save FILE` records all of it.",
+            "이 실행의 앞부분은 삭제되었습니다. `serve --save FILE`로 저장하면 전체가 기록됩니다.",
+        ),
+        Finding::EndMissing => (
+            "The recording has no end. Its server was killed, is still running, or could not write the rest.",
+            "기록의 끝이 없습니다. 서버가 강제 종료되었거나, 아직 실행 중이거나, 나머지를 쓰지 못했습니다.",
+        ),
+        Finding::ReplayedDifferently => (
+            "The replay ends otherwise than the recorded run did. Open it with the release that saved it.",
+            "재생한 결과가 기록된 실행과 다릅니다. 저장할 때 쓴 버전으로 여세요.",
         ),
         Finding::OutdatedRemoval => (
             "A delayed admin request deleted a topic that had been created again, or restored an earlier retention. Any record that it removes was meant to stay.",

@@ -6,6 +6,7 @@ use super::promise::{describe_evidence, describe_promise};
 use super::say::say;
 use super::why::describe_cause_step;
 use super::{Arg, Lang, Rich, Word, format_clock, format_duration_us, format_list};
+use crate::lab::Mismatch;
 use crate::lab::review::RunReview;
 use crate::lab::why::CauseStep;
 use crate::sim::EPOCH;
@@ -219,4 +220,22 @@ fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<Rich> {
             &args,
         ),
     })
+}
+
+/// Says how a run that was opened differs from the one that was stored.
+pub fn describe_mismatch(lang: Lang, mismatch: Mismatch) -> &'static str {
+    match mismatch {
+        Mismatch::End => lang.pick(
+            "The simulation has changed since this run was stored, and it now ends differently.",
+            "이 실행을 저장한 뒤 시뮬레이션이 바뀌어 결과가 그때와 다릅니다.",
+        ),
+        Mismatch::Verdicts => lang.pick(
+            "The checks have changed since this run was stored, and a promise now gets another verdict.",
+            "이 실행을 저장한 뒤 검사 방식이 바뀌어 약속의 판정이 그때와 다릅니다.",
+        ),
+        Mismatch::UnknownVerdicts => lang.pick(
+            "Another release stored this run without its verdicts. They may have differed from today's.",
+            "다른 버전이 판정 없이 저장한 실행입니다. 그때의 판정은 지금과 달랐을 수 있습니다.",
+        ),
+    }
 }

@@ -393,3 +393,18 @@ fn copy_all_copies_the_commands_that_are_not_shown() -> TestResult {
     browser.click("one('button', 'Copy all')")?;
     browser.wait_for("return window.copied?.includes('iptables -D INPUT')").map(|_| ())
 }
+
+#[test]
+fn share_copies_no_link_that_cannot_be_opened() -> TestResult {
+    // Why: it said "Copied the link", and the recipient got an error.
+    let (browser, _site) = open_paused()?;
+    let drop_file = "const files = new DataTransfer(); files.items.add(new File([arguments[0]], 'large.txt')); \
+                     window.dispatchEvent(new DragEvent('drop', { dataTransfer: files }))";
+    let large = format!("send p large value={}\n", "x".repeat(600_000)).repeat(2);
+    browser.js_with(drop_file, &[json!(format!("cluster brokers=1\ntopic large\nproducer p\n{large}"))])?;
+    browser.wait_for("return !!playground.state().topics.large")?;
+    browser.click("one('button', 'Share')")?;
+    browser.wait_for("return !!one('button', 'Save file', one('alert', 'This run does not fit into a link.') ?? document.head)")?;
+    let thrown = browser.js("try { playground.link() } catch (error) { return error.message }")?;
+    ensure(thrown.as_str().is_some_and(|why| why.contains("megabyte")), || format!("link() threw {thrown}"))
+}

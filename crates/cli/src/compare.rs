@@ -10,7 +10,6 @@ use kafka_playground::lab::twin::Twin;
 use kafka_playground::scene::place::ViewState;
 use kafka_playground::text::report::describe_note;
 use kafka_playground::text::{Lang, twin};
-use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
 use std::path::Path;
 
@@ -33,11 +32,11 @@ pub(crate) struct CompareArgs {
 impl CompareArgs {
     pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<u8> {
         let text = run::read_scenario(&self.file)?;
-        let Some(lab) = open(&self.file, &text) else { return Ok(EXIT_ERROR) };
+        let Some(lab) = run::open_run(&self.file, &text) else { return Ok(EXIT_ERROR) };
         match &self.other[..] {
             [] => alternatives(&lab, &text, out),
             [file] if Path::new(file).exists() || file.contains('#') => {
-                let Some(other) = open(file, &run::read_scenario(file)?) else { return Ok(EXIT_ERROR) };
+                let Some(other) = run::open_run(file, &run::read_scenario(file)?) else { return Ok(EXIT_ERROR) };
                 if let Err(why) = Comparison::check_comparable([&lab, &other]) {
                     eprintln!("{}", twin::explain_nothing_in_common(Lang::En, &why).text());
                     return Ok(EXIT_ERROR);
@@ -72,10 +71,6 @@ impl CompareArgs {
 }
 
 /// Runs the scenario `text`, read from `file`. Prints the error and returns `None` if it cannot be run.
-fn open(file: &str, text: &str) -> Option<Lab> {
-    Player::open(text).map_err(|ScenarioError { line, cause: why }| eprintln!("{file}:{line}: {why}")).ok().map(|player| player.lab)
-}
-
 fn print(a: &Lab, b: &Lab, comparison: &Comparison, out: &mut impl Write) -> io::Result<u8> {
     for line in twin::comparison_lines(Lang::En, [a, b], comparison, MAX_EXTRA_DIFFERENCES) {
         writeln!(out, "{}", line.trim_end())?;

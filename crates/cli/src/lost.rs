@@ -2,7 +2,6 @@
 
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::why::{WhyTarget, cause_chain, lost_at};
 use kafka_playground::sim::EPOCH;
@@ -11,17 +10,10 @@ use kafka_playground::text::{self, Lang};
 use kafka_playground::world::World;
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::command::Promise;
-use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
 
 pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
-    let lab = match Player::open(&run::read_scenario(file)?) {
-        Ok(player) => player.lab,
-        Err(ScenarioError { line, cause: why }) => {
-            eprintln!("{file}:{line}: {why}");
-            return Ok(EXIT_ERROR);
-        }
-    };
+    let Some(lab) = run::open_run(file, &run::read_scenario(file)?) else { return Ok(EXIT_ERROR) };
     let review = RunReview::new(&[Promise::NothingLost], &lab.account_since(&World::new()), lab.world());
     // The file may have other promises, so this is not the place for a report's headline.
     // The list below lacks the records that compaction has lost, and those that a leader took for duplicates.

@@ -1,20 +1,18 @@
 //! Reports which promises a run kept or broke: as text, as JUnit XML, and as a URL that opens the run at its worst violation.
 
-use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, link_file, run};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::{Lab, link};
 use kafka_playground::text::report::{describe_unapplied, format_report, outcome_word};
 use kafka_playground::text::{Lang, promise};
 use kafka_playground::world::World;
-use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::promise::Outcome;
 use kafka_playground::world::script::Script;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::{env, fs};
 
 /// A longer link to a run is written to a file instead of being printed.
 const MAX_PRINTED_LINK_BYTES: usize = 500;
@@ -37,17 +35,12 @@ pub(crate) struct ReportArgs {
 
 impl ReportArgs {
     pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<u8> {
+        run::input::protect(Some(&self.file), &self.junit)?;
         self.junit.iter().for_each(|file| remove_earlier_result(file));
         let text = run::read_scenario(&self.file)?;
-        let mut player = match Player::open(&text) {
-            Ok(player) => player,
-            Err(ScenarioError { line, cause: why }) => {
-                eprintln!("{}:{line}: {why}", self.file);
-                return Ok(EXIT_ERROR);
-            }
-        };
-        let (review, world) = (player.lab.review(), player.lab.world().clone());
-        print(&review, &world, Some(&mut player.lab), &text, None, out)?;
+        let Some(mut lab) = run::open_run(&self.file, &text) else { return Ok(EXIT_ERROR) };
+        let (review, world) = (lab.review(), lab.world().clone());
+        print(&review, &world, Some(&mut lab), &text, None, out)?;
         if let Some(junit) = &self.junit {
             write_junit(junit, &self.file, &review, &world, None)?;
         }
@@ -85,21 +78,18 @@ pub(crate) fn print(
 /// scenario, and `view` is the page state that the link opens.
 pub(crate) fn print_link_hint(why: &str, lab: &Lab, text: &str, view: &str, out: &mut impl Write) -> io::Result<()> {
     let title = Script::parse(text).map(|script| script.title().to_owned()).unwrap_or_default();
-    let link = link::encode_link(lab, &title, view);
-    if link.len() <= MAX_PRINTED_LINK_BYTES {
-        return writeln!(out, "{why}, append this to the page's URL: #{link}");
-    }
-    let mut hasher = DefaultHasher::new();
-    link.hash(&mut hasher);
-    let file = env::temp_dir().join(format!("kafka-playground-link-{:016x}.txt", hasher.finish()));
-    match fs::write(&file, format!("#{link}\n")) {
-        Ok(()) => writeln!(out, "{why}, append the text of this file to the page's URL: {}", file.display()),
-        Err(error) => writeln!(out, "The link to this run could not be written to {}: {error}", file.display()),
+    match link::checked_link(lab, &title, view) {
+        Ok(link) if link.len() <= MAX_PRINTED_LINK_BYTES => writeln!(out, "{why}, append this to the page's URL: #{link}"),
+        Ok(link) => match link_file::write(&link) {
+            Ok(file) => writeln!(out, "{why}, append the text of this file to the page's URL: {}", file.display()),
+            Err(error) => writeln!(out, "The link to this run could not be written to a temporary file: {error}"),
+        },
+        Err(_) => writeln!(out, "This run is too long for a link. {why}, open its file in the lab; `serve --save FILE` writes one."),
     }
 }
 
 /// Writes a JUnit XML report with one test case per promise, and one for the user's test command if `command` is given. `command` is a
-/// pair: the command line, and the failure message if there is one.
+/// pair: the name of its program, and the failure message if there is one.
 pub(crate) fn write_junit(
     file: &Path,
     name: &str,

@@ -3,11 +3,11 @@
 pub(crate) mod input;
 
 use crate::diff::diff;
-pub(crate) use crate::run::input::read_scenario;
+pub(crate) use crate::run::input::{open_run, read_scenario};
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{self, ScenarioResult};
-use kafka_playground::lab::{export, link};
+use kafka_playground::lab::{Mismatch, export, link};
 use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::canon;
 use kafka_playground::world::error::{LineError, ScenarioError};
@@ -105,6 +105,9 @@ impl RunArgs {
         }
         // Flush first, so that the output precedes the errors when stdout and stderr go to the same terminal.
         out.flush()?;
+        if outcome.stopped.is_none() && script.stamp.contradicts(&outcome.world) {
+            input::print_mismatch(Mismatch::End);
+        }
         refused_settings(&outcome, &script).for_each(|ScenarioError { line, cause: why }| eprintln!("{file}:{line}: {why}"));
         if let Some(ScenarioError { line, cause: why }) = &outcome.stopped {
             eprintln!("{file}:{line}: {why}");
@@ -116,16 +119,10 @@ impl RunArgs {
 
 pub(crate) fn print_link(file: &str, out: &mut impl Write) -> io::Result<u8> {
     let text = read_scenario(file)?;
-    match Player::open(&text) {
-        Ok(player) => {
-            let script = Script::parse(&text).unwrap_or_default();
-            writeln!(out, "#{}", link::encode_link(&player.lab, script.title(), "")).map(|()| EXIT_SUCCESS)
-        }
-        Err(ScenarioError { line, cause: why }) => {
-            eprintln!("{file}:{line}: {why}");
-            Ok(EXIT_ERROR)
-        }
-    }
+    let Some(lab) = open_run(file, &text) else { return Ok(EXIT_ERROR) };
+    let link = link::checked_link(&lab, Script::parse(&text).unwrap_or_default().title(), "");
+    let link = link.map_err(|why| io::Error::other(format!("This run does not fit into a link. {why} Share its file instead.")))?;
+    writeln!(out, "#{link}").map(|()| EXIT_SUCCESS)
 }
 
 /// Prints the scenario with the run's answers filled in, up to the line where the run stopped.

@@ -128,7 +128,9 @@ fn a_finding_can_be_reproduced_and_is_tried_first_next_time() {
     let options = "explore,cluster.txt,--jobs,4,--fail-fast,--json,results.json,--junit,results.xml";
     let (code, said) = run(&folder, options, "sh write app");
     assert!(code == Some(1) && said.contains("the test fails (5 of 5 runs)"), "{said}");
-    assert!(fs::read_to_string(folder.join("results.xml")).unwrap().contains("<failure"));
+    // The file is uploaded by CI, and the test's arguments can be secrets.
+    let junit = fs::read_to_string(folder.join("results.xml")).unwrap();
+    assert!(junit.contains("<failure") && said.contains("write app") && !junit.contains("write app"), "{junit}");
     let results = || serde_json::from_slice::<serde_json::Value>(&fs::read(folder.join("results.json")).unwrap()).unwrap();
     let finding = results()["findings"][0].clone();
     let file = format!("{}/faults.txt", finding["folder"].as_str().unwrap());

@@ -124,3 +124,9 @@ fn an_error_that_cannot_be_printed_keeps_its_exit_code() {
     let status = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(["run", "no-such-file"]).stderr(full).status().unwrap();
     assert_eq!(status.code(), Some(2));
 }
+
+#[test]
+fn an_empty_scenario_is_an_error() {
+    // Why: a file that an editor had emptied passed `run --check`.
+    assert_eq!(run("run --check empty.txt", &[("empty.txt", b"# nothing\n")]).0, Some(2));
+}

@@ -45,9 +45,14 @@ fn lost_names_the_faults_that_the_report_names() {
 fn a_long_link_goes_to_a_file() {
     // Why: thousands of characters would push the verdict off the screen.
     let writes = String::from_iter((1..300_u64).map(|number| format!("produce p1 t value={:x}\n", number.pow(7))));
+    let outdated = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kafka-playground-link-outdated.txt");
+    fs::File::create(&outdated).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
     let (_, said) = run("report", &format!("{ONE_REPLICA}{writes}lose-disk 1\n"));
     assert!(said.lines().all(|line| line.len() < 300), "{said}");
     let (_, file) = said.trim_end().rsplit_once("URL: ").unwrap();
+    #[cfg(unix)]
+    assert_eq!(std::os::unix::fs::MetadataExt::mode(&fs::metadata(file).unwrap()) & 0o077, 0, "only its owner can read it");
+    assert!(!outdated.exists());
     // The page copies a link together with its own URL.
     for url in ["", "http://127.0.0.1:8080/lab.html"] {
         let (_, replayed) = run("report", &format!("{url}{}", fs::read_to_string(file).unwrap()));

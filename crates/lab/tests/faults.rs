@@ -339,7 +339,7 @@ fn a_run_with_faults_replays_from_its_text_and_its_link() {
     let state = player.lab.world().state_hash();
     assert_eq!(again.world.state_hash(), state);
     let opened = link::open(&link::encode_link(&player.lab, "", "")).expect("a link");
-    assert_eq!((opened.ends_as_linked, opened.player.lab.world().state_hash()), (true, state));
+    assert_eq!((opened.mismatch.is_none(), opened.player.lab.world().state_hash()), (true, state));
     let mut back = player.clone();
     back.lab.seek(player.lab.now() - 15 * SECOND);
     back.lab.seek_position(player.lab.playhead_position());

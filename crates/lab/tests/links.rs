@@ -113,7 +113,7 @@ fn run_of_clicks(acts: u64) -> Lab {
 // A shared URL must fit into a chat message.
 #[test]
 fn links_are_short() {
-    for (acts, most) in [(0, 120), (20, 320), (100, 1_100)] {
+    for (acts, most) in [(0, 120), (20, 380), (100, 1_160)] {
         let lab = run_of_clicks(acts);
         let link = link::encode_link(&lab, "", "");
         println!("{acts} acts: {} characters, {} of text", link.len(), lab.scenario().len());
@@ -132,7 +132,7 @@ fn a_link_opens_where_its_playhead_was() {
         let again = opened.player.lab;
         assert_eq!(difference(&state(again.world().clone()), &state(lab.world().clone())), None, "{back} back");
         assert_eq!((again.playhead_position(), again.applied_count()), (lab.playhead_position(), lab.applied_count()));
-        assert!(opened.ends_as_linked && link::encode_link(&again, &opened.title, &opened.view) == link, "{back} back");
+        assert!(opened.mismatch.is_none() && link::encode_link(&again, &opened.title, &opened.view) == link, "{back} back");
     }
 }
 
@@ -218,4 +218,22 @@ fn a_trace_follows_the_format() {
     assert!(arrived > 1_000 && sent.len() - arrived < 100, "{arrived} of {} messages arrived", sent.len());
     let facts: Vec<Value> = lab.all_facts().iter().map(|entry| export::json_line(lab.world(), entry).parse().expect("JSON")).collect();
     assert!(facts.iter().all(|fact| fact["time"].is_u64() && ["node", "fact", "text"].iter().all(|name| fact[*name].is_string())));
+}
+
+// Some chat and mail programs escape the `~` in a URL.
+#[test]
+fn an_escaped_link_opens() {
+    let link = link::encode_link(&run_of_clicks(2), "", "broker-1");
+    assert_eq!(link::decode(&link.replace('~', "%7E")), link::decode(&link));
+}
+
+// Share once said "Copied the link" for a tab that had been idle for an hour, and the link was refused.
+#[test]
+fn no_link_is_made_that_cannot_be_opened() {
+    let open = |lines: &str| Player::open(&format!("cluster brokers=1\ntopic t replicas=1\nproducer p\n{lines}")).expect("a run").lab;
+    assert_eq!(link::checked_link(&open("wait 1s"), "", ""), Ok(link::encode_link(&open("wait 1s"), "", "")));
+    let large = format!("send p t value={}\n", "x".repeat(600_000)).repeat(2);
+    assert_eq!(link::checked_link(&open(&large), "", ""), Err(link::LinkError::TooLong));
+    // Each record counts as many steps.
+    assert_eq!(link::checked_link(&open(&"send p t count=7000\n".repeat(3)), "", ""), Err(link::LinkError::TooManySteps));
 }

@@ -136,7 +136,7 @@ fn commands(text: &str) -> Vec<String> {
 // Why: a command below an answer was taken for a line of that answer, so a run skipped its fault and kept its promise.
 #[test]
 fn a_command_directly_below_an_answer_is_an_error() {
-    for below in ["lose-disk 1", "@9 kill 1", "# why\nkill 1", "wiat 1s\n----"] {
+    for below in ["lose-disk 1", "promise read-within 30", "on Produce t kil 1", "@9 kill 1", "# why\nkill 1", "wiat 1s\n----"] {
         let error = Script::parse(&format!("produce p t value=a\n----\nt-0@0\n{below}\n")).expect_err(below);
         assert!(error.line == 3 + below.lines().count() && error.to_string().contains("expected an empty line"), "{error}");
     }

@@ -1,5 +1,8 @@
 //! Tests runs that begin with a snapshot of a world. Snapshots let a long-running server keep only its last minutes of history.
 
+mod trace;
+
+use kafka_lab::kafka::protocol::Request;
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::run;
 use kafka_lab::lab::storm::Storm;
@@ -8,7 +11,7 @@ use kafka_lab::world::apply::Refusal;
 use kafka_lab::world::command::Command;
 use kafka_lab::world::error::LineError;
 use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::store::{LoadWorldError, pack};
+use kafka_lab::world::store::{LoadWorldError, StoredWorld, pack};
 use kafka_lab::world::{World, canon};
 use std::fs;
 use std::path::Path;
@@ -36,6 +39,11 @@ wait 1s
 fn stored() -> String {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored.txt");
     fs::read_to_string(file).expect("the file").trim_end().to_owned()
+}
+
+fn layouts(name: &str) -> serde_json::Map<String, serde_json::Value> {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("src/world/store/{name}.json"));
+    serde_json::from_str(&fs::read_to_string(file).expect("the file")).expect("layouts")
 }
 
 fn world_command(world: &World) -> String {
@@ -113,17 +121,34 @@ fn a_damaged_world_is_refused() {
     assert_eq!(run(&format!("cluster brokers=1\n{whole}")).stopped, Some(LineError::Refused(Refusal::ClusterFirst).at_line(2)));
 }
 
-// Why: a world that was stored by a build with different state types must be rejected instead of being misread.
+// Why: a stored world is positional. If a type changes and its layout is not kept, every world of the last release is misread.
 #[test]
-fn the_store_version_changes_with_the_state_types() {
-    let mut world = World::new();
-    let same = match world.apply(&Command::parse(&stored()).expect("a command")) {
-        Ok(_) => world_command(&world) == stored(),
-        Err(_) => false,
-    };
-    let new = world_command(&run(SCENARIO).world);
+fn the_state_types_have_the_current_layout() {
+    let types = trace::layouts::<StoredWorld>();
+    let lines = Vec::from_iter(types.iter().map(|(name, layout)| format!("\"{name}\": {layout}")));
+    let traced = Path::new(env!("CARGO_TARGET_TMPDIR")).join("current.json");
+    fs::write(&traced, format!("{{\n{}\n}}\n", lines.join(",\n"))).expect("a file");
     assert!(
-        same,
-        "a type of the state has changed: increase VERSION in crates/lab/src/world/store.rs, then write this into tests/stored.txt:\n{new}"
+        types == layouts("current"),
+        "a type of the state has changed. See \"Change stored data\" in CONTRIBUTING.md; the new layout is in {}",
+        traced.display()
     );
+}
+
+// Why: an `outside` line has no version, so a request must keep its bytes whatever happens to its type. It may only gain variants.
+#[test]
+fn recorded_requests_keep_their_format() {
+    let types = trace::layouts::<Request>();
+    for (name, recorded) in layouts("requests") {
+        match recorded["ENUM"].as_object() {
+            Some(variants) => variants.iter().for_each(|(at, variant)| assert_eq!(types[&name]["ENUM"][at], *variant, "{name}")),
+            None => assert_eq!(types[&name], recorded, "{name}"),
+        }
+    }
+}
+
+// Why: the user can only open it with another release.
+#[test]
+fn a_world_of_an_unknown_version_says_so() {
+    assert_eq!(refused(&stored().replacen("world I", "world _", 1)), Refusal::World(LoadWorldError::Version));
 }

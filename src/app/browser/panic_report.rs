@@ -84,7 +84,7 @@ pub(crate) fn install_hook() {
 fn replay() -> String {
     LAST_RUN.with(|last| {
         let Ok(last) = last.try_borrow() else { return String::new() };
-        let script = format_scenario(&last.commands, last.in_turn);
+        let script = format_scenario(&Vec::from_iter(last.commands.iter().map(RecordedCommand::without_contents)), last.in_turn);
         let given = last.pending_line.as_ref().map(|line| format!("{} {line}\n", last.playhead)).unwrap_or_default();
         format!("{script}{given}{}\n", When { at: last.playhead.at + REPLAY_EXTRA_DURATION, steps: None })
     })

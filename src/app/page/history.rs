@@ -9,6 +9,7 @@ use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
 use crate::app::ui::format_run_time;
 use crate::app::ui::notice::Notice;
+use kafka_playground::lab::Mismatch;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::link::{self, OpenedLink};
 use kafka_playground::question;
@@ -53,7 +54,7 @@ impl Page {
             }
             return true;
         }
-        let OpenedLink { player, title, ends_as_linked, view } = match link::open(&link) {
+        let OpenedLink { player, title, mismatch, view } = match link::open(&link) {
             Ok(opened) => opened,
             Err(error) => {
                 screen.notice = Some(Notice::Unreadable(error));
@@ -66,9 +67,9 @@ impl Page {
         // Skip the shared-link notice for questions and embedded pages. A question has its own introduction, and an embedded page is
         // introduced by its host page.
         let is_said = screen.settings.is_embedded || place.as_ref().is_some_and(|place| place.question.is_some());
-        if !is_said || !ends_as_linked {
+        if !is_said || mismatch.is_some_and(|mismatch| mismatch != Mismatch::UnknownVerdicts) {
             let at = format_run_time(screen.run.session.borrow().player.lab.now());
-            screen.notice = Some(Notice::Shared { title: title.into(), at, ends_as_linked });
+            screen.notice = Some(Notice::Shared { title: title.into(), at, mismatch });
         }
         match place {
             Some(place) => self.apply_view_state(&place),

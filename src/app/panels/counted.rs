@@ -57,7 +57,7 @@ pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterVie
         }
     };
     let mut partitions: Vec<_> = counted_partitions(world, counter).collect();
-    partitions.sort_by_key(|(partition, _)| is_internal(&partition.topic));
+    partitions.sort_by_cached_key(|(partition, _)| is_internal(&partition.topic));
     let partitions = partitions.into_iter().map(|(partition, state)| {
         let (name, isr) = (partition.to_string(), format!("ISR {} / {}", format_ids(&state.isr), format_ids(&state.replicas)));
         // Internal topics are not drawn, so their partitions can't be selected.

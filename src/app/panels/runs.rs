@@ -7,9 +7,10 @@ use crate::app::screen::Screen;
 use crate::app::session::Session;
 use crate::app::session::runs::RunSource;
 use crate::app::session::runs::view::CopiedText;
+use crate::app::ui::notice::Notice;
 use crate::app::ui::{Ui, format_run_time};
 use js_sys::Date;
-use kafka_playground::lab::link;
+use kafka_playground::lab::link::{self, LinkError};
 use kafka_playground::text::{self, Lang, Word, report};
 use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::script::Script;
@@ -51,6 +52,7 @@ pub(crate) fn handle_action(act: RunAct, questions: &mut questions::QuestionsSta
             on_opened(opened, screen);
             // The report of the previous run would cover the error.
             if is_open {
+                screen.notice = shared.borrow().player.lab.mismatch().map(Notice::Mismatch);
                 screen.open_report();
             }
         }
@@ -59,9 +61,11 @@ pub(crate) fn handle_action(act: RunAct, questions: &mut questions::QuestionsSta
             on_opened(Err(error), screen);
         }
         RunAct::Share(what) => {
-            let text = text_to_share(&session, what, screen.ui.lang);
             let at = format_run_time(session.player.lab.now());
-            copy(what, text, at, &mut session, &screen.ui);
+            match text_to_share(&session, what, screen.ui.lang) {
+                Ok(text) => copy(what, text, at, &mut session, &screen.ui),
+                Err(error) => screen.notice = Some(Notice::NoLink(error)),
+            }
         }
         RunAct::Copied(is_copied) => {
             session.runs.copied_at = Date::now();
@@ -76,13 +80,16 @@ pub(crate) fn handle_action(act: RunAct, questions: &mut questions::QuestionsSta
         }
         RunAct::Rename(id, name) => session.runs.rename(id, &name),
         RunAct::Delete(id) => session.runs.delete(id),
-        RunAct::Save => _ = files::save(&format!("{}.txt", session.runs.view.name), &session.player.lab.scenario()),
+        RunAct::Save => _ = files::save(&format!("{}.txt", session.runs.view.name), &session.player.lab.stored_scenario()),
     }
 }
 
 /// Copies the URL of a run that isn't displayed. `at` is the URL's playhead time, formatted for display.
-pub(super) fn copy_link(link: &str, at: Rc<str>, screen: &Screen) {
-    copy(ShareFormat::Link, address(link), at, &mut screen.run.session.borrow_mut(), &screen.ui);
+pub(super) fn copy_link(link: Result<String, LinkError>, at: Rc<str>, screen: &mut Screen) {
+    match link {
+        Ok(link) => copy(ShareFormat::Link, address(&link), at, &mut screen.run.session.borrow_mut(), &screen.ui),
+        Err(error) => screen.notice = Some(Notice::NoLink(error)),
+    }
 }
 
 fn copy(what: ShareFormat, text: String, at: Rc<str>, session: &mut Session, ui: &Ui) {
@@ -101,17 +108,17 @@ fn page() -> String {
 }
 
 /// Returns the text to copy for sharing the run. Depending on `what`, this is a URL, the HTML that embeds the run, or the run's report.
-pub(crate) fn text_to_share(session: &Session, what: ShareFormat, lang: Lang) -> String {
-    let link = link::encode_link(&session.player.lab, session.runs.shared_title(), &session.view);
-    match what {
+pub(crate) fn text_to_share(session: &Session, what: ShareFormat, lang: Lang) -> Result<String, LinkError> {
+    let link = || link::checked_link(&session.player.lab, session.runs.shared_title(), &session.view);
+    Ok(match what {
         ShareFormat::Report => {
             let lab = &session.player.lab;
             let review = lab.review();
             report::format_report(lang, &review, lab.world(), &review.causes(lab), None)
         }
-        ShareFormat::Link => address(&link),
-        ShareFormat::EmbedHtml => format!("<iframe width=\"1280\" height=\"720\" src=\"{}?embed#{link}\"></iframe>", page()),
-    }
+        ShareFormat::Link => address(&link()?),
+        ShareFormat::EmbedHtml => format!("<iframe width=\"1280\" height=\"720\" src=\"{}?embed#{}\"></iframe>", page(), link()?),
+    })
 }
 
 /// Resets the screen for the newly opened run, or shows the error in the Runs panel.

@@ -111,6 +111,7 @@ pub(crate) struct ExploreArgs {
 
 impl ExploreArgs {
     pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
+        self.scenario.protect(self.junit.iter().chain(&self.json))?;
         self.junit.iter().chain(&self.json).for_each(|file| crate::report::remove_earlier_result(file));
         let recipes = catalogue::load(self.catalogue.as_deref()).map_err(io::Error::other)?;
         if self.list {

@@ -4,8 +4,10 @@ use super::driver::{Finding, PlanResult, RUNS_PER_FINDING};
 use super::judge::Doubt;
 use super::plan::Plan;
 use super::runner::{Runner, is_interrupted};
+use crate::serve::test::program_name;
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, report};
-use kafka_playground::lab::link::encode_link;
+use kafka_playground::lab::link::checked_link;
+use kafka_playground::lab::player::Player;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -35,8 +37,8 @@ impl Report<'_> {
     /// Adds a result. A finding is printed and saved at once.
     pub(super) fn add(&mut self, plan: Plan, result: PlanResult, elapsed: Duration, out: &mut impl Write) -> io::Result<()> {
         if let PlanResult::Found(finding) = &result {
-            let text = self.describe(finding);
-            writeln!(out, "\nFinding {}: {text}", self.findings.len() + 1).and_then(|()| out.flush())?;
+            writeln!(out, "\nFinding {}: {}", self.findings.len() + 1, self.describe(finding, join)).and_then(|()| out.flush())?;
+            let text = self.describe(finding, |command| format!("{} …", program_name(command)));
             self.save(finding, &text)?;
             self.findings.insert(finding.cause().to_owned(), (text, elapsed));
         } else if let PlanResult::Unclear { output, .. } | PlanResult::NotTested(Doubt { output, .. }) = &result {
@@ -50,7 +52,8 @@ impl Report<'_> {
         self.folder.join(finding.cause())
     }
 
-    fn describe(&self, finding: &Finding) -> String {
+    /// Describes a finding. `format_command` prints the user's own commands.
+    fn describe(&self, finding: &Finding, format_command: fn(&[String]) -> String) -> String {
         let (Finding { plan, harm, harmful_runs }, folder) = (finding, self.folder_of(finding));
         let outcome = if harm.broken.is_empty() { "the test fails" } else { "a promise is broken" };
         let mut text = format!("with the fault {}, {outcome} ({harmful_runs} of {RUNS_PER_FINDING} runs)\n", plan.name);
@@ -75,9 +78,9 @@ impl Report<'_> {
             section("Usual fix", vec![mistake.fix.to_owned()]);
         }
         let (processes, file) = (&self.runner.processes, folder.join("faults.txt").display().to_string());
-        let app = processes.app.iter().flat_map(|app| ["--app".to_owned(), join(app)]);
+        let app = processes.app.iter().flat_map(|app| ["--app".to_owned(), format_command(app)]);
         let words = ["kafka-playground", "serve", &file].map(String::from).into_iter().chain(app).chain(["--".to_owned()]);
-        let command = join(&Vec::from_iter(words.chain(processes.test.iter().cloned())));
+        let command = format!("{} {}", join(&Vec::from_iter(words)), format_command(&processes.test));
         // These options are not printed, because they can contain passwords.
         let security = self.runner.listener.security.is_enabled().then(|| "Add your options for TLS and SASL before the `--`.".to_owned());
         section("Reproduce", iter::once(command).chain(security).collect());
@@ -87,13 +90,13 @@ impl Report<'_> {
 
     fn save(&self, finding: &Finding, text: &str) -> io::Result<()> {
         let (folder, harm) = (self.folder_of(finding), &finding.harm);
-        let link = report::replay(&harm.recording).map(|mut lab| {
-            lab.seek(harm.decisive_at);
-            format!("#{}\n", encode_link(&lab, &finding.plan.name, ""))
-        });
-        let link = link.unwrap_or_else(|| "The run is too long for a link. Open run.txt in the lab.\n".to_owned());
+        let mut lab = Player::open(&harm.recording).map_err(|error| io::Error::other(error.to_string()))?.lab;
+        let run = lab.stored_scenario();
+        lab.seek(harm.decisive_at);
+        let link = checked_link(&lab, &finding.plan.name, "").map(|link| format!("#{link}\n"));
+        let link = link.unwrap_or_else(|_| "The run is too long for a link. Open run.txt in the lab.\n".to_owned());
         let faults = self.fault_file(&finding.plan);
-        save_files(&folder, &[("faults", &faults), ("output", &harm.output), ("run", &harm.recording), ("link", &link), ("finding", text)])
+        save_files(&folder, &[("faults", &faults), ("output", &harm.output), ("run", &run), ("link", &link), ("finding", text)])
     }
 
     fn fault_file(&self, plan: &Plan) -> String {

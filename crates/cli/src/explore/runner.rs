@@ -84,7 +84,7 @@ impl Runner {
         (test.activity.earlier_clients, test.activity.began_at) = (player.lab.world().clients.keys().copied().collect(), player.lab.now());
         test.is_overdue = Box::new(move || is_interrupted() || Instant::now() > deadline.map_or(limit, |deadline| deadline.min(limit)));
         live.run(&mut io::sink())?;
-        let test = live.finish()?.expect("the test was started above");
+        let test = live.finish().expect("the test was started above");
         Ok((test, String::from_utf8_lossy(&fs::read(folder.path().join("output.txt"))?).into_owned()))
     }
 

@@ -11,13 +11,14 @@ use super::process::{ProcessOptions, Signal};
 use super::recording::{Bookmark, Recording, RecordingChunk, SnapshotPosition};
 use super::records;
 use super::release::Release;
+use super::save::{FLUSH_INTERVAL, SaveOptions, SavedRun};
 use super::test::{FinishedTest, TestCommandRun};
 use super::web;
 use kafka_playground::kafka::fact::{Fact, RemovalReason};
 use kafka_playground::kafka::protocol::{self, Response};
 use kafka_playground::kafka::record::is_internal;
-use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::{ParsedInput, Player};
+use kafka_playground::lab::{Lab, with_title};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{Lang, help};
 use kafka_playground::world::apply::{CommandId, Refusal, Requirement};
@@ -29,7 +30,6 @@ use kafka_wire::{ApiKey, Request, RequestHeader};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::rc::Rc;
 use std::sync::mpsc::{self, Receiver, Sender};
@@ -130,8 +130,8 @@ pub(crate) struct ServerOptions {
     pub(crate) page: Option<u16>,
     /// The secret that HTTP requests must present.
     pub(crate) token: Option<String>,
-    pub(crate) save: Option<PathBuf>,
-    /// How much history is kept. `None` keeps all of it, and checks the promises.
+    pub(crate) save: Option<SaveOptions>,
+    /// How much history is kept in memory. `None` keeps all of it, and checks the promises.
     pub(crate) keep: Option<Micros>,
 }
 
@@ -181,6 +181,7 @@ pub(crate) struct LiveCluster {
     /// Answer lines waiting to be printed to standard output.
     pending_output: Vec<String>,
     recording: Recording,
+    saved: Option<SavedRun>,
     checks: Option<PromiseChecks>,
     test: Option<TestCommandRun>,
     /// The number of the first fact that has not been checked for a fault of a client's process.
@@ -222,7 +223,8 @@ impl LiveCluster {
             wait: None,
             commands: Vec::new(),
             pending_output: Vec::new(),
-            recording: Recording::new(lab, options.save.as_deref(), options.keep.unwrap_or(Micros::MAX / 2))?,
+            recording: Recording::new(lab, options.keep.unwrap_or(Micros::MAX / 2)),
+            saved: options.save.as_ref().map(|save| SavedRun::create(save, lab)).transpose()?,
             checks: options.keep.is_none().then(|| PromiseChecks::new(lab)),
             test: None,
             inputs,
@@ -251,11 +253,16 @@ impl LiveCluster {
         Ok(self.test.insert(TestCommandRun::start(options, variables, on_exit)?))
     }
 
-    /// Ends the recording. Returns the result of the test, if there is one.
-    pub(crate) fn finish(&mut self) -> io::Result<Option<FinishedTest>> {
-        self.recording.end(self.world.when(), &self.test.as_ref().map(TestCommandRun::title).unwrap_or_default())?;
-        let Some((test, checks)) = self.test.take().zip(self.checks.as_ref()) else { return Ok(None) };
-        Ok(Some(test.finish(checks.review(&self.world), self.world.clone(), self.recording.since(None).text)))
+    /// Ends the file of `--save`. Fails if it is not whole.
+    pub(super) fn finish_saving(&mut self) -> io::Result<()> {
+        self.saved.take().map_or(Ok(()), |saved| saved.finish(&self.world))
+    }
+
+    /// Returns the result of the test, if there is one.
+    pub(crate) fn finish(&mut self) -> Option<FinishedTest> {
+        let (test, checks) = self.test.take().zip(self.checks.as_ref())?;
+        let recording = with_title(&test.program, format!("{}{}\n", self.recording.since(None).text, self.world.when()));
+        Some(test.finish(checks.review(&self.world), self.world.clone(), recording))
     }
 
     /// The report on the run so far, or `None` if the promises are not being checked.
@@ -363,7 +370,8 @@ impl LiveCluster {
         }
         self.process_commands(out)?;
         self.snapshot_if_due();
-        Ok(Duration::from_micros(self.world.next_at().map_or(SECOND, |next| next - now).max(0) as u64))
+        self.saved.iter_mut().for_each(|saved| saved.flush_if_due(self.world.when()));
+        Ok(Duration::from_micros(self.world.next_at().map_or(SECOND, |next| next - now).max(0) as u64).min(FLUSH_INTERVAL))
     }
 
     /// Whether the test command has exited and its result is final. May fast-forward the simulation to settle the promises.
@@ -410,7 +418,7 @@ impl LiveCluster {
         let Some(context) = open.context(&self.world, &self.ports, &self.release, &header) else { return };
         let RequestPlan { mut requests, build_response: answer, closes } = api::plan_request(request, &context);
         // Only a report needs the digests, so plain serving does not pay for them.
-        if self.checks.is_some() || self.recording.is_saved() {
+        if self.checks.is_some() || self.saved.is_some() {
             for request in &mut requests {
                 if let protocol::Request::Produce { batches, .. } = request {
                     batches.iter_mut().for_each(|(_, batch)| batch.add_digests());
@@ -572,9 +580,10 @@ impl LiveCluster {
     }
 
     fn apply(&mut self, command: &Command) -> Result<CommandId, LineError> {
-        let line = format!("{} {}", self.world.when(), self.world.for_recording(command));
+        let (when, recorded) = (self.world.when(), self.world.for_recording(command));
         let id = self.world.apply(command).map_err(LineError::Refused)?;
-        self.recording.append_line(&line);
+        self.recording.append_line(&format!("{when} {recorded}"));
+        self.saved.iter_mut().for_each(|saved| saved.append(when, command, &recorded));
         self.forward_responses();
         self.checks.iter_mut().for_each(|checks| checks.on_command(command));
         Ok(id)

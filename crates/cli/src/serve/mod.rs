@@ -14,6 +14,7 @@ mod process;
 mod recording;
 mod records;
 mod release;
+mod save;
 pub(crate) mod security;
 pub(crate) mod server;
 pub(crate) mod site;
@@ -22,20 +23,23 @@ mod web;
 
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
 use checks::RunOutcome;
-use kafka_playground::lab::is_complete_scenario;
 use kafka_playground::lab::player::Player;
+use kafka_playground::lab::{Mismatch, is_complete_scenario};
 use kafka_playground::sim::{MILLISECOND, Micros};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::error::ScenarioError;
+use kafka_playground::world::stamp::Stamp;
 use live::{LiveCluster, ServerInput, ServerOptions, wall_clock};
 use ports::{Advertised, ListenerOptions};
 pub(crate) use process::{ProcessOptions, WatchdogArgs, parse_app};
+use save::SaveOptions;
 use security::SecurityArgs;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
+use test::program_name;
 use web::page;
 
 /// The default network latency between brokers. A lower latency would not increase the cluster's speed.
@@ -85,11 +89,13 @@ pub(crate) struct ServeArgs {
     /// ends or closes standard input
     #[arg(long, conflicts_with_all = ["command", "keep"])]
     json: bool,
-    /// Record the run to a file, which `kafka-playground run` and the page can open
+    /// Record the whole run to a file, which `kafka-playground report` and the page can open. Of each record, it has a digest and the size
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
-    /// The minimum history kept for the page and for --save; older history is discarded. Use 1000h to keep the whole run. With a test
-    /// command, the whole run is always kept
+    /// Also save the keys, values and headers of your application's records
+    #[arg(long, requires = "save")]
+    save_records: bool,
+    /// How far the page can go back. With a test command, it has the whole run
     #[arg(long, value_name = "TIME", default_value = "10m", value_parser = span, conflicts_with = "command")]
     keep: Micros,
     /// Also write the report as JUnit XML
@@ -119,14 +125,20 @@ impl ScenarioArgs {
     pub(crate) fn open(&self) -> Result<(String, Player), String> {
         let name = self.file.as_deref().unwrap_or("scenario");
         let text = self.file.as_deref().map_or_else(|| Ok(self.scenario.clone().unwrap_or_default()), run::read_scenario);
-        let text = text.map_err(|error| format!("{name}: {error}"))?;
+        let text = text.map_err(|error| error.to_string())?;
         let player = open_for_clients(&text).map_err(|ScenarioError { line, cause }| format!("{name}:{line}: {cause}"))?;
         Ok((text, player))
+    }
+
+    /// Fails if one of these files is the scenario's, or is given twice.
+    pub(crate) fn protect<'a>(&self, outputs: impl IntoIterator<Item = &'a PathBuf>) -> io::Result<()> {
+        run::input::protect(self.file.as_deref(), outputs)
     }
 }
 
 impl ServeArgs {
     pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
+        self.scenario.protect(self.save.iter().chain(&self.junit))?;
         self.junit.iter().for_each(|file| crate::report::remove_earlier_result(file));
         let player = match self.scenario.open() {
             Ok((_, player)) => player,
@@ -152,8 +164,15 @@ impl ServeArgs {
             eprintln!("Listening on {}: anyone who can reach the brokers can read and change their records; see --user.", self.listen);
         }
         live.run(out)?;
+        // The report is printed even if the recording has failed.
+        let saved = live.finish_saving();
+        let code = self.print_result(&mut live, out)?;
+        out.flush().and(saved).map(|()| code)
+    }
+
+    fn print_result(&self, live: &mut LiveCluster, out: &mut impl Write) -> io::Result<u8> {
         let report = self.report.then(|| live.report()).flatten();
-        if let Some(test) = live.finish()? {
+        if let Some(test) = live.finish() {
             return test.print_report(self.scenario.file.as_deref().unwrap_or("playground"), self.junit.as_deref(), out);
         }
         match report {
@@ -182,7 +201,7 @@ impl ServeArgs {
             // The application under test may need the default port itself.
             page: Some(self.page.unwrap_or(if is_test { 0 } else { DEFAULT_PAGE_PORT })),
             token,
-            save: self.save.clone(),
+            save: self.save.clone().map(|path| SaveOptions { path, title: program_name(&self.command), with_records: self.save_records }),
             // Promises are checked over the whole run, so that needs all history.
             keep: (!is_test && !self.report).then_some(self.keep),
         })
@@ -218,12 +237,14 @@ impl ServeArgs {
 /// gets three brokers.
 pub(crate) fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> {
     let first = if is_complete_scenario(scenario) { "" } else { "cluster brokers=3\n" };
+    let whole = Stamp::read(scenario).whole_lines(scenario);
     let open = |start: Micros| {
-        let lines: Vec<String> = first.lines().chain(scenario.lines()).map(|line| with_serve_defaults(line, start)).collect();
-        Player::open(&lines.join("\n")).map_err(|error| error.cause.at_line(error.line - first.lines().count()))
+        let lines: Vec<String> = first.lines().chain(whole.lines()).map(|line| with_serve_defaults(line, start)).collect();
+        Player::open(&(lines.join("\n") + "\n")).map_err(|error| error.cause.at_line(error.line - first.lines().count()))
     };
     let length = open(0)?.elapsed();
     let player = open(wall_clock() - length)?;
+    player.lab.mismatch().filter(|mismatch| *mismatch == Mismatch::End).into_iter().for_each(run::input::print_mismatch);
     let ignored = player.lab.facts().since(0).filter_map(|(_, entry)| live::ignored_setting(&entry.fact));
     BTreeSet::from_iter(ignored).into_iter().for_each(|warning| eprintln!("{warning}"));
     Ok(player)

@@ -1,14 +1,10 @@
-//! Records the recent part of the run as scenario text. `--save` writes it to a file, and the page reads it incrementally.
+//! Records the recent part of the run as scenario text, which the page reads incrementally.
 
 use super::live::wall_clock;
-use kafka_playground::lab::{Lab, format_scenario, with_title};
+use kafka_playground::lab::{Lab, format_scenario};
 use kafka_playground::sim::{EPOCH, Micros};
 use std::collections::VecDeque;
 use std::fmt;
-use std::fs::{self, File};
-use std::io::{self, BufWriter, Write};
-use std::mem;
-use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 /// How many snapshots of the world are taken per retention period (`--keep`).
@@ -33,7 +29,6 @@ pub(super) struct Recording {
     /// the recording.
     snapshots: VecDeque<(SnapshotPosition, String)>,
     stored_at: Micros,
-    file: Option<(PathBuf, BufWriter<File>)>,
 }
 
 /// The position in the recording at which a snapshot was taken.
@@ -61,10 +56,10 @@ pub(super) struct RecordingChunk {
 
 impl Recording {
     /// Starts a recording that continues the run in `lab`.
-    pub(super) fn new(lab: &Lab, file: Option<&Path>, keep: Micros) -> io::Result<Recording> {
+    pub(super) fn new(lab: &Lab, keep: Micros) -> Recording {
         let text = format_scenario(lab.commands(), lab.setup_len());
         let (begun, stored_at) = (wall_clock(), lab.now());
-        let mut recording = Recording {
+        Recording {
             begun,
             world: String::new(),
             promises: String::new(),
@@ -74,41 +69,12 @@ impl Recording {
             keep,
             snapshots: VecDeque::new(),
             stored_at,
-            file: None,
-        };
-        recording.file = file.map(|path| recording.write(path)).transpose()?;
-        Ok(recording)
-    }
-
-    /// Writes the whole recording to `path`. An existing file is replaced atomically, by renaming a temporary file.
-    fn write(&self, path: &Path) -> io::Result<(PathBuf, BufWriter<File>)> {
-        let mut unfinished = path.as_os_str().to_owned();
-        unfinished.push(".new");
-        let mut file = BufWriter::new(File::create(&unfinished)?);
-        write!(file, "{}{}{}", self.world, self.promises, self.text)?;
-        file.flush()?;
-        fs::rename(unfinished, path)?;
-        Ok((path.to_owned(), file))
-    }
-
-    /// Whether the recording is written to a file.
-    pub(super) fn is_saved(&self) -> bool {
-        self.file.is_some()
+        }
     }
 
     pub(super) fn append_line(&mut self, line: &str) {
         self.text.push_str(line);
         self.text.push('\n');
-        if let Some((_, file)) = &mut self.file
-            && let Err(error) = writeln!(file, "{line}")
-        {
-            self.on_save_error(&error);
-        }
-    }
-
-    fn on_save_error(&mut self, error: &io::Error) {
-        eprintln!("Stopped saving the run because of an error: {error}");
-        self.file = None;
     }
 
     /// If a snapshot is due, returns the current position in the recording and restarts the snapshot interval. Otherwise returns `None`.
@@ -132,12 +98,6 @@ impl Recording {
             }
         }
         (self.discarded_bytes, self.begins_at, self.world) = (start.read, start.at, world);
-        if let Some((path, _)) = self.file.take() {
-            match self.write(&path) {
-                Ok(file) => self.file = Some(file),
-                Err(error) => self.on_save_error(&error),
-            }
-        }
     }
 
     /// Returns the text after `bookmark`. Returns the whole recording if the bookmark is `None`, belongs to another recording, or points to
@@ -150,16 +110,6 @@ impl Recording {
             is_whole: rest.is_none(),
             text: rest.map_or_else(|| format!("{}{}{}", self.world, self.promises, self.text), str::to_owned),
             bookmark: end,
-        }
-    }
-
-    /// Finishes the recording: appends the run's end time `reached`, adds the title, and flushes the file.
-    pub(super) fn end(&mut self, reached: impl fmt::Display, title: &str) -> io::Result<()> {
-        self.append_line(&reached.to_string());
-        self.world = with_title(title, mem::take(&mut self.world));
-        match self.file.take() {
-            Some((path, _)) if !title.is_empty() => self.write(&path).map(drop),
-            file => file.into_iter().try_for_each(|(_, mut file)| file.flush()),
         }
     }
 }

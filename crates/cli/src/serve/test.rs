@@ -13,8 +13,7 @@ use std::process::ExitStatus;
 use std::rc::Rc;
 
 pub(crate) struct TestCommandRun {
-    /// The command line, for display.
-    command: String,
+    pub(super) program: String,
     status: Option<ExitStatus>,
     /// The time at which the test command exited, or `None` while it is running.
     pub(super) ended_at: Option<Micros>,
@@ -29,7 +28,7 @@ pub(crate) struct TestCommandRun {
 
 /// A test run that has ended.
 pub(crate) struct FinishedTest {
-    command: String,
+    program: String,
     /// How the command failed, if it did.
     pub(crate) failure: Option<String>,
     /// Whether the command was stopped because it was overdue.
@@ -50,6 +49,12 @@ pub(crate) struct FinishedTest {
     pub(crate) recording: String,
 }
 
+/// How a file names a test command. Its arguments and its folder can be secrets.
+pub(crate) fn program_name(command: &[String]) -> String {
+    let name = command.first().and_then(|program| Path::new(program).file_name());
+    name.unwrap_or_default().to_string_lossy().replace(char::is_control, " ")
+}
+
 impl TestCommandRun {
     /// Starts the processes with these environment variables. Must be called inside a runtime.
     pub(super) fn start(
@@ -58,7 +63,7 @@ impl TestCommandRun {
         on_exit: impl FnOnce(Option<ExitStatus>) + Send + 'static,
     ) -> io::Result<TestCommandRun> {
         Ok(TestCommandRun {
-            command: options.test.join(" "),
+            program: program_name(&options.test),
             status: None,
             ended_at: None,
             processes: Processes::start(options, variables, on_exit)?,
@@ -92,20 +97,11 @@ impl TestCommandRun {
         self.processes.kill_all();
     }
 
-    /// The title of the recording: the command and its exit code.
-    pub(super) fn title(&self) -> String {
-        let command = self.command.lines().next().unwrap_or_default();
-        match self.status.and_then(|status| status.code()) {
-            Some(code) => format!("{command} (exit code {code})"),
-            None => command.to_owned(),
-        }
-    }
-
     pub(super) fn finish(self, review: RunReview, world: World, recording: String) -> FinishedTest {
         let may_have_ended_test = self.processes.may_have_ended_test();
         let (was_app_restarted, failed_start) = (self.processes.was_app_restarted(), self.processes.failed_app_start());
         let (has_app_finished, app_clients) = (self.processes.has_app_finished(), self.processes.app_clients());
-        let TestCommandRun { command, status, unreached, activity, was_stopped, .. } = self;
+        let TestCommandRun { program, status, unreached, activity, was_stopped, .. } = self;
         // Where owners are known, a client without a process to signal is the test's own, for which closed connections are the crash.
         let not_crashed = unreached.keys().next().filter(|_| !shows_socket_owners());
         let not_crashed = not_crashed.map(|client| format!("The process of {client} could not be ended: that needs Linux with /proc"));
@@ -115,7 +111,7 @@ impl TestCommandRun {
             None => Some("The command did not finish".to_owned()),
         };
         FinishedTest {
-            command,
+            program,
             failure,
             was_stopped,
             was_app_restarted,
@@ -134,14 +130,14 @@ impl TestCommandRun {
 impl FinishedTest {
     /// Prints the report, and returns the exit code.
     pub(super) fn print_report(&self, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
-        let FinishedTest { command, failure, review, world, recording, .. } = self;
+        let FinishedTest { program, failure, review, world, recording, .. } = self;
         // The scenario's own clients can keep every promise while the tests talk to another cluster.
         let is_unused = !review.report.coverage.has_external_clients;
         let failure = failure.as_deref().or(is_unused.then_some("The command never connected to the cluster"));
         let has_failed = failure.is_some() || !review.has_passed();
         report::print(review, world, has_failed.then(|| report::replay(recording)).flatten().as_mut(), recording, failure, out)?;
         if let Some(file) = junit {
-            report::write_junit(file, name, review, world, Some((command, failure)))?;
+            report::write_junit(file, name, review, world, Some((program, failure)))?;
         }
         Ok(if has_failed { EXIT_CHECK_FAILED } else { EXIT_SUCCESS })
     }

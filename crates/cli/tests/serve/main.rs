@@ -4,6 +4,7 @@ mod cluster;
 mod fixture;
 mod hostile;
 mod notices;
+mod saving;
 mod security;
 mod test_run;
 mod web;

@@ -111,7 +111,11 @@ on Produce orders-0 nth=2 lose response\n";
     }
 
     let report = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).arg("report").arg(&first.saved).output().expect("the program starts");
-    assert_eq!(String::from_utf8_lossy(&report.stdout), first.said, "the recording gives the same report");
+    // Each report has a file of its own for its link.
+    let with_link = |said: &str| {
+        said.rsplit_once("URL: ").map(|(text, file)| text.to_owned() + &fs::read_to_string(file.trim()).unwrap_or(file.into()))
+    };
+    assert_eq!(with_link(&String::from_utf8_lossy(&report.stdout)), with_link(&first.said), "the recording gives the same report");
     assert_eq!(report.status.code(), Some(1));
 }
 

@@ -176,7 +176,7 @@ fn events_are_not_buffered_for_a_stalled_subscriber() {
 
 #[test]
 fn history_older_than_the_retention_period_is_discarded() {
-    // Why: a cluster that runs for days must use bounded memory, and its page and its saved file must open quickly.
+    // Why: a cluster that runs for days must use bounded memory, and its page must open quickly. Its file keeps the whole run.
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept.txt");
     let scenario = format!("{SCENARIO}promise stored-once\n");
     let cluster = ServerProcess::start_with("web-keep", &scenario, &["--page", "0", "--keep", "500ms", "--save", &file.to_string_lossy()]);
@@ -185,14 +185,16 @@ fn history_older_than_the_retention_period_is_discarded() {
         sleep(Duration::from_millis(50));
         follow(&cluster, "").next().filter(|event| event.data[0].starts_with("world "))
     });
-    let saved = fs::read_to_string(file).expect("the file");
-    for run in [begin.expect("a run that begins with a snapshot").data.join("\n"), saved] {
-        let player = Player::open(&format!("{run}\nproduce p1 orders value=2\n")).expect("the run opens");
-        assert_eq!(player.lab.world().ledger.acknowledged_count(&TopicPartition::new(&"orders".into(), 0)), 2);
-        // The promise is still there, but the rest of a run can't show that it was kept.
-        let review = player.lab.review();
-        let verdicts = Vec::from_iter(review.verdicts.iter().map(|verdict| (verdict.promise.to_string(), verdict.finding)));
-        assert_eq!(verdicts, [("promise stored-once".to_owned(), Some(Finding::BeginningDiscarded))]);
-        assert!(!review.has_passed());
-    }
+    let run = begin.expect("a run that begins with a snapshot").data.join("\n");
+    let player = Player::open(&format!("{run}\nproduce p1 orders value=2\n")).expect("the run opens");
+    assert_eq!(player.lab.world().ledger.acknowledged_count(&TopicPartition::new(&"orders".into(), 0)), 2);
+    // The promise is still there, but the rest of a run can't show that it was kept.
+    let review = player.lab.review();
+    let verdicts = Vec::from_iter(review.verdicts.iter().map(|verdict| (verdict.promise.to_string(), verdict.finding)));
+    assert_eq!(verdicts, [("promise stored-once".to_owned(), Some(Finding::BeginningDiscarded))]);
+    assert!(!review.has_passed());
+
+    cluster.interrupt();
+    let whole = Player::open(&fs::read_to_string(file).expect("the file")).expect("the run opens").lab;
+    assert!(whole.review().has_passed() && whole.mismatch().is_none());
 }

@@ -184,6 +184,22 @@ pub fn lookup(scope: Scope, name: &str) -> Option<&'static ConfigKey> {
     TABLE.get(&scope)?.get(name)
 }
 
+/// What is stored in place of a password, as Kafka logs it.
+pub const HIDDEN_VALUE: &str = "[hidden]";
+
+/// Whether a configuration is a password, also with the prefix of a listener.
+pub fn is_password(name: &str) -> bool {
+    let mut endings = std::iter::successors(Some(name), |name| name.split_once('.').map(|(_, rest)| rest));
+    endings.any(|name| TABLE.values().filter_map(|keys| keys.get(name)).any(|key| key.kind == ConfigType::Password))
+}
+
+/// A value from a stock client as it may be recorded. Like Kafka, this takes the value of an unknown configuration for a password
+/// (`KafkaConfig.maybeSensitive`).
+pub fn without_secret(name: &str, value: Rc<str>) -> Rc<str> {
+    let is_known = [Scope::Broker, Scope::Topic, Scope::Group].into_iter().any(|scope| lookup(scope, name).is_some());
+    if is_known && !is_password(name) { value } else { HIDDEN_VALUE.into() }
+}
+
 /// The definitions of all configurations in a scope, sorted by name.
 pub fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
     TABLE.get(&scope).into_iter().flat_map(|configs| configs.values())

@@ -1,7 +1,7 @@
 //! Log compaction: keeps only the latest record for each key (`Cleaner`).
 
 use super::{CHUNK_BATCHES, Chunk, Log};
-use crate::record::{BatchKind, BatchRecords, DecompressedRecords, OffsetRange, RecordBatch};
+use crate::record::{BatchKind, BatchRecords, OffsetRange, Outlines, RecordBatch, RecordDigest, RecordOutline};
 use crate::sim::SortedMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -47,9 +47,9 @@ impl Log {
     fn compact(&mut self, now_ms: i64, to: i64, delete_retention_ms: i64) -> Vec<OffsetRange> {
         let batches: Vec<Rc<RecordBatch>> = self.batches(self.first_offset(), self.end_offset).cloned().collect();
         let aborted = aborted(&batches, to);
-        let opened: Vec<Option<DecompressedRecords>> = batches.iter().map(|batch| open(batch).filter(|_| batch.last_offset < to)).collect();
-        let all: Vec<Vec<Entry>> = batches.iter().zip(&opened).map(|(batch, opened)| entries(batch, opened.as_ref())).collect();
-        let mut latest: BTreeMap<&[u8], i64> = BTreeMap::new();
+        let opened: Vec<Outlines> = batches.iter().map(|batch| (batch.last_offset < to).then(|| open(batch))?).collect();
+        let all: Vec<Vec<Entry>> = batches.iter().zip(&opened).map(|(batch, opened)| entries(batch, opened.as_deref())).collect();
+        let mut latest: BTreeMap<u64, i64> = BTreeMap::new();
         for (batch, entries) in batches.iter().zip(&all) {
             if batch.last_offset < to && is_data(batch) && !aborted.contains(&batch.base_offset) {
                 latest.extend(entries.iter().filter_map(|entry| Some((entry.key?, entry.offset))));
@@ -77,7 +77,7 @@ impl Log {
                 BatchKind::Commit | BatchKind::Abort => with_data.contains(&batch.producer_id) || !has_expired,
                 _ if aborted.contains(&batch.base_offset) => false,
                 _ => {
-                    let is_latest = entry.key.is_some_and(|key| latest.get(key).is_none_or(|latest| *latest <= entry.offset));
+                    let is_latest = entry.key.is_some_and(|key| latest.get(&key).is_none_or(|latest| *latest <= entry.offset));
                     is_latest && (!entry.is_tombstone || !has_expired)
                 }
             };
@@ -104,7 +104,7 @@ impl Log {
             if left == entries.len() {
                 kept.push(batch.clone());
             } else if left > 0 || is_last {
-                kept.push(Rc::new(RecordBatch { records: retain_records(&batch.records, opened.as_ref(), &stays), ..(**batch).clone() }));
+                kept.push(Rc::new(RecordBatch { records: retain_records(&batch.records, opened.as_deref(), &stays), ..(**batch).clone() }));
             }
         }
         self.delete_horizons = horizons;
@@ -131,32 +131,33 @@ impl Log {
 }
 
 /// The fields of a record that compaction needs.
-struct Entry<'a> {
+struct Entry {
     offset: i64,
-    key: Option<&'a [u8]>,
+    /// The hash of the key. Kafka's cleaner compares hashes too (`SkimpyOffsetMap`).
+    key: Option<u64>,
     is_tombstone: bool,
 }
 
-fn open(batch: &RecordBatch) -> Option<DecompressedRecords> {
-    if let BatchRecords::Raw(sent) = &batch.records { sent.decompress_if_kept() } else { None }
+fn open(batch: &RecordBatch) -> Outlines {
+    if let BatchRecords::Raw(sent) = &batch.records { sent.outlines_if_kept() } else { None }
 }
 
-/// The records of a batch. `opened` holds the decoded records if a stock client sent the batch.
-fn entries<'a>(batch: &'a RecordBatch, opened: Option<&'a DecompressedRecords>) -> Vec<Entry<'a>> {
+/// The records of a batch. `opened` holds their outlines if a stock client sent the batch.
+fn entries(batch: &RecordBatch, opened: Option<&[RecordOutline]>) -> Vec<Entry> {
     let simulated = batch.records.simulated().iter().map(|(delta, record)| {
-        let key = record.key.as_deref().map(str::as_bytes);
+        let key = record.key.as_deref().map(|key| RecordDigest::new(Some(key.as_bytes()), None).key);
         Entry { offset: batch.base_offset + i64::from(*delta), key, is_tombstone: record.value.is_none() }
     });
-    let sent = opened.map(DecompressedRecords::records).unwrap_or_default().into_iter().map(|record| Entry {
-        offset: batch.base_offset + i64::from(record.offset_delta),
-        key: record.key,
-        is_tombstone: record.value.is_none(),
+    let sent = batch.iter().zip(opened.unwrap_or_default()).map(|((offset, _), RecordOutline { digest, .. })| Entry {
+        offset,
+        key: digest.has_key().then_some(digest.key),
+        is_tombstone: digest.is_tombstone(),
     });
     simulated.chain(sent).collect()
 }
 
 /// Keeps the records whose flag in `stays` is true.
-fn retain_records(records: &BatchRecords, opened: Option<&DecompressedRecords>, stays: &[bool]) -> BatchRecords {
+fn retain_records(records: &BatchRecords, opened: Option<&[RecordOutline]>, stays: &[bool]) -> BatchRecords {
     match (records, opened) {
         (BatchRecords::Raw(sent), Some(opened)) => BatchRecords::Raw(Rc::new(sent.retain(opened, stays))),
         _ => BatchRecords::Simulated(records.simulated().iter().zip(stays).filter(|(_, stays)| **stays).map(|(r, _)| r.clone()).collect()),

@@ -14,7 +14,7 @@ use std::rc::Rc;
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct SharedChunks {
     /// The serialized batches of each distinct chunk.
-    chunks: Vec<Bytes>,
+    pub chunks: Vec<Bytes>,
     /// For each log, the indices of its chunks in `chunks`.
     logs: Vec<Vec<u32>>,
 }

@@ -28,6 +28,11 @@ impl RecordDigest {
         RecordDigest { content: if value.is_some() { hasher.finish() } else { key }, key }
     }
 
+    /// Whether the record has a key.
+    pub fn has_key(self) -> bool {
+        self.key != RecordDigest::new(None, None).key
+    }
+
     /// Whether the record has no value.
     pub fn is_tombstone(self) -> bool {
         self.content == self.key

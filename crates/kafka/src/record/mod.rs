@@ -5,14 +5,15 @@ pub mod coordinator;
 mod coordinator_size;
 mod digest;
 pub mod format;
-pub(crate) mod recorded;
+mod outline;
+pub mod recorded;
 mod sent;
 pub mod share;
 mod validator;
 
 use coordinator::CoordinatorRecord;
 pub use digest::{Digests, RecordDigest};
-pub(crate) use sent::DecompressedRecords;
+pub(crate) use outline::{Outlines, RecordOutline};
 pub use sent::{KeyAndValue, RawRecords, RecordsUnavailable};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;

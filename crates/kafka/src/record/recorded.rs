@@ -1,7 +1,8 @@
-//! The compact serialization of Produce batches in recordings. It omits most data that a replay doesn't need.
+//! The compact serialization of Produce batches in recordings. It never has a stock client's keys, values or headers: whoever wants those
+//! stored must ask for them with [`contents`].
 
 use super::format::BatchHeader;
-use super::{BatchRecords, RecordBatch, RecordDigest, TopicPartition};
+use super::{BatchRecords, RecordBatch, RecordDigest, RecordOutline, TopicPartition};
 use bytes::Bytes;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -22,7 +23,7 @@ struct RecordedBatch {
     records: Contents,
 }
 
-/// The records of a recorded batch. Older recordings have an `Option<Bytes>` here, which deserializes as the first two variants.
+/// What is known of a recorded batch's records. Only recordings without a format version have bytes here.
 #[derive(Default, Serialize, Deserialize)]
 enum Contents {
     #[default]
@@ -31,8 +32,12 @@ enum Contents {
     /// A complete batch, stored as it is. Stock clients never send such batches, but a stored world can have one in flight. The other
     /// fields of `RecordedBatch` are then unused.
     Batch(RecordBatch),
-    /// The digests of a large batch, with its bytes if the recording keeps them. The digests of a small batch follow from its bytes.
     Digests(Rc<[RecordDigest]>, Option<Bytes>),
+    /// With `has_digests`, the observers of the run knew the digests too.
+    Outlines {
+        outlines: Rc<[RecordOutline]>,
+        has_digests: bool,
+    },
 }
 
 impl From<&RecordBatch> for RecordedBatch {
@@ -43,9 +48,10 @@ impl From<&RecordBatch> for RecordedBatch {
         }
         let BatchHeader { size, crc, count, attributes, base_timestamp_ms, producer_id, producer_epoch, base_sequence, .. } = sent.header;
         let lasts_ms = sent.header.max_timestamp_ms.wrapping_sub(base_timestamp_ms);
-        let records = match &sent.digests {
-            Some(digests) if !sent.is_small() => Contents::Digests(digests.clone(), sent.bytes.clone()),
-            _ => sent.bytes.clone().map_or(Contents::LeftOut, Contents::Bytes),
+        let records = match (sent.outlines(), &sent.digests) {
+            (Some(outlines), digests) => Contents::Outlines { outlines, has_digests: digests.is_some() },
+            (None, Some(digests)) => Contents::Digests(digests.clone(), None),
+            (None, None) => Contents::LeftOut,
         };
         let size = size as u32;
         RecordedBatch {
@@ -82,10 +88,14 @@ impl RecordedBatch {
             base_sequence,
             records,
         } = self;
-        let (bytes, digests) = match records {
-            Contents::LeftOut => (None, None),
-            Contents::Bytes(bytes) => (Some(bytes), None),
-            Contents::Digests(digests, bytes) => (bytes, Some(digests).filter(|digests| digests.len() == count as usize)),
+        let (bytes, digests, outlines) = match records {
+            Contents::LeftOut => (None, None, None),
+            Contents::Bytes(bytes) => (Some(bytes), None, None),
+            Contents::Digests(digests, bytes) => (bytes, Some(digests).filter(|digests| digests.len() == count as usize), None),
+            Contents::Outlines { outlines, .. } if outlines.len() != count as usize => return None,
+            Contents::Outlines { outlines, has_digests } => {
+                (None, has_digests.then(|| outlines.iter().map(|outline| outline.digest).collect()), Some(outlines))
+            }
             Contents::Batch(batch) => return Some(batch),
         };
         let header = BatchHeader {
@@ -102,8 +112,9 @@ impl RecordedBatch {
             count,
         };
         let mut batch = RecordBatch::from_header(header, bytes).ok()?;
-        if let (BatchRecords::Raw(sent), Some(_)) = (&mut batch.records, &digests) {
-            Rc::make_mut(sent).digests = digests;
+        if let BatchRecords::Raw(sent) = &mut batch.records {
+            let sent = Rc::make_mut(sent);
+            (sent.digests, sent.stored_outlines) = (digests.or(sent.digests.take()), outlines);
         }
         Some(batch)
     }
@@ -117,4 +128,22 @@ pub(crate) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<Vec<(Topic
     let recorded = Vec::<(TopicPartition, RecordedBatch)>::deserialize(from)?;
     let batches = recorded.into_iter().map(|(partition, batch)| Some((partition, batch.batch()?)));
     batches.collect::<Option<_>>().ok_or_else(|| D::Error::custom("a batch that no client can send"))
+}
+
+/// Serializes the records that the batches still have, or returns `None` if they have none.
+pub fn contents(batches: &[(TopicPartition, RecordBatch)]) -> Option<Vec<u8>> {
+    let bytes = |batch: &RecordBatch| if let BatchRecords::Raw(sent) = &batch.records { sent.bytes.clone() } else { None };
+    let all: Vec<Option<Bytes>> = batches.iter().map(|(_, batch)| bytes(batch)).collect();
+    all.iter().any(Option::is_some).then(|| postcard::to_allocvec(&all).ok())?
+}
+
+/// Gives deserialized batches their [`contents`] back. Returns `None` if those are corrupt.
+pub fn restore_contents(batches: &mut [(TopicPartition, RecordBatch)], contents: &[u8]) -> Option<()> {
+    let all = postcard::from_bytes::<Vec<Option<Bytes>>>(contents).ok().filter(|all| all.len() == batches.len())?;
+    for ((_, batch), bytes) in batches.iter_mut().zip(all) {
+        if let BatchRecords::Raw(sent) = &mut batch.records {
+            Rc::make_mut(sent).bytes = bytes;
+        }
+    }
+    Some(())
 }

@@ -1,11 +1,11 @@
-//! Records sent by stock clients. They are kept as raw bytes, and decoded only for inspection and compaction.
+//! Records sent by stock clients. They are kept as raw bytes, and decoded only when needed.
 //!
-//! A recording omits most of these bytes, yet its replay must reach the same state. The cluster's behaviour therefore never depends on the
-//! bytes. The exception is compacted topics, for which a recording keeps the bytes.
+//! A recording omits these bytes, yet its replay must reach the same state. The cluster's behaviour therefore never depends on the bytes.
+//! Compaction uses the outlines of the records, which a recording keeps.
 
 use super::compression::Compression;
-use super::format::{BatchHeader, CONTROL_FLAG, EncodedRecord, HEADER_BYTES, LOG_APPEND_TIME_FLAG, TRANSACTIONAL_FLAG};
-use super::{BatchKind, BatchRecords, Digests, Record, RecordBatch};
+use super::format::{BatchHeader, COMPRESSION_MASK, CONTROL_FLAG, EncodedRecord, HEADER_BYTES, LOG_APPEND_TIME_FLAG, TRANSACTIONAL_FLAG};
+use super::{BatchKind, BatchRecords, Digests, Outlines, Record, RecordBatch, RecordOutline};
 use crate::errors::ErrorCode;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, Serializer};
@@ -14,7 +14,7 @@ use std::rc::Rc;
 
 /// The maximum number of characters displayed for a key or value.
 const MAX_SHOWN_CHARS: usize = 2_000;
-/// A recording always keeps the bytes of batches up to this size.
+/// The live page gets the records of batches up to this size, and a recording gets their outlines.
 const MAX_RECORDED_BATCH_BYTES: i32 = 512;
 /// The maximum record count of a batch. A batch that claims more is corrupt or malicious, and would be slow to iterate over.
 const MAX_RECORDS_PER_BATCH: i32 = 10_000_000;
@@ -27,10 +27,12 @@ pub struct RawRecords {
     pub(super) header: BatchHeader,
     /// The offset delta of each record, if compaction has removed some.
     deltas: Option<Rc<[i32]>>,
-    /// Whether recordings keep the bytes, because the topic was compacted when the batch was sent.
+    /// Whether recordings keep the outlines, because the topic was compacted when the batch was sent.
     pub(super) is_kept: bool,
     /// The whole encoded batch, or `None` if the recording omitted it.
     pub(super) bytes: Option<Bytes>,
+    /// The outlines of the records, if they were read from a recording.
+    pub(super) stored_outlines: Outlines,
     /// The digests of the records, which only observers of the run use.
     pub(super) digests: Digests,
     /// A record without key or value, returned in place of every record when the batch is not decoded.
@@ -40,19 +42,19 @@ pub struct RawRecords {
 /// The bytes of a record's key and value. `None` is null.
 pub type KeyAndValue = (Option<Vec<u8>>, Option<Vec<u8>>);
 
-/// The serialized form of `RawRecords`: the header, the offset deltas, `is_kept`, and the bytes if they are kept.
-type Parts = (BatchHeader, Option<Rc<[i32]>>, bool, Option<Bytes>);
+/// The serialized form of `RawRecords`: the header, the offset deltas, `is_kept`, the bytes and the outlines. Only worlds up to version 35
+/// have bytes.
+type Parts = (BatchHeader, Option<Rc<[i32]>>, bool, Option<Bytes>, Outlines);
 
 impl Serialize for RawRecords {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let bytes = if self.is_kept { self.uncompressed() } else { None };
-        (self.header, &self.deltas, self.is_kept, bytes).serialize(serializer)
+        (self.header, &self.deltas, self.is_kept, None::<Bytes>, self.outlines_if_kept()).serialize(serializer)
     }
 }
 
 impl From<Parts> for RawRecords {
-    fn from((header, deltas, is_kept, bytes): Parts) -> RawRecords {
-        RawRecords { deltas, is_kept, ..RawRecords::new(header, bytes) }
+    fn from((header, deltas, is_kept, bytes, stored_outlines): Parts) -> RawRecords {
+        RawRecords { deltas, is_kept, stored_outlines, ..RawRecords::new(header, bytes) }
     }
 }
 
@@ -66,8 +68,8 @@ pub enum RecordsUnavailable {
 }
 
 /// The decompressed records of a batch.
-pub(crate) struct DecompressedRecords {
-    header: BatchHeader,
+pub(super) struct DecompressedRecords {
+    pub(super) header: BatchHeader,
     data: Vec<u8>,
 }
 
@@ -87,7 +89,7 @@ impl Hash for RawRecords {
 }
 
 impl DecompressedRecords {
-    pub(crate) fn records(&self) -> Vec<EncodedRecord<'_>> {
+    pub(super) fn records(&self) -> Vec<EncodedRecord<'_>> {
         self.header.records(&self.data).unwrap_or_default()
     }
 }
@@ -95,12 +97,13 @@ impl DecompressedRecords {
 impl RawRecords {
     pub(super) fn new(header: BatchHeader, bytes: Option<Bytes>) -> RawRecords {
         let closed = Record { id: None, key: None, value: None, timestamp_ms: header.max_timestamp_ms, coordinator: None };
-        RawRecords { header, deltas: None, is_kept: false, bytes, digests: None, placeholder: closed }
+        RawRecords { header, deltas: None, is_kept: false, bytes, stored_outlines: None, digests: None, placeholder: closed }
     }
 
-    /// The checksum of the batch as the client sent it.
+    /// The checksum of the batch as the client sent it, or of the bytes that compaction has left of it.
     pub fn crc(&self) -> u32 {
-        self.header.crc
+        let compacted = self.bytes.as_ref().filter(|_| self.deltas.is_some());
+        compacted.and_then(|bytes| BatchHeader::parse(bytes).ok()).unwrap_or(self.header).crc
     }
 
     /// How far the clock in the batch's bytes is ahead of the cluster's, or 0 if a recording omitted the bytes.
@@ -129,7 +132,7 @@ impl RawRecords {
         self.header.size as i32
     }
 
-    /// Whether every recording keeps the bytes.
+    /// Whether every recording keeps the outlines.
     pub(super) fn is_small(&self) -> bool {
         self.size_bytes() <= MAX_RECORDED_BATCH_BYTES
     }
@@ -147,7 +150,7 @@ impl RawRecords {
         (0..self.header.count).map(|index| (self.deltas.as_ref().map_or(index, |deltas| deltas[index as usize]), &self.placeholder))
     }
 
-    pub(crate) fn decompress(&self) -> Result<DecompressedRecords, RecordsUnavailable> {
+    pub(super) fn decompress(&self) -> Result<DecompressedRecords, RecordsUnavailable> {
         let bytes = self.bytes.as_ref().ok_or(RecordsUnavailable::LeftOut)?;
         // The bytes of a recording are not compressed, whatever the client sent.
         let header = BatchHeader::read(bytes).unwrap_or(self.header);
@@ -161,22 +164,29 @@ impl RawRecords {
         self.decompress().ok().map(|opened| opened.header.write(&opened.data).into())
     }
 
-    /// Decompresses the records, or returns `None` if a recording would not keep them. Compaction then behaves the same in a replay.
-    pub(crate) fn decompress_if_kept(&self) -> Option<DecompressedRecords> {
-        self.decompress().ok().filter(|_| self.is_kept)
-    }
-
-    /// Returns the batch with only the records whose flag in `stays` is true.
-    pub(crate) fn retain(&self, opened: &DecompressedRecords, stays: &[bool]) -> RawRecords {
-        let records = opened.records();
-        let ahead_ms = self.clock_offset_ms();
-        let left: Vec<&EncodedRecord> = records.iter().zip(stays).filter(|(_, stays)| **stays).map(|(record, _)| record).collect();
-        let max_timestamp_ms = left.iter().map(|record| record.timestamp_ms).max().unwrap_or(opened.header.max_timestamp_ms);
-        let header = BatchHeader { count: left.len() as i32, max_timestamp_ms, ..opened.header };
-        let bytes: Bytes = header.write(&left.iter().flat_map(|record| record.bytes).copied().collect::<Vec<u8>>()).into();
-        let deltas = Some(left.iter().map(|record| record.offset_delta).collect());
-        let header = BatchHeader::read(&bytes).unwrap_or(header).shifted_back(ahead_ms);
-        RawRecords { deltas, is_kept: true, ..RawRecords::new(header, Some(bytes)) }
+    /// Returns the batch with only the records whose flag in `stays` is true. `outlines` are those of its records.
+    pub(crate) fn retain(&self, outlines: &[RecordOutline], stays: &[bool]) -> RawRecords {
+        fn left<T>(all: impl IntoIterator<Item = T>, stays: &[bool]) -> impl Iterator<Item = T> {
+            all.into_iter().zip(stays).filter(|(_, stays)| **stays).map(|(item, _)| item)
+        }
+        let newest_age_ms = left(outlines, stays).map(|record| record.age_ms).min().filter(|_| !self.has_log_append_time()).unwrap_or(0);
+        let outlines: Rc<[RecordOutline]> =
+            left(outlines, stays).map(|record| RecordOutline { age_ms: record.age_ms.wrapping_sub(newest_age_ms), ..*record }).collect();
+        let shrink = |header: BatchHeader| BatchHeader {
+            count: outlines.len() as i32,
+            size: outlines.iter().fold(HEADER_BYTES, |size, record| size.saturating_add(record.size_bytes as usize)),
+            max_timestamp_ms: header.max_timestamp_ms.wrapping_sub(newest_age_ms),
+            attributes: header.attributes & !COMPRESSION_MASK,
+            ..header
+        };
+        let bytes = self.decompress().ok().map(|opened| {
+            let records: Vec<u8> = left(opened.records(), stays).flat_map(|record| record.bytes).copied().collect();
+            Bytes::from(shrink(opened.header).write(&records))
+        });
+        let deltas = Some(left(self.iter(), stays).map(|(delta, _)| delta).collect());
+        // The header keeps the client's checksum, because a replay without the bytes could not compute a new one.
+        let header = shrink(self.header);
+        RawRecords { deltas, is_kept: true, stored_outlines: bytes.is_none().then_some(outlines), ..RawRecords::new(header, bytes) }
     }
 }
 
@@ -329,21 +339,19 @@ impl RecordBatch {
     pub(crate) fn lacks_key(&self) -> bool {
         match &self.records {
             BatchRecords::Simulated(records) => records.iter().any(|(_, record)| record.key.is_none()),
-            BatchRecords::Raw(sent) if sent.is_kept => {
-                sent.decompress().map_or(true, |opened| opened.records().iter().any(|record| record.key.is_none()))
-            }
+            BatchRecords::Raw(sent) if sent.is_kept => sent.outlines().is_none_or(|all| all.iter().any(|record| !record.digest.has_key())),
             BatchRecords::Raw(_) => false,
         }
     }
 
-    /// The batch as stored in a recording: its bytes are dropped unless it is small or its topic is compacted. Kept bytes are uncompressed.
-    pub fn for_recording(&self, is_compacted: bool) -> RecordBatch {
+    /// The batch as recorded: its bytes are dropped unless it is small or `keeps_large` is set. Kept bytes are uncompressed.
+    pub fn for_recording(&self, keeps_large: bool) -> RecordBatch {
         let BatchRecords::Raw(sent) = &self.records else { return self.clone() };
-        let bytes = if is_compacted || sent.is_small() { sent.uncompressed() } else { None };
+        let bytes = if keeps_large || sent.is_small() { sent.uncompressed() } else { None };
         RecordBatch { records: BatchRecords::Raw(Rc::new(RawRecords { bytes, ..(**sent).clone() })), ..self.clone() }
     }
 
-    /// Returns a copy whose bytes a recording will keep. Used for compacted topics, where a replay needs the records.
+    /// Returns a copy whose outlines a recording will keep. Used for compacted topics, where a replay needs them.
     pub fn marked_as_kept(&self) -> RecordBatch {
         match &self.records {
             BatchRecords::Raw(sent) => {

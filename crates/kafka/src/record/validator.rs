@@ -66,6 +66,7 @@ impl RecordBatch {
                     sent.bytes.as_ref().and_then(|bytes| Some(stamp(BatchHeader::parse(bytes).ok()?, on_client_clock).rewrite(bytes)));
                 let mut stamped = RawRecords::new(stamp(sent.header, now_ms), bytes.map(Into::into));
                 (stamped.is_kept, stamped.digests) = (sent.is_kept, sent.digests.clone());
+                stamped.stored_outlines.clone_from(&sent.stored_outlines);
                 BatchRecords::Raw(Rc::new(stamped))
             }
         }

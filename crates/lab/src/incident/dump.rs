@@ -60,7 +60,7 @@ pub(super) fn read_batch(text: &str, entries: &mut Vec<MetadataEntry>) -> Result
         let is_omitted = |offset: &i64| entries.binary_search_by_key(offset, |entry| entry.offset).is_err();
         let omitted: Vec<i64> = (batch..=last).filter(is_omitted).collect();
         entries.extend(omitted.into_iter().map(|offset| MetadataEntry { offset, time, batch, record: record.clone() }));
-        entries.sort_by_key(|entry| entry.offset);
+        entries.sort_by_cached_key(|entry| entry.offset);
     }
     Ok(Some(size))
 }

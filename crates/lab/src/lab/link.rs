@@ -9,18 +9,20 @@
 //! A lesson's URL, `1.q.DATA`, holds the texts of its questions instead of a scenario. Old URLs must keep working, so the deflate
 //! dictionary `link-1.txt` must never change.
 
-use super::Lab;
 use super::player::Player;
+use super::runner::Runner;
 use super::scenario::with_title;
+use super::{Lab, Mismatch};
 use crate::sim::{EPOCH, Micros};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::script::Script;
-use crate::world::{World, canon};
+use crate::world::{World, canon, stamp};
 use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
 use base64::{DecodeError, Engine, alphabet};
 use miniz_oxide::deflate::core::{CompressorOxide, TDEFLFlush, compress_to_output, create_comp_flags_from_zip_params};
 use miniz_oxide::inflate::TINFLStatus;
 use miniz_oxide::inflate::core::{DecompressorOxide, decompress, inflate_flags::TINFL_FLAG_USING_NON_WRAPPING_OUTPUT_BUF};
+use percent_encoding::percent_decode_str;
 use std::fmt;
 
 const DICTIONARY: &[u8] = include_bytes!("link-1.txt");
@@ -28,7 +30,7 @@ const DICTIONARY: &[u8] = include_bytes!("link-1.txt");
 const MAX_SCENARIO_BYTES: usize = 1 << 20;
 /// The maximum number of simulation steps for a run opened from a URL: about six hours of the default scenario. URLs are untrusted and must
 /// not block the page for long.
-const MAX_LINK_STEPS: u64 = 2_000_000;
+pub const MAX_LINK_STEPS: u64 = 2_000_000;
 /// The base64 codec for URLs. It allows trailing bits, because a truncated URL may end in the middle of a byte.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
@@ -45,6 +47,8 @@ pub enum LinkError {
     Changed,
     /// The scenario is longer than a megabyte.
     TooLong,
+    /// The run takes more than the simulation steps that a link may take.
+    TooManySteps,
     /// The scenario line with this number cannot be parsed or executed.
     Scenario(ScenarioError),
 }
@@ -58,6 +62,7 @@ impl fmt::Display for LinkError {
             LinkError::CutShort { at, act } => write!(f, "It is cut off at character {at}, in command {act}."),
             LinkError::Changed => f.write_str("It was changed after it was created."),
             LinkError::TooLong => f.write_str("It holds more than a megabyte of text."),
+            LinkError::TooManySteps => write!(f, "It takes more than {MAX_LINK_STEPS} simulation steps."),
             LinkError::Scenario(ScenarioError { line, cause }) => write!(f, "Line {line} of its scenario: {cause}"),
         }
     }
@@ -75,26 +80,51 @@ pub struct DecodedLink {
     end_state_checksum: u16,
 }
 
+impl DecodedLink {
+    /// The scenario with a line that says how it ended when the link was made.
+    pub fn stamped_scenario(&self) -> String {
+        format!("{}{}", self.scenario, stamp::result_line(stamp::add_to_checksum(0, &self.scenario), self.end_state_checksum))
+    }
+}
+
 /// A run that was opened from a shared URL, paused at the playhead position that the URL specifies.
 #[derive(Clone, Debug)]
 pub struct OpenedLink {
     pub player: Player,
     /// The run's title, or empty if it has none.
     pub title: String,
-    /// Whether the run ends in the same state as it did when the URL was created. A newer version of the simulation may give another
-    /// result.
-    pub ends_as_linked: bool,
+    /// How the run differs from the one that the URL was made of. Another release may give another result.
+    pub mismatch: Option<Mismatch>,
     /// Which parts of the page were open, in a format that the page defines.
     pub view: String,
 }
 
-/// Encodes a run, its optional title and the page's view state as a URL fragment.
+/// Encodes a run, its optional title and the page's view state as a URL fragment. It has no records of real clients.
 pub fn encode_link(lab: &Lab, title: &str, view: &str) -> String {
-    let scenario = with_title(title, lab.scenario());
+    encode_scenario(&lab.scenario_to_share(title), lab, view)
+}
+
+/// Like [`encode_link`], for a run of any length.
+///
+/// # Errors
+/// Fails with the reason why the link could not be opened.
+pub fn checked_link(lab: &Lab, title: &str, view: &str) -> Result<String, LinkError> {
+    let link = encode_link(lab, title, view);
+    let script = Script::parse(&decode(&link)?.scenario).map_err(LinkError::Scenario)?;
+    Runner::new(World::new(), MAX_LINK_STEPS).run(&script).map_err(|_| LinkError::TooManySteps)?;
+    Ok(link)
+}
+
+/// Encodes a short run without real clients. It leaves the verdicts out, so that the front page does not need the code that finds them.
+pub fn encode_figure(lab: &Lab, title: &str) -> String {
+    encode_scenario(&(lab.first_line() + &with_title(title, lab.scenario())), lab, "")
+}
+
+fn encode_scenario(scenario: &str, lab: &Lab, view: &str) -> String {
     let (at, done) = lab.playhead_position();
     let done = done.map_or(String::new(), |done| format!("-{done}"));
     let view = if view.is_empty() { String::new() } else { format!("~{}", BASE64.encode(view)) };
-    format!("1.{}{done}{view}.{}", at - EPOCH, pack(&scenario, end_state_checksum(&lab.world_at_end())))
+    format!("1.{}{done}{view}.{}", at - EPOCH, pack(scenario, stamp::state_checksum(&lab.world_at_end())))
 }
 
 /// Encodes `text` and a 16-bit `number` as the DATA part of a URL fragment.
@@ -111,8 +141,8 @@ pub fn pack(text: &str, number: u16) -> String {
 /// Fails if the link cannot be decoded or its scenario cannot be run. A command that is rejected after the cluster was created only ends
 /// the run early.
 pub fn open(link: &str) -> Result<OpenedLink, LinkError> {
-    let DecodedLink { scenario, playhead: place, view, end_state_checksum: linked } = decode(link)?;
-    let script = Script::parse(&scenario).map_err(LinkError::Scenario)?;
+    let link = decode(link)?;
+    let script = Script::parse(&link.stamped_scenario()).map_err(LinkError::Scenario)?;
     let (mut player, ran) = Player::run(&script, MAX_LINK_STEPS);
     match &ran {
         // A newer version may reject a command that was once accepted. The run then ends at that command.
@@ -120,10 +150,10 @@ pub fn open(link: &str) -> Result<OpenedLink, LinkError> {
         Err(error) => return Err(LinkError::Scenario(error.clone())),
         Ok(()) => {}
     }
-    let ends_as_linked = ran.is_ok() && end_state_checksum(player.lab.world()) == linked;
-    player.lab.seek_position(place);
+    let mismatch = player.lab.mismatch();
+    player.lab.seek_position(link.playhead);
     player.playing = false;
-    Ok(OpenedLink { player, title: script.title().to_owned(), ends_as_linked, view })
+    Ok(OpenedLink { player, title: script.title().to_owned(), mismatch, view: link.view })
 }
 
 /// Decodes a URL fragment without simulating its run.
@@ -131,6 +161,8 @@ pub fn open(link: &str) -> Result<OpenedLink, LinkError> {
 /// # Errors
 /// Fails if the version is unknown, or if the link is damaged, truncated or too long.
 pub fn decode(link: &str) -> Result<DecodedLink, LinkError> {
+    // Some chat and mail programs escape `~`.
+    let link: &str = &percent_decode_str(link).decode_utf8_lossy();
     let Some(rest) = link.strip_prefix("1.") else {
         return Err(LinkError::Version { found: link.split('.').next().unwrap_or_default().chars().take(20).collect() });
     };
@@ -180,11 +212,6 @@ fn parse_playhead(text: &str) -> Option<(Micros, Option<u64>)> {
 
 fn checksum(text: &str) -> u16 {
     canon::fnv1a(text.as_bytes()) as u16
-}
-
-/// A checksum of the observable state in which a run ends.
-fn end_state_checksum(world: &World) -> u16 {
-    checksum(&canon::format_state(world))
 }
 
 fn deflate(text: &[u8], data: &mut Vec<u8>) {

@@ -21,12 +21,14 @@ pub mod review;
 pub mod routine;
 pub mod runner;
 mod scenario;
+mod stored;
 pub mod storm;
 pub mod twin;
 pub mod why;
 
 pub use prefix::CommandPrefix;
 pub use scenario::{format_scenario, is_complete_scenario, with_title};
+pub use stored::Mismatch;
 
 use crate::sim::{EPOCH, Micros, NodeId};
 use crate::world::World;
@@ -37,6 +39,7 @@ use facts::Facts;
 use follow::RemoteRun;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
+use stored::Source;
 
 /// The number of simulation steps between two snapshots.
 const SNAPSHOT_STEPS: u64 = 2_048;
@@ -82,6 +85,7 @@ struct RunHistory {
     /// The furthest simulation step that the run has reached. `end_at` is the furthest time.
     end_step: u64,
     end_at: Micros,
+    source: Source,
 }
 
 /// A world with its recording.
@@ -118,6 +122,7 @@ impl Lab {
             dropped_facts: 0,
             end_step: 0,
             end_at: EPOCH,
+            source: Source::default(),
         };
         Lab { playhead: Replay { world, applied: 0 }, run, followed: None }
     }

@@ -1,6 +1,7 @@
 //! Plays a [`Lab`]: converts real time to simulated time, advances the playhead, and applies commands given as text.
 
 use super::runner::{DEFAULT_STEP_BUDGET, Runner};
+use super::stored::Source;
 use super::{Lab, is_complete_scenario};
 use crate::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use crate::world::apply::Refusal;
@@ -78,6 +79,8 @@ impl Player {
         let ran = runner.run(script);
         let mut lab = runner.target;
         lab.mark_sequential_setup(script.setup_len());
+        let ends_differently = script.stamp.contradicts(lab.world()) || (script.stamp.state.is_some() && ran.is_err());
+        lab.run.source = Source { stamp: script.stamp.clone(), ends_differently };
         let is_empty = lab.world().created.is_none();
         let ran = if is_empty { ran.and(Err(LineError::Refused(Refusal::ClusterFirst).at_line(1))) } else { ran };
         (Player { lab, playing: true, limit: None, carry: 0 }, ran)

@@ -118,7 +118,11 @@ impl Lab {
 
     /// Returns the client accounting for the part of the run after the earlier world `before`.
     pub fn account_since(&self, before: &World) -> ClientAccounting {
-        let account = ClientAccounting::begin_after(before, self.earlier_run(before));
+        let mut account = ClientAccounting::begin_after(before, self.earlier_run(before));
+        if self.commands().first().is_some_and(|first| matches!(*first.command, Command::World(_))) {
+            self.world_before(1).iter().for_each(|world| account.on_stored_world(world));
+        }
+        self.gap().into_iter().for_each(|gap| account.add_gap(gap));
         self.with_facts(account, before.fact_count..u64::MAX)
     }
 

@@ -19,6 +19,9 @@ pub const DEFAULT_STEP_BUDGET: u64 = 10_000_000;
 /// unlimited number of records.
 const STEPS_PER_RECORD: u64 = 100;
 
+/// The number of steps that each recorded request of a real client adds to the budget, so that a recording of any length can be replayed.
+const STEPS_PER_RECORDED_REQUEST: u64 = 200;
+
 /// The simulation that a scenario runs in: a [`World`], or a [`Lab`] that records one.
 pub trait ScenarioTarget {
     fn world(&self) -> &World;
@@ -115,6 +118,9 @@ impl<T: ScenarioTarget> Runner<T> {
             Command::Send { send, .. } | Command::Produce { send, .. } => send.count.unwrap_or(1),
             _ => 0,
         };
+        if let Command::Outside(_) = command {
+            self.steps_left = self.steps_left.saturating_add(STEPS_PER_RECORDED_REQUEST);
+        }
         self.spend(u64::from(records) * STEPS_PER_RECORD)?;
         self.waiting.push_back(self.target.apply(command).map_err(LineError::Refused)?);
         Ok(())
@@ -203,6 +209,7 @@ pub fn run_with_budget(steps: u64, text: &str) -> ScenarioResult {
     let mut runner = Runner::new(World::new(), steps);
     let stopped = script.as_ref().and_then(|script| runner.run(script).err()).or(unreadable);
     let Runner { target: mut world, answers, .. } = runner;
+    let stopped = stopped.or_else(|| world.created.is_none().then(|| LineError::Refused(Refusal::ClusterFirst).at_line(1)));
     ScenarioResult { script, answers, facts: world.drain_facts(), world, stopped }
 }
 
@@ -231,7 +238,6 @@ impl ScenarioResult {
     pub fn into_world(self) -> Result<World, ScenarioError> {
         match self.stopped {
             Some(error) => Err(error),
-            None if self.world.created.is_none() => Err(LineError::Refused(Refusal::ClusterFirst).at_line(1)),
             None => Ok(self.world),
         }
     }

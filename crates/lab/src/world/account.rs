@@ -346,6 +346,16 @@ impl ClientAccounting {
         *self.errors.entry((error, client)).or_default() += 1;
     }
 
+    /// Takes over the external clients of the stored world that a run begins with. No fact tells that they have connected.
+    pub(crate) fn on_stored_world(&mut self, world: &World) {
+        self.outside.extend(world.outside_clients().map(|(node, _)| *node));
+    }
+
+    /// Notes a doubt about the recording itself, which none of its facts shows.
+    pub(crate) fn add_gap(&mut self, gap: Finding) {
+        self.tallies.findings.add(gap, 1, None);
+    }
+
     /// Processes the facts that have just been drained from `world`.
     pub fn on_facts(&mut self, world: &World, facts: &[TraceEntry]) {
         let first = world.fact_count - facts.len() as u64;

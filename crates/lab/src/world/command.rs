@@ -1,12 +1,11 @@
 //! The commands that a world accepts. Each command prints as one canonical line of text, which the `grammar` module can parse.
 
 use super::FIRST_CONTROLLER;
-use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS_KEYWORD, ELECTIONS, ON_OFF, REQUEST_BASE64};
+use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS_KEYWORD, ELECTIONS, ON_OFF, print_request};
 use super::print::{
     DisplayDuration, FaultText, Positional, QuoteIfNeeded, joined, keyword_for, partition_arg, write_configs, write_option,
 };
 use crate::kafka::config::{ConfigKey, KafkaVersions};
-use base64::Engine;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::fmt;
@@ -779,9 +778,8 @@ impl fmt::Display for Command {
                 library.as_ref().map_or(Ok(()), |library| write!(f, " {} {}", Positional(&library.name), Positional(&library.version)))
             }
             Command::Outside(Outside::Request { connection, call, request }) => {
-                // Only broker and controller requests cannot be serialized, and external clients never send those.
-                let bytes = postcard::to_allocvec(&**request).map_err(|_| fmt::Error)?;
-                write!(f, "outside {connection} request {call} {} {}", request.api().name(), REQUEST_BASE64.encode(bytes))
+                write!(f, "outside {connection} request {call} ")?;
+                print_request(request, f)
             }
             Command::Outside(Outside::Killed { client }) => write!(f, "outside 0 killed {client}"),
             Command::Outside(Outside::Close { connection }) => write!(f, "outside {connection} close"),

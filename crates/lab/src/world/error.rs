@@ -23,6 +23,8 @@ pub enum LineError {
     NotText,
     /// The scenario exceeds this limit at this line.
     TooLarge(Limit),
+    /// The text has a later format, and was written by this release.
+    TooNew { release: String },
 }
 
 /// Where and why a scenario stopped.
@@ -60,6 +62,7 @@ impl fmt::Display for LineError {
             LineError::NoAnswer { steps: 1 } => f.write_str("It did not finish within 1 simulation step."),
             LineError::NoAnswer { steps } => write!(f, "It did not finish within {steps} simulation steps."),
             LineError::NotText => f.write_str("This is not UTF-8 text, nor UTF-16 with a byte order mark. Save the file as UTF-8."),
+            LineError::TooNew { release } => write!(f, "Release {release} wrote this in a later format. Open it with that release."),
             LineError::TooLarge(limit) => write!(f, "The scenario is too large. The limit is {limit}."),
         }
     }
@@ -176,7 +179,7 @@ impl fmt::Display for Refusal {
                 f.write_str("The stored cluster is damaged: its text has changed since it was saved.")
             }
             Refusal::World(LoadWorldError::Version) => {
-                f.write_str("This cluster was stored by another version of this program. Open it with that version.")
+                f.write_str("This cluster was stored by a later release, or by an unreleased build. Open it with that program.")
             }
         }
     }

@@ -27,8 +27,7 @@ use cluster::CLUSTER_OPTIONS;
 use node::{is_client, node_id};
 pub use on::trigger_names;
 pub(super) use on::{ALWAYS_KEYWORD, CALL_PARTS, starts_action};
-pub(super) use outside::REQUEST_BASE64;
-pub(super) use outside::client_name;
+pub(super) use outside::{client_name, print_request};
 use split::words;
 pub(super) use split::{Author, PLAIN_QUOTES};
 

@@ -21,6 +21,7 @@ mod record_set;
 mod roles;
 pub mod script;
 pub mod shell_scripts;
+pub mod stamp;
 pub mod store;
 mod topic_ids;
 pub mod trace;

@@ -71,11 +71,14 @@ impl Promise {
     pub(crate) fn evaluate(&self, report: &ClientImpactReport, world: &World) -> PromiseVerdict {
         let (findings, checked) = (&report.findings, self.checked_count(report));
         let (harms, _) = self.findings();
-        let (outcome, finding) = match (harms.iter().copied().find(|harm| self.is_found(*harm, report)), self.doubts(report).next()) {
-            (Some(harm), _) => (Outcome::Broken, Some(harm)),
-            (None, None) if checked > 0 => (Outcome::Kept, None),
-            (None, doubt) => (Outcome::NotTested, doubt),
-        };
+        // The harm in a replay that went astray need not have happened.
+        let is_faithful = findings.count(Finding::ReplayedDifferently) == 0;
+        let (outcome, finding) =
+            match (harms.iter().copied().find(|harm| is_faithful && self.is_found(*harm, report)), self.doubts(report).next()) {
+                (Some(harm), _) => (Outcome::Broken, Some(harm)),
+                (None, None) if checked > 0 => (Outcome::Kept, None),
+                (None, doubt) => (Outcome::NotTested, doubt),
+            };
         let shown = finding.map(|finding| if finding == Finding::HiddenWait { Finding::Offline } else { finding });
         // The time that a verdict gives must include what the application may have waited inside its client.
         let unseen = match self {

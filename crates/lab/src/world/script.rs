@@ -9,9 +9,10 @@ use std::fmt::Write;
 
 use super::command::{Command, When};
 use super::error::{LineError, ScenarioError};
-use super::grammar::{Author, ExpectedSyntax, PLAIN_QUOTES, ParseError, parse_timed};
+use super::grammar::{Author, COMMANDS, ExpectedSyntax, PLAIN_QUOTES, ParseError, parse_timed};
 use super::input::normalize;
 use super::limits::Limit;
+use super::stamp::{self, Stamp, Wholeness};
 
 /// A command of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,6 +36,7 @@ pub struct Script {
     pub steps: Vec<ScriptStep>,
     /// The timestamp at which the run ends, or `None` if it ends when the last command completes.
     pub end: Option<When>,
+    pub stamp: Stamp,
     /// The source text after the last command and its expected output.
     rest: String,
 }
@@ -57,8 +59,13 @@ impl Script {
     /// See [`Script::parse`].
     pub fn parse_above(text: &str, end_line: usize) -> Result<Script, ScenarioError> {
         let text = normalize(text);
-        let author = author_of(&text);
-        let mut script = Script::default();
+        let stamp = Stamp::read(&text);
+        if stamp.is_too_new {
+            return Err(LineError::TooNew { release: stamp.release.unwrap_or_default() }.at_line(1));
+        }
+        let text = stamp.whole_lines(&text);
+        let author = if stamp.wholeness == Wholeness::Cut { Author::Printer } else { author_of(text) };
+        let mut script = Script { stamp, ..Script::default() };
         let mut command_count = 0;
         let mut comment: Option<String> = None;
         let mut last: Option<When> = None;
@@ -93,6 +100,7 @@ impl Script {
                 None => {
                     script.rest.push_str(raw);
                     match line.trim().strip_prefix('#') {
+                        Some(_) if line.starts_with(stamp::PREFIX) => {}
                         Some(words) => {
                             let comment = comment.get_or_insert_default();
                             if !comment.is_empty() {
@@ -122,6 +130,9 @@ impl Script {
             _ => false,
         };
         let is_command = parse_timed(line, None, Author::Person).is_ok_and(|parsed| parsed != (None, None));
+        // A mistyped command counts too. The only answer that begins with a command's name is a share group's `start`.
+        let is_meant = |word: &str| word != "start" && COMMANDS.iter().any(|(name, _)| *name == word);
+        let is_command = is_command || line.split_whitespace().next().is_some_and(is_meant);
         is_separator(line) || (is_command && !self.steps.iter().any(names_member))
     }
 
@@ -175,7 +186,7 @@ pub fn is_separator(line: &str) -> bool {
 
 /// A saved run ends with a timestamp on a line of its own.
 fn author_of(text: &str) -> Author {
-    let last = text.trim_end().rsplit('\n').next().unwrap_or_default();
+    let last = text.trim_end().rsplit('\n').find(|line| !line.starts_with(stamp::PREFIX)).unwrap_or_default();
     if matches!(parse_timed(last, None, Author::Printer), Ok((Some(_), None))) { Author::Printer } else { Author::Person }
 }
 

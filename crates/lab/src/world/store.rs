@@ -1,8 +1,11 @@
-//! Serializes a world as text. A run can begin with this text instead of a `cluster` command, so a recording can omit the cluster's earlier
-//! history.
+//! Serializes a world as text. A run can begin with this text instead of a `cluster` command, so the live page can do without the cluster's
+//! earlier history.
 //!
 //! A checksum detects corruption, but the state is not validated. A hand-crafted world can be in a state that no cluster reaches, and may
 //! then fail an assertion.
+
+mod migration;
+mod version_6;
 
 use super::World;
 use super::answers::CommandTracker;
@@ -17,21 +20,22 @@ use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use serde::{Deserialize, Serialize};
 
-/// The format version. Increase it whenever a type in the state changes; `tests/stored.rs` checks this.
-const VERSION: u8 = 35;
+/// The format version. A change to a type in the state needs a new one, and a migration; `tests/stored` checks this.
+const VERSION: u8 = 36;
 /// The maximum decompressed size, so that a short shared URL cannot exhaust memory.
 const MAX_UNPACKED_BYTES: usize = 256 << 20;
 /// The compression level. A higher level would shrink the text further, but take ten times as long.
 const DEFLATE_LEVEL: u8 = 1;
 
+/// What a `world` line holds. The [`SharedChunks`] of its logs follow it.
+#[doc(hidden)]
 #[derive(Serialize, Deserialize)]
-struct StoredWorld {
+pub struct StoredWorld {
     cluster: Cluster,
     ledger: RecordLedger,
     answers: CommandTracker,
     later: DeferredCommands,
     roles: StruckRoles,
-    chunks: SharedChunks,
 }
 
 /// Why a stored world cannot be loaded.
@@ -39,31 +43,30 @@ struct StoredWorld {
 pub enum LoadWorldError {
     /// The text is corrupt or is not a stored world.
     Damaged,
-    /// The world was stored by an incompatible version of this program.
+    /// The world was stored by a later release, or by a build between two releases.
     Version,
 }
 
 impl World {
-    /// Serializes all state needed to continue the run, for [`pack`]. Most records of stock clients are omitted.
+    /// Serializes all state needed to continue the run, for [`pack`]. It has no keys, values or headers of stock clients.
     pub fn store(&self) -> Vec<u8> {
         let World { mut cluster, ledger, answers, later, roles, .. } = self.clone();
         let chunks = SharedChunks::take_from(cluster.logs_mut());
-        postcard::to_allocvec(&StoredWorld { cluster, ledger, answers, later, roles, chunks }).expect("all of the state can be stored")
+        postcard::to_allocvec(&(StoredWorld { cluster, ledger, answers, later, roles }, chunks)).expect("all of the state can be stored")
     }
 
     /// Loads a world from the text that [`pack`] produced.
-    pub(super) fn from_stored(text: &str) -> Result<World, LoadWorldError> {
+    pub(crate) fn from_stored(text: &str) -> Result<World, LoadWorldError> {
         let data = URL_SAFE_NO_PAD.decode(text).map_err(|_| LoadWorldError::Damaged)?;
         let [version, a, b, c, d, deflated @ ..] = &data[..] else { return Err(LoadWorldError::Damaged) };
         if crc32c::crc32c(deflated) != u32::from_be_bytes([*a, *b, *c, *d]) {
             return Err(LoadWorldError::Damaged);
         }
-        if *version != VERSION {
-            return Err(LoadWorldError::Version);
-        }
         let bytes = decompress_to_vec_with_limit(deflated, MAX_UNPACKED_BYTES).map_err(|_| LoadWorldError::Damaged)?;
-        let StoredWorld { mut cluster, ledger, answers, later, roles, chunks } =
-            postcard::from_bytes(&bytes).map_err(|_| LoadWorldError::Damaged)?;
+        let (StoredWorld { mut cluster, ledger, answers, later, roles }, chunks) = match *version {
+            VERSION => postcard::from_bytes(&bytes).map_err(|_| LoadWorldError::Damaged)?,
+            version => migration::read(version, &bytes)?,
+        };
         chunks.restore_into(cluster.logs_mut()).ok_or(LoadWorldError::Damaged)?;
         Ok(World { cluster, ledger, answers, later, roles, ..World::new() })
     }

@@ -123,7 +123,9 @@ fn corrected_line(error: &LineError, line: &str) -> Option<Rc<str>> {
         LineError::Unreadable(ParseError { found, nearest, .. }) | LineError::Refused(Refusal::Unknown { found, nearest }) => {
             (found, nearest)
         }
-        LineError::Refused(_) | LineError::NoAnswer { .. } | LineError::NotText | LineError::TooLarge(_) => return None,
+        LineError::Refused(_) | LineError::NoAnswer { .. } | LineError::NotText | LineError::TooLarge(_) | LineError::TooNew { .. } => {
+            return None;
+        }
     };
     let nearest = nearest.as_deref()?;
     let words: Vec<&str> = line.split(' ').map(|word| if word == found { nearest } else { word }).collect();

@@ -1,7 +1,7 @@
 //! A run in which the search found a broken promise, prepared for replay together with its chain of causes.
 
 use crate::app::stage::why::ChainLine;
-use kafka_playground::lab::link::encode_link;
+use kafka_playground::lab::link::{LinkError, checked_link};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{CauseKind, CauseStep, cause_chain};
 use kafka_playground::lab::{Lab, RecordedCommand};
@@ -57,8 +57,8 @@ impl FoundRun {
     }
 
     /// The URL fragment that opens this run.
-    pub(super) fn link(&self) -> String {
-        encode_link(&self.player.lab, &self.name, "")
+    pub(super) fn link(&self) -> Result<String, LinkError> {
+        checked_link(&self.player.lab, &self.name, "")
     }
 }
 

@@ -120,7 +120,7 @@ impl SearchState {
             SearchAct::Open(square) => self.send_control(JobControl::Open(*square)),
             SearchAct::CopyLink => {
                 if let Some((begun, found)) = self.search.as_ref().and_then(|begun| Some((begun, begun.found.as_ref()?))) {
-                    runs::copy_link(&found.link(), format_run_time(begun.start.at), screen);
+                    runs::copy_link(found.link(), format_run_time(begun.start.at), screen);
                 }
             }
         }

@@ -13,9 +13,6 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
-/// The longest URL that is safe to share. Many chat and mail programs truncate longer ones.
-const MAX_SAFE_LINK_BYTES: usize = 8_000;
-
 /// One run in the list.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct RunRow {
@@ -154,7 +151,7 @@ fn button(ui: &Ui, name: &'static str, word: Word, act: act::RunAct) -> Html {
 fn share(ui: &Ui, shared: Option<&CopiedText>) -> Html {
     let is_copied = shared.is_some_and(|shared| shared.what == ShareFormat::Link && shared.is_copied);
     let text = shared.filter(|shared| shared.what == ShareFormat::EmbedHtml || !shared.is_copied).map(|shared| shared.text.clone());
-    let is_long = shared.is_some_and(|shared| shared.text.len() > MAX_SAFE_LINK_BYTES);
+    let is_long = shared.is_some_and(|shared| shared.what == ShareFormat::Link && crate::app::browser::is_long_link(&shared.text));
     html! {
         <>
             <h3>{ ui.translate(Word::ShareRun) }</h3>

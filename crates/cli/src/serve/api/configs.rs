@@ -342,7 +342,7 @@ fn alter_requests(
         }
         let mut configs = Vec::new();
         for (name, kind, value) in operations {
-            let value = nullable_string(value).unwrap_or_default();
+            let value = config::without_secret(name, nullable_string(value).unwrap_or_default());
             let operation = match *kind {
                 SET => AlterConfigOp::Set(value),
                 DELETE => AlterConfigOp::Delete,

@@ -69,7 +69,8 @@ pub(super) fn create_topics(request: wire::CreateTopicsRequest, at: &RequestCont
 fn creatable_topic(topic: &RequestedTopic) -> (CreatableTopic, Option<AdminError>) {
     let nulls: Vec<&str> = topic.configs.iter().filter(|config| config.value.is_none()).map(|config| &*config.name).collect();
     let configs = distinct(&topic.configs, |config| &config.name).into_iter().filter(|_| nulls.is_empty());
-    let mut configs: Configs = configs.filter_map(|(config, _)| Some(((*config.name).into(), nullable_string(&config.value)?))).collect();
+    let configs = configs.filter_map(|(config, _)| Some((&*config.name, nullable_string(&config.value)?)));
+    let mut configs: Configs = configs.map(|(name, value)| (name.into(), config::without_secret(name, value))).collect();
     configs.sort_by_cached_key(|(name, _)| config::lookup(Scope::Topic, name).is_some());
     let mut assignments = distinct(&topic.assignments, |assignment| assignment.partition_index);
     assignments.sort_by_cached_key(|(assignment, _)| assignment.partition_index);

@@ -203,6 +203,10 @@ pub enum Finding {
     HeldBack,
     /// The recording begins with a stored world, so the earlier reads, writes and waits are not known.
     BeginningDiscarded,
+    /// The recording was cut short.
+    EndMissing,
+    /// The requests of real clients lead to another end than they did when they were recorded, so the run is not theirs.
+    ReplayedDifferently,
     /// A stream left records out, so the run had less load than its scenario asks for.
     OmittedFromStream,
     /// An admin request that a later one had replaced deleted a topic, or changed its retention. Nobody wanted what that removes.
@@ -211,7 +215,13 @@ pub enum Finding {
 
 impl Finding {
     /// The doubts about the run as a whole. They concern every promise about records or times.
-    pub(crate) const RUN_DOUBTS: [Finding; 3] = [Finding::BeginningDiscarded, Finding::OmittedFromStream, Finding::DivergedReplicas];
+    pub(crate) const RUN_DOUBTS: [Finding; 5] = [
+        Finding::ReplayedDifferently,
+        Finding::EndMissing,
+        Finding::BeginningDiscarded,
+        Finding::OmittedFromStream,
+        Finding::DivergedReplicas,
+    ];
 
     /// The doubts that leave open whether an acknowledged record is stored, in the order of importance.
     pub(crate) const LOSS_DOUBTS: [Finding; 12] = [

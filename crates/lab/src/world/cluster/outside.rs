@@ -33,6 +33,40 @@ pub enum OutsideReply {
     Closed { connection: u64 },
 }
 
+impl Outside {
+    /// A copy of a produce request with `change` applied to each batch. `None` for any other input.
+    fn with_batches(&self, change: impl Fn(&TopicPartition, &RecordBatch) -> RecordBatch) -> Option<Outside> {
+        let Outside::Request { connection, call, request } = self else { return None };
+        let Request::Produce { transactional_id, adds_partitions, acks, timeout, topic_ids, batches } = &**request else { return None };
+        let request = Request::Produce {
+            transactional_id: transactional_id.clone(),
+            adds_partitions: *adds_partitions,
+            acks: *acks,
+            timeout: *timeout,
+            topic_ids: topic_ids.clone(),
+            batches: batches.iter().map(|(partition, batch)| (partition.clone(), change(partition, batch))).collect(),
+        };
+        Some(Outside::Request { connection: *connection, call: *call, request: Rc::new(request) })
+    }
+}
+
+impl Command {
+    fn map_batches(&self, change: impl Fn(&TopicPartition, &RecordBatch) -> RecordBatch) -> Command {
+        let changed = if let Command::Outside(input) = self { input.with_batches(change) } else { None };
+        changed.map_or_else(|| self.clone(), Command::Outside)
+    }
+
+    /// A copy of a recorded command that has digests and sizes in place of a stock client's keys, values and headers.
+    pub fn without_contents(&self) -> Command {
+        self.map_batches(|_, batch| batch.without_contents())
+    }
+
+    /// A copy for a recording that has all records of a stock client.
+    pub fn with_all_contents(&self) -> Command {
+        self.map_batches(|_, batch| batch.for_recording(true))
+    }
+}
+
 impl Cluster {
     /// Handles an input from an external client. It is never rejected: a stale input has no effect.
     pub(super) fn on_outside(&mut self, input: &Outside) {
@@ -106,36 +140,20 @@ impl Cluster {
         self.created.as_ref().and_then(|cluster| cluster.start_ms).map_or(0, |start_ms| start_ms - EPOCH / MILLISECOND)
     }
 
-    /// A copy of a produce request with `change` applied to each batch. `None` for any other input.
-    fn with_batches(&self, input: &Outside, change: impl Fn(&TopicPartition, &RecordBatch) -> RecordBatch) -> Option<Outside> {
-        let Outside::Request { connection, call, request } = input else { return None };
-        let Request::Produce { transactional_id, adds_partitions, acks, timeout, topic_ids, batches } = &**request else { return None };
-        let request = Request::Produce {
-            transactional_id: transactional_id.clone(),
-            adds_partitions: *adds_partitions,
-            acks: *acks,
-            timeout: *timeout,
-            topic_ids: topic_ids.clone(),
-            batches: batches.iter().map(|(partition, batch)| (partition.clone(), change(partition, batch))).collect(),
-        };
-        Some(Outside::Request { connection: *connection, call: *call, request: Rc::new(request) })
-    }
-
-    /// Returns a copy of the command for a recording. The copy omits most records from stock clients.
+    /// Returns a copy of the command for a recording in memory. Of a stock client's records, it has those in small batches and in compacted
+    /// topics.
     pub fn for_recording(&self, command: &Command) -> Command {
-        let Command::Outside(input) = command else { return command.clone() };
-        let recorded = self.with_batches(input, |partition, batch| batch.for_recording(self.is_compacted(&partition.topic)));
-        Command::Outside(recorded.unwrap_or_else(|| input.clone()))
+        command.map_batches(|partition, batch| batch.for_recording(self.is_compacted(&partition.topic)))
     }
 
-    /// Marks the input's batches for compacted topics, so that a recording keeps their records. Returns the marked copy, or `None` if the
+    /// Marks the input's batches for compacted topics, so that a recording keeps their outlines. Returns the marked copy, or `None` if the
     /// input has no such batches.
     pub(super) fn with_kept_records(&self, input: &Outside) -> Option<Outside> {
         let Outside::Request { request, .. } = input else { return None };
         let Request::Produce { batches, .. } = &**request else { return None };
         let is_kept = |partition: &TopicPartition| self.is_compacted(&partition.topic);
         let any = batches.iter().any(|(partition, _)| is_kept(partition));
-        any.then(|| self.with_batches(input, |partition, batch| if is_kept(partition) { batch.marked_as_kept() } else { batch.clone() }))?
+        any.then(|| input.with_batches(|partition, batch| if is_kept(partition) { batch.marked_as_kept() } else { batch.clone() }))?
     }
 
     fn accept(&mut self, connection: u64, client: &str, broker: NodeId, library: Option<&Library>) {

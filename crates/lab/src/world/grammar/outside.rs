@@ -1,17 +1,19 @@
 //! Parses `outside` commands: the inputs from external clients that a server recorded.
 //!
-//! A request is serialized with `postcard` and encoded in base64, so old recordings can be opened as long as the types in `kafka::protocol`
-//! keep their layout.
+//! A request is `postcard` in base64, with the layout in `store/requests.json`. The records of a Produce request are a word of their own,
+//! which a stored run leaves out.
 
 use super::{ExpectedSyntax, LineParser, Parsed, Word, is_client};
 use crate::kafka::protocol::{AdminRequest, Request};
+use crate::kafka::record::recorded;
 use crate::world::command::{Library, Outside};
 use base64::Engine;
 use base64::engine::general_purpose::{GeneralPurpose, URL_SAFE_NO_PAD};
+use std::fmt;
 use std::rc::Rc;
 
 /// The base64 variant that encodes a request's bytes in an `outside` command.
-pub(in crate::world) const REQUEST_BASE64: GeneralPurpose = URL_SAFE_NO_PAD;
+const REQUEST_BASE64: GeneralPurpose = URL_SAFE_NO_PAD;
 
 /// Converts a client id into a name that is valid in commands.
 pub(in crate::world) fn client_name(text: &str) -> String {
@@ -36,20 +38,35 @@ pub(super) fn parse_outside(line: &mut LineParser) -> Parsed<Outside> {
         'r' => {
             let call = line.next(ExpectedSyntax::Number(i32::MIN.into(), i32::MAX.into()))?.int()?;
             let (name, data) = (line.next(ExpectedSyntax::Request)?, line.next(ExpectedSyntax::Request)?);
-            Outside::Request { connection, call, request: request(&name, &data)? }
+            let mut request = request(&name, &data)?;
+            if let Request::Produce { batches, .. } = &mut request
+                && let Some(word) = line.next_if(|_| true)
+            {
+                let restored = REQUEST_BASE64.decode(&word.text).ok().and_then(|bytes| recorded::restore_contents(batches, &bytes));
+                restored.ok_or_else(|| word.error(ExpectedSyntax::Request))?;
+            }
+            Outside::Request { connection, call, request: Rc::new(request) }
         }
         'k' => Outside::Killed { client: line.client()? },
         _ => Outside::Close { connection },
     })
 }
 
+/// Prints the words of a request in an `outside` command.
+pub(in crate::world) fn print_request(request: &Request, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    // Only broker and controller requests cannot be serialized, and external clients never send those.
+    let bytes = postcard::to_allocvec(request).map_err(|_| fmt::Error)?;
+    write!(f, "{} {}", request.api().name(), REQUEST_BASE64.encode(bytes))?;
+    let contents = if let Request::Produce { batches, .. } = request { recorded::contents(batches) } else { None };
+    contents.map_or(Ok(()), |contents| write!(f, " {}", REQUEST_BASE64.encode(contents)))
+}
+
 /// Decodes a recorded request.
-fn request(name: &Word, data: &Word) -> Parsed<Rc<Request>> {
+fn request(name: &Word, data: &Word) -> Parsed<Request> {
     let bytes = REQUEST_BASE64.decode(&data.text).ok().filter(|bytes| !is_nested(bytes));
     let request: Option<Request> = bytes.and_then(|bytes| postcard::from_bytes(&bytes).ok());
     request
         .filter(|request| request.is_from_client() && request.api().name() == name.text)
-        .map(Rc::new)
         .ok_or_else(|| data.error(ExpectedSyntax::Request))
 }
 

@@ -1,8 +1,8 @@
 //! Reads and overrides the settings of a command, to simulate alternatives to a run.
 
 use super::{Author, CLUSTER_OPTIONS, ParseError, Word, words};
-use crate::kafka::config::{Scope, lookup};
-use crate::world::command::Command;
+use crate::kafka::config::{HIDDEN_VALUE, Scope, is_password, lookup};
+use crate::world::command::{Command, NewCluster};
 
 impl Command {
     /// Returns a copy of the command with a setting such as `acks=all` added or replaced. Returns `None` if the setting does not apply to
@@ -32,6 +32,24 @@ impl Command {
             *command = other.into();
         }
         line
+    }
+
+    /// A copy in which no setting has a password. The simulation uses none.
+    pub fn without_passwords(&self) -> Command {
+        let mut copy = self.clone();
+        match &mut copy {
+            Command::After { command, .. } | Command::On { command, .. } => *command = command.without_passwords().into(),
+            Command::Cluster(NewCluster { configs, .. })
+            | Command::Config { configs, .. }
+            | Command::Start { configs, .. }
+            | Command::Producer { configs, .. }
+            | Command::Consumer { configs, .. }
+            | Command::Share { configs, .. } => {
+                configs.iter_mut().filter(|(name, _)| is_password(name)).for_each(|(_, value)| *value = HIDDEN_VALUE.into());
+            }
+            _ => {}
+        }
+        copy
     }
 
     /// Whether this setting applies to topics, and to no client.

@@ -81,7 +81,7 @@ impl Compaction {
         }
         let has_value = |position: OffsetAndEpoch| {
             let batches = replicas.iter().filter_map(|log| batch_with(log, position));
-            batches.flat_map(|batch| batch.decode().unwrap_or_default()).any(|(at, record)| at == position.offset && record.value.is_some())
+            batches.flat_map(|batch| batch.digests_by_offset()).any(|(at, digest)| at == position.offset && !digest.is_tombstone())
         };
         let missing = latest.iter().filter(|position| position.offset < log.end_offset() && is_compacted_in(log, position.offset));
         let undone = missing.filter(|position| with_wrong_value.has(*position) || has_value(*position));
