@@ -160,16 +160,12 @@ fn a_refused_setting_fails_the_run() {
     let lab = run("cluster brokers=3 · topic t replicas=1,2,3 min.insync.replica=2 · producer p · produce p t value=a");
     assert!(!lab.review().has_passed());
     assert_says(&lab, &["min.insync.replica=2 was refused. Found min.insync.replica=2"]);
-    for refused in [
-        "topic u replication=4",
-        "reassign orders-0 1,9",
-        "config u retention.ms=1",
-        "after 1s delete-records orders-0 9",
-        "producer q acks=2",
-    ] {
+    for refused in ["topic u replication=4", "reassign orders-0 1,9", "config u retention.ms=1", "after 1s delete-records orders-0 9"] {
         let lab = run(&format!("{A} · {refused} · produce p1 orders value=a · wait 2s"));
         assert_says(&lab, &["Not tested: 1 command had no effect.", " was refused. Kafka answered"]);
     }
+    let lab = run(&format!("{A} · producer q acks=2 · produce p1 orders value=a"));
+    assert_says(&lab, &["Not tested: 1 command had no effect.", " was refused. Found acks=2, expected one of all"]);
     assert!(run(&format!("{A} · elect preferred orders-0 · produce p1 orders value=a")).review().has_passed());
 }
 

@@ -379,7 +379,10 @@ fn a_file_opens_however_it_was_saved() -> TestResult {
     let linked = Player::open("cluster brokers=1\ntopic linked\n").map_err(|error| error.to_string())?;
     let fragment = link::encode_link(&linked.lab, "", "");
     drop_file(powershell(&format!("#{fragment}")))?;
-    browser.wait_for("return !!playground.state().topics.linked").map(|_| ())
+    // The error of the previous file is gone.
+    browser
+        .wait_for("return !!playground.state().topics.linked && !all('alert').some((alert) => alert.textContent.includes('UTF-8'))")
+        .map(|_| ())
 }
 
 #[test]

@@ -65,7 +65,9 @@ fn every_run_of_an_exploration_with_users_has_a_token() {
 fn a_junit_file_has_only_characters_that_xml_allows() {
     // Why: a CI server refuses the whole file for one such character.
     let folder = tempfile::tempdir().expect("a folder");
-    start(folder.path(), &["serve", "--junit", "report.xml"], ": a\u{fffe}\u{1}\u{ffff}b").wait_with_output().expect("an end");
+    let scenario = "a\u{fffe}\u{1}\u{ffff}b.txt";
+    fs::write(folder.path().join(scenario), "cluster brokers=1\n").expect("a file");
+    start(folder.path(), &["serve", scenario, "--junit", "report.xml"], ":").wait_with_output().expect("an end");
     let xml = fs::read_to_string(folder.path().join("report.xml")).expect("the file");
-    assert!(xml.contains("sh -c : ab"), "{xml}");
+    assert!(xml.contains(r#"name="ab.txt""#), "{xml}");
 }

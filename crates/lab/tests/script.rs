@@ -153,6 +153,8 @@ fn a_saved_run_keeps_the_single_quotes_of_its_values() {
     let printed = r#"produce p t key="'a'" value="“b""#;
     assert_eq!(commands(&format!("{line}\n@9.5\n")), [printed]);
     assert_eq!(commands(printed), [printed]);
+    // A run with a release has no bare quotes of its own, so those that a person adds are quotes.
+    assert_eq!(commands("#! format=1 release=0.1.0\nproduce p t key='a'\n@9.5\n"), ["produce p t key=a"]);
     // A stored world holds its waiting commands as text.
     assert_eq!(Command::try_from(line.to_owned()), Ok(Command::parse(printed).expect("a command")));
     // A search appends to a scenario, which must not change the meaning of the lines above.

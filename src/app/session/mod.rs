@@ -294,6 +294,7 @@ impl Session {
     /// Shows a run that was decoded from a shared URL. `title` is the title given in that URL.
     pub(crate) fn open_link(&mut self, player: Player, title: &str) {
         self.runs.open_link(&self.player.lab, &player.lab, title);
+        self.runs.error = None;
         self.replace_player(player);
     }
 

@@ -64,7 +64,7 @@ impl Script {
             return Err(LineError::TooNew { release: stamp.release.unwrap_or_default() }.at_line(1));
         }
         let text = stamp.whole_lines(&text);
-        let author = if stamp.wholeness == Wholeness::Cut { Author::Printer } else { author_of(text) };
+        let author = author_of(text, &stamp);
         let mut script = Script { stamp, ..Script::default() };
         let mut command_count = 0;
         let mut comment: Option<String> = None;
@@ -184,10 +184,11 @@ pub fn is_separator(line: &str) -> bool {
     line.trim() == ANSWER_SEPARATOR
 }
 
-/// A saved run ends with a timestamp on a line of its own.
-fn author_of(text: &str) -> Author {
+/// Releases that wrote no stamp printed a leading quote bare. Their saved runs end with a timestamp on a line of its own, unless cut.
+fn author_of(text: &str, stamp: &Stamp) -> Author {
     let last = text.trim_end().rsplit('\n').find(|line| !line.starts_with(stamp::PREFIX)).unwrap_or_default();
-    if matches!(parse_timed(last, None, Author::Printer), Ok((Some(_), None))) { Author::Printer } else { Author::Person }
+    let is_saved = stamp.wholeness == Wholeness::Cut || matches!(parse_timed(last, None, Author::Printer), Ok((Some(_), None)));
+    if is_saved && stamp.release.is_none() { Author::Printer } else { Author::Person }
 }
 
 /// The error for a whole line that is in the wrong place.
