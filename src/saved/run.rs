@@ -149,6 +149,7 @@ impl SavedRun {
     ///
     /// # Errors
     /// Fails if the text is damaged or has a later format, or if its commands can't be parsed.
+    #[allow(clippy::result_large_err)] // The run is larger than the error, so a box would save nothing.
     pub fn read(id: RunId, text: &str) -> Result<SavedRun, UnreadableRun> {
         let run = decode::<SavedRun>(text).map_err(|cause| {
             let fields: serde_json::Value = serde_json::from_str(text).unwrap_or_default();

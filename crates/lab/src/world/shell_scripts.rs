@@ -3,7 +3,7 @@
 //!
 //! The scripts and options are those of the cluster's Kafka version. `$B` stands for the bootstrap servers.
 //!
-//! A run can come from a stranger's link, so its text reaches the shell only through [`quote`]. A command that affects a host does nothing
+//! A run can come from a stranger's link, so its text reaches the shell only through `quote`. A command that affects a host does nothing
 //! until the user has filled in its placeholders.
 
 mod quote;
