@@ -10,6 +10,7 @@ pub use progress::{QuestionProgress, QuestionStatus, is_of_lesson};
 pub use run::{MAX_SAVED_STEPS, RunId, RunSource, RunThumbnail, SavedRun, UnreadableRun};
 
 use crate::world::error::ScenarioError;
+use crate::world::stamp::RELEASE;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +47,7 @@ pub fn encode(value: &impl Serialize) -> String {
         #[serde(flatten)]
         value: &'a T,
     }
-    let header = Header { format: FORMAT, release: env!("CARGO_PKG_VERSION").to_owned() };
+    let header = Header { format: FORMAT, release: RELEASE.to_owned() };
     serde_json::to_string(&Stored { header, value }).unwrap_or_default()
 }
 

@@ -1,4 +1,4 @@
-//! Reads the text files that users name on the command line. Every error names its file.
+//! Reads and opens the files that users name on the command line, and keeps a command from overwriting them. Every error names its file.
 
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::{Lab, Mismatch, link};

@@ -11,7 +11,7 @@ use super::process::{ProcessOptions, Signal};
 use super::recording::{Bookmark, Recording, RecordingChunk, SnapshotPosition};
 use super::records;
 use super::release::Release;
-use super::save::{FLUSH_INTERVAL, SaveOptions, SavedRun};
+use super::save::{FLUSH_INTERVAL, RecordingFile, SaveOptions};
 use super::test::{FinishedTest, TestCommandRun};
 use super::web;
 use kafka_playground::kafka::fact::{Fact, RemovalReason};
@@ -181,7 +181,7 @@ pub(crate) struct LiveCluster {
     /// Answer lines waiting to be printed to standard output.
     pending_output: Vec<String>,
     recording: Recording,
-    saved: Option<SavedRun>,
+    saved: Option<RecordingFile>,
     checks: Option<PromiseChecks>,
     test: Option<TestCommandRun>,
     /// The number of the first fact that has not been checked for a fault of a client's process.
@@ -224,7 +224,7 @@ impl LiveCluster {
             commands: Vec::new(),
             pending_output: Vec::new(),
             recording: Recording::new(lab, options.keep.unwrap_or(Micros::MAX / 2)),
-            saved: options.save.as_ref().map(|save| SavedRun::create(save, lab)).transpose()?,
+            saved: options.save.as_ref().map(|save| RecordingFile::create(save, lab)).transpose()?,
             checks: options.keep.is_none().then(|| PromiseChecks::new(lab)),
             test: None,
             inputs,

@@ -21,7 +21,7 @@ pub(crate) struct SaveOptions {
     pub(crate) with_records: bool,
 }
 
-pub(super) struct SavedRun {
+pub(super) struct RecordingFile {
     options: SaveOptions,
     /// The open file, or the error that ended the recording. Nothing is written after an error, so the file has no gap.
     file: io::Result<BufWriter<File>>,
@@ -32,12 +32,12 @@ pub(super) struct SavedRun {
     flushed_at: Instant,
 }
 
-impl SavedRun {
+impl RecordingFile {
     /// Begins the file with the run in `lab`. It is written in place, so a link, a pipe or a device at its path stays what it is.
-    pub(super) fn create(options: &SaveOptions, lab: &Lab) -> io::Result<SavedRun> {
+    pub(super) fn create(options: &SaveOptions, lab: &Lab) -> io::Result<RecordingFile> {
         let file = File::create(&options.path).map(BufWriter::new).map_err(|error| options.explain(&error))?;
         let (is_whole, flushed_at) = (lab.gap().is_none(), Instant::now());
-        let mut saved = SavedRun { options: options.clone(), file: Ok(file), checksum: 0, is_whole, flushed_at };
+        let mut saved = RecordingFile { options: options.clone(), file: Ok(file), checksum: 0, is_whole, flushed_at };
         let copy = if options.with_records { without_passwords } else { RecordedCommand::without_contents };
         let scenario = format_scenario(&Vec::from_iter(lab.commands().iter().map(copy)), lab.setup_len());
         saved.write(&(stamp::first_line(Wholeness::Cut) + &with_title(&options.title, scenario)));

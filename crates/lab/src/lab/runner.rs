@@ -19,7 +19,7 @@ pub const DEFAULT_STEP_BUDGET: u64 = 10_000_000;
 /// unlimited number of records.
 const STEPS_PER_RECORD: u64 = 100;
 
-/// The number of steps that each recorded request of a real client adds to the budget, so that a recording of any length can be replayed.
+/// The number of steps that each recorded request of a real client adds to the budget, so that the budget grows with a recording.
 const STEPS_PER_RECORDED_REQUEST: u64 = 200;
 
 /// The simulation that a scenario runs in: a [`World`], or a [`Lab`] that records one.

@@ -71,7 +71,7 @@ impl Promise {
     pub(crate) fn evaluate(&self, report: &ClientImpactReport, world: &World) -> PromiseVerdict {
         let (findings, checked) = (&report.findings, self.checked_count(report));
         let (harms, _) = self.findings();
-        // The harm in a replay that went astray need not have happened.
+        // A replay that has diverged can show harm that did not happen in the recorded run.
         let is_faithful = findings.count(Finding::ReplayedDifferently) == 0;
         let (outcome, finding) =
             match (harms.iter().copied().find(|harm| is_faithful && self.is_found(*harm, report)), self.doubts(report).next()) {

@@ -140,8 +140,8 @@ impl Cluster {
         self.created.as_ref().and_then(|cluster| cluster.start_ms).map_or(0, |start_ms| start_ms - EPOCH / MILLISECOND)
     }
 
-    /// Returns a copy of the command for a recording in memory. Of a stock client's records, it has those in small batches and in compacted
-    /// topics.
+    /// Returns a copy of the command for a recording in memory. It keeps a stock client's records only if their batch is small or
+    /// their topic is compacted.
     pub fn for_recording(&self, command: &Command) -> Command {
         command.map_batches(|partition, batch| batch.for_recording(self.is_compacted(&partition.topic)))
     }
