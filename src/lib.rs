@@ -10,4 +10,4 @@ pub mod scene;
 pub mod story;
 pub mod text;
 
-pub use kafka_lab::{incident, kafka, lab, search, sim, world};
+pub use kafka_lab::{cluster, incident, invariants, kafka, lab, language, ledger, paste, scenario, search, shell_scripts, sim, world};

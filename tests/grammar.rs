@@ -1,17 +1,17 @@
 //! Tests the scenario language: printed commands parse back, errors suggest corrections, and help and Tab completion cover all commands.
 
-use kafka_playground::world::error::ScenarioError;
+use kafka_playground::scenario::error::ScenarioError;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
+use kafka_playground::language::command::{Command, Placement};
+use kafka_playground::language::grammar::COMMANDS;
+use kafka_playground::scenario::script::Script;
 use kafka_playground::scene::complete::complete;
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::text::{Lang, PieceStyle, describe_line_error, help};
-use kafka_playground::world::command::{Command, Placement};
-use kafka_playground::world::grammar::COMMANDS;
-use kafka_playground::world::script::Script;
 
 /// Every command and every option, in canonical form.
 const CANONICAL: &[&str] = &[

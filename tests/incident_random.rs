@@ -8,10 +8,10 @@ use kafka_playground::incident::{InputFile, reader};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::metadata::{ConfigResource, MetadataImage};
 use kafka_playground::kafka::record::DirectoryId;
+use kafka_playground::language::command::Command;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::world::World;
-use kafka_playground::world::command::Command;
 use serde_json::{Value, json};
 use std::rc::Rc;
 

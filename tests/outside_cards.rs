@@ -8,6 +8,7 @@ use kafka_playground::kafka::clients::library::Library;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{WhyTarget, cause_chain};
+use kafka_playground::language::command::{Command, NodeName};
 use kafka_playground::scene::caption::fallback_caption;
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::Endpoint;
@@ -17,7 +18,6 @@ use kafka_playground::scene::timeline::{TimelineBuilder, TimelineInput, Timeline
 use kafka_playground::scene::view::{AckView, ClusterView, OutcomeView, RequestFailure};
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
 use kafka_playground::text::{self, Lang};
-use kafka_playground::world::command::{Command, NodeName};
 
 /// A Java producer writes with acks=all and a consumer reads with librdkafka. Broker 1 is killed at 0:10.4 and fenced at 0:16.5.
 const KILLED: &str = include_str!("clients/killed.txt");

@@ -5,12 +5,12 @@ use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{DEFAULT_STEP_BUDGET, Runner};
 use kafka_playground::lab::why::{WhyTarget, cause_chain};
+use kafka_playground::ledger::OffsetAndEpoch;
+use kafka_playground::scenario::script::Script;
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::{self, Lang};
 use kafka_playground::world::account::{ClientAccounting, ClientReport, ClientWait};
-use kafka_playground::world::fate::OffsetAndEpoch;
-use kafka_playground::world::script::Script;
 
 // Why: a user whose application loses records wants to know which ones, whether they were acknowledged, and why they were lost.
 #[test]

@@ -4,11 +4,11 @@ use crate::search_coverage::pick;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
+use kafka_playground::language::command::Profile;
+use kafka_playground::paste::{ImportNote, LineStatus, PasteError, PasteExpected, PastedCluster, parse_tool_output};
 use kafka_playground::sim::NodeId;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::text::{Lang, format_ids, in_out};
-use kafka_playground::world::command::Profile;
-use kafka_playground::world::paste::{ImportNote, LineStatus, PasteError, PasteExpected, PastedCluster, parse_tool_output};
 
 const ORDERS: &str = "\
 Topic: orders\tTopicId: 5k0HdmQ_Tn2pJ9oY1dJm6g\tPartitionCount: 4\tReplicationFactor: 3\tConfigs: min.insync.replicas=2,cleanup.policy=compact,delete

@@ -4,10 +4,10 @@ use crate::stock_clients::{TestServer, batch, produce, produce_to, seal};
 use kafka_playground::kafka::record::RecordDigest;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::{Lab, Mismatch, link};
+use kafka_playground::scenario::stamp;
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::world::account::Finding;
 use kafka_playground::world::promise::Outcome;
-use kafka_playground::world::stamp;
 use std::fs;
 use std::path::Path;
 

@@ -8,6 +8,7 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::DescribeTarget;
 use kafka_playground::scene::caption::{Caption, fallback_caption};
 use kafka_playground::scene::compose::{Composer, DisplayList, DrawCommand, FrameInput, MessageKind, NodeIndex};
 use kafka_playground::scene::control::{control_view, next_fencing};
@@ -26,7 +27,6 @@ use kafka_playground::sim::network::FlightBody;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{NodeId, SECOND};
 use kafka_playground::text::{Lang, caption_reading_time};
-use kafka_playground::world::command::DescribeTarget;
 use kafka_playground::world::describe::describe;
 use std::collections::{BTreeMap, BTreeSet};
 

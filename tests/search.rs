@@ -3,6 +3,8 @@
 
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::{Command, Promise};
+use kafka_playground::scenario::error::ScenarioError;
 use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use kafka_playground::search::job::{Job, JobControl, JobProgress, JobRequest};
@@ -13,8 +15,6 @@ use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
 use kafka_playground::text::odds::{confidence_interval_label, describe_records_per_run, describe_result};
 use kafka_playground::text::search::describe_remedy_result;
-use kafka_playground::world::command::{Command, Promise};
-use kafka_playground::world::error::ScenarioError;
 use std::cell::Cell;
 use std::collections::BTreeSet;
 

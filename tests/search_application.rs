@@ -3,10 +3,10 @@
 use crate::search_scope::of_node;
 use crate::search_verdicts::search;
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::Promise;
 use kafka_playground::search::evidence::SearchOutcome::{self, Broken, Kept};
 use kafka_playground::search::fault::FaultKind::{self, Kill, Pause, Stop};
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::command::Promise;
 use kafka_playground::world::promise::Outcome;
 
 /// Searches one fault of a node. The `lines` follow a cluster with a safe topic, and are separated by `·`.

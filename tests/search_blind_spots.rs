@@ -2,13 +2,13 @@
 
 use crate::search_scope::of_node;
 use crate::search_verdicts::{self, spec};
+use kafka_playground::language::command::Promise;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use kafka_playground::search::report::{SearchReport, SearchSpec};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::untried_case_labels;
-use kafka_playground::world::command::Promise;
 
 /// Searches without random runs. They find most of this harm, but the doubts must also hold when they miss it.
 fn search(spec: SearchSpec) -> SearchReport {

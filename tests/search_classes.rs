@@ -2,11 +2,11 @@
 
 use crate::search_scope::of_node;
 use crate::search_verdicts::{search, spec};
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::evidence::SearchOutcome::Broken;
 use kafka_playground::search::fault::{FaultDuration, FaultKind};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::command::{Command, Promise};
 
 const WRITE_WITHIN: Promise = Promise::WriteWithin(30 * SECOND);
 

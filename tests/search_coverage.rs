@@ -7,6 +7,7 @@
 
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::runner::{self, ScenarioResult};
+use kafka_playground::language::command::Command;
 use kafka_playground::search::FaultSearch;
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
@@ -15,7 +16,6 @@ use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
 use kafka_playground::world::World;
 use kafka_playground::world::account::ClientAccounting;
-use kafka_playground::world::command::Command;
 use kafka_playground::world::promise::Outcome;
 
 /// The number of scopes, and of schedules per scope, in an ordinary test run.

@@ -2,11 +2,11 @@
 
 use crate::search_verdicts::{ONE_REPLICA, SAFE, UNCLEAN, found_faults, search, spec};
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::command::{Command, Promise};
 
 #[test]
 fn a_new_producer_without_idempotence_can_reorder() {

@@ -2,11 +2,11 @@
 
 use crate::search_scope::of_node;
 use crate::search_verdicts::{remedies, remedy, search, spec};
+use kafka_playground::language::command::Promise;
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind};
 use kafka_playground::search::report::{SearchReport, SearchSpec};
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::command::Promise;
 
 const ABORTED: &str = "cluster brokers=3 offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1\n\
     topic orders replicas=1\nproducer p transactional.id=t\nbegin p\nproduce p orders value=aborted\nabort p\n\

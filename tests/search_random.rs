@@ -2,12 +2,12 @@
 
 use crate::search_verdicts::{search, spec};
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::Promise;
 use kafka_playground::search::FaultSearch;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::{SearchSpec, Shard};
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::command::Promise;
 use kafka_playground::world::promise::Outcome;
 
 const TOPIC: &str = "topic t replicas=1,2,3 min.insync.replicas=2";

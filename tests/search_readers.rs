@@ -1,13 +1,13 @@
 //! Tests what the search concludes about consumers and their groups.
 
 use crate::search_verdicts::{ONE_REPLICA, SAFE, found_faults, remedies, remedy, search, spec};
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::describe_remedy_rollout;
-use kafka_playground::world::command::{Command, Promise};
 
 #[test]
 fn a_run_goes_on_until_a_removed_member_has_noticed() {

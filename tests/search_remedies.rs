@@ -1,6 +1,7 @@
 //! Tests that a remedy changes what it names, and that its cost is measured where the harm is.
 
 use crate::search_verdicts::{remedies, remedy, search, spec, try_remedy};
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::availability::{AckWaits, Situation};
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
@@ -9,7 +10,6 @@ use kafka_playground::search::trials::RemedyResult;
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::{describe_remedy_cost, describe_remedy_result, describe_remedy_rollout};
-use kafka_playground::world::command::{Command, Promise};
 
 #[test]
 fn the_cost_of_a_remedy_includes_the_records_that_fail() {

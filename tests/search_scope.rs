@@ -1,12 +1,12 @@
 //! Tests that the scope of a search follows from everything that the scenario has set up: its waiting lines, timeouts and coordinators.
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::evidence::NotTestedReason;
 use kafka_playground::search::evidence::SearchOutcome::{Broken, Kept, NotTested};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::command::{Command, Promise};
 
 const CLUSTER: &str = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=2\n";
 

@@ -3,6 +3,7 @@
 
 use crate::search_verdicts::{remedies, remedy, search, spec};
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
@@ -10,7 +11,6 @@ use kafka_playground::search::traffic::writes;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::{describe_late_writes, describe_no_violation, describe_remedy_result};
-use kafka_playground::world::command::{Command, Promise};
 
 const TWO_PAIRS: &str = "cluster brokers=4\ntopic t replicas=1,2/3,4\nproducer p\nwait 1s\n";
 

@@ -3,12 +3,12 @@
 use crate::search_scope::of_node;
 use crate::search_verdicts::{search, spec};
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::evidence::NotTestedReason;
 use kafka_playground::search::evidence::SearchOutcome::{Kept, NotTested};
 use kafka_playground::search::fault::{FaultDuration, FaultKind};
 use kafka_playground::search::report::SearchSpec;
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::command::{Command, Promise};
 
 const SAFE_TOPIC: &str = "replicas=1,2,3 min.insync.replicas=2";
 

@@ -2,6 +2,7 @@
 
 use crate::search_verdicts::{ONE_REPLICA, SAFE, UNCLEAN, found_faults, remedies, remedy, search, spec, try_remedy};
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::availability::Situation;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
@@ -10,7 +11,6 @@ use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::{describe_remedy_cost, describe_remedy_result};
-use kafka_playground::world::command::{Command, Promise};
 
 #[test]
 fn a_loss_from_a_random_run_is_not_saved_by_every_setting() {

@@ -1,6 +1,7 @@
 //! Tests what the search concludes: when it is an all-clear and when not, and which faults and traffic are in its scope.
 
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::Promise;
 use kafka_playground::search::FaultSearch;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
@@ -9,7 +10,6 @@ use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::search::{describe_no_violation, describe_search_evidence};
-use kafka_playground::world::command::Promise;
 
 pub(crate) const SAFE: &str = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 8s\n";
 pub(crate) const UNCLEAN: &str = "cluster brokers=2\ntopic orders replicas=1,2 unclean.leader.election.enable=true\nproducer p1\nwait 8s\n";

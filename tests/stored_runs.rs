@@ -4,12 +4,12 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::runner::{DEFAULT_STEP_BUDGET, Runner};
 use kafka_playground::lab::{Lab, Mismatch, link};
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::question::{Question, QuestionFiles, lesson_from_link};
+use kafka_playground::scenario::script::Script;
 use kafka_playground::world::World;
 use kafka_playground::world::account::Finding;
-use kafka_playground::world::command::{Command, Promise};
 use kafka_playground::world::promise::Outcome;
-use kafka_playground::world::script::Script;
 use std::fs;
 use std::path::{Path, PathBuf};
 

@@ -6,6 +6,7 @@
 use crate::story::{front_page, start_figure};
 use kafka_playground::kafka::broker::BrokerState;
 use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::ledger::SendStatus;
 use kafka_playground::scene::view::{BrokerStatus, CellView, PartitionView};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND};
@@ -13,7 +14,6 @@ use kafka_playground::story::picture::{FigureView, LastRecordStatus, MessageToke
 use kafka_playground::story::{CaptionSubject, CaptionTrigger, ControlPress, FigureCaption, Playback, PlaybackControl};
 use kafka_playground::text::{Lang, reading_time};
 use kafka_playground::world::World;
-use kafka_playground::world::fate::SendStatus;
 use std::collections::BTreeSet;
 
 /// The longest frame duration that the page allows. Long frames make the test faster, and skip the most simulation states.

@@ -250,7 +250,7 @@ fn the_page_keeps_its_content_security_policy() {
         assert!(page.contains(&format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">")), "{file} has another policy");
     }
     let mut wrong = Vec::new();
-    for (file, text) in rust(&["src/app", "src/front"]).into_iter().chain(pages) {
+    for (file, text) in rust(&["src/app", "crates/front/src"]).into_iter().chain(pages) {
         for (number, line) in code(&text) {
             if ["style=", "<style", "onclick=\"", "javascript:"]
                 .iter()
@@ -303,7 +303,7 @@ fn every_mutant_can_still_be_made() {
 fn what_is_marked_as_simulated_is_read() {
     // The page warns about configurations that have no effect. So a configuration may be marked as simulated (`s`) only if some code reads
     // it.
-    let sources: String = rust(&["crates/kafka/src", "crates/lab/src/world"])
+    let sources: String = rust(&["crates/kafka/src", "crates/lab/src/cluster", "crates/lab/src/world"])
         .into_iter()
         .filter(|(file, _)| !file.ends_with("tests.rs") && (!file.starts_with("crates/kafka/src/config/") || file.ends_with("rules.rs")))
         .map(|(_, text)| text)
@@ -405,14 +405,14 @@ fn colours_come_from_the_tokens() {
 #[test]
 fn styles_are_in_the_sheet_of_their_folder() {
     // The styles of a component must be easy to find: for example, src/app/panels/keys is styled in www/keys.css.
-    let sources = rust(&["src/app", "src/front"]);
+    let sources = rust(&["src/app", "crates/front/src"]);
     let is_folder = |name: &str| sources.iter().any(|(file, _)| file.contains(&format!("/{name}/")));
     let sheets = files("www", &[".css"]).into_iter().map(|(sheet, _)| sheet);
     let is_stray = |sheet: &String| {
         let name = sheet.trim_start_matches("www/").trim_end_matches(".css");
         !["tokens", "differences"].contains(&name) && !is_folder(name)
     };
-    assert_none("these style sheets belong to no folder of src/app or src/front", &sheets.filter(is_stray).collect::<Vec<_>>());
+    assert_none("these style sheets belong to no folder of src/app or crates/front", &sheets.filter(is_stray).collect::<Vec<_>>());
 }
 
 #[test]
@@ -438,7 +438,7 @@ fn every_class_of_the_style_sheets_is_used() {
     let pages = files("www", &[".js", ".html"]).into_iter().map(|(_, text)| text).chain([read("index.html")]);
     let mut used: BTreeSet<String> = pages.flat_map(|text| words(&text)).collect();
     let program: String =
-        rust(&["src/app", "src/front"]).iter().flat_map(|(_, text)| code(text)).flat_map(|(_, line)| [line, "\n"]).collect();
+        rust(&["src/app", "crates/front/src"]).iter().flat_map(|(_, text)| code(text)).flat_map(|(_, line)| [line, "\n"]).collect();
     // Only string literals can name a class.
     used.extend(program.replace("\\\"", "").replace("'\"'", "").split('"').skip(1).step_by(2).flat_map(words));
     // `format!("m{count}")` makes m1, m2 and so on.

@@ -9,6 +9,7 @@ use kafka_playground::lab::comparison::{Comparison, DifferenceKind, RunDifferenc
 use kafka_playground::lab::pair::TwinPair;
 use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::lab::twin::{Twin, TwinStopReason};
+use kafka_playground::language::command::Command;
 use kafka_playground::scene::difference::{RecordDifference, SceneDifference as Colours, WorldWithView};
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, build_cluster_view, max_end_offsets};
@@ -16,7 +17,6 @@ use kafka_playground::sim::SECOND;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::text::{Lang, twin as say};
 use kafka_playground::world::canon;
-use kafka_playground::world::command::Command;
 use std::collections::BTreeMap;
 
 fn run_scenario(scenario: &str) -> Lab {

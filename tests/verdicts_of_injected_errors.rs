@@ -1,7 +1,7 @@
 //! Tests that an injected error gives the verdict that it gives with Kafka's own clients.
 
 use crate::verdicts::{assert_says, assert_verdict, run};
-use kafka_playground::world::command::Command;
+use kafka_playground::language::command::Command;
 use kafka_playground::world::promise::Outcome::Kept;
 
 #[test]

@@ -5,13 +5,13 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::storm::Storm;
+use kafka_playground::language::command::Command;
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::search::what_if::{BrokerFailure, FailureImpact, FailureMode, Fork, QuorumImpact, WhatIfTable};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::{Lang, describe_loss_doubt, describe_shared_harm, what_if_caption};
 use kafka_playground::world::account::{ClientImpactReport, ClientStats, ClientWait, ReportedClient};
-use kafka_playground::world::command::Command;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 

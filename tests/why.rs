@@ -6,6 +6,8 @@ use kafka_playground::kafka::record::{RecordId, TopicPartition};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{CauseKind, WhyTarget, cause_chain};
+use kafka_playground::language::command::Command;
+use kafka_playground::ledger::OffsetAndEpoch;
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::scene::summary::ImpactTracker;
@@ -13,8 +15,6 @@ use kafka_playground::scene::view::OutcomeView;
 use kafka_playground::scene::waiting::{self, WaitReason};
 use kafka_playground::text::{self, Lang, PieceStyle, Rich};
 use kafka_playground::world::account::{ReportedClient, Reread};
-use kafka_playground::world::command::Command;
-use kafka_playground::world::fate::OffsetAndEpoch;
 use std::collections::BTreeSet;
 
 fn chain(player: &Player, question: &WhyTarget) -> Vec<String> {

@@ -9,8 +9,8 @@ use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::comparison::Side;
+use kafka_playground::scenario::error::ScenarioError;
 use kafka_playground::scene::space_time;
-use kafka_playground::world::error::ScenarioError;
 use yew::AttrValue;
 
 pub(crate) struct Screen {

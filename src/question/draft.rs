@@ -2,10 +2,10 @@
 
 use crate::kafka::record::is_internal;
 use crate::lab::runner::{self};
-use crate::world::command::{Command, DescribeTarget};
+use crate::language::command::{Command, DescribeTarget};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::script::for_appending;
 use crate::world::describe::describe;
-use crate::world::error::ScenarioError;
-use crate::world::script::for_appending;
 
 const EN: &str = "\
 title: What happens next?

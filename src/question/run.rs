@@ -2,17 +2,17 @@
 
 use super::scenario::{Directive, Goal, Scenario, scenario_error};
 use super::{AxisChoice, Question, QuestionError, SceneObject};
+use crate::cluster::apply::Refusal;
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::lab::change::Change;
 use crate::lab::runner::Runner;
 use crate::lab::{Lab, why};
+use crate::scenario::script::{answer_matches, is_separator};
 use crate::scene::summary::ImpactTracker;
 use crate::sim::{MILLISECOND, Micros};
 use crate::text::{Lang, Word};
 use crate::world::World;
 use crate::world::account::{ClientReport, ReportedClient};
-use crate::world::apply::Refusal;
-use crate::world::script::{answer_matches, is_separator};
 use std::fmt::Write;
 
 /// Time allowed for a decision of a leader, controller or coordinator to reach all affected nodes.

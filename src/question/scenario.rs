@@ -2,9 +2,9 @@
 //! lists of alternative values.
 
 use super::{AxisChoice, QuestionError};
-use crate::world::command::Command;
-use crate::world::error::ScenarioError;
-use crate::world::script::{ANSWER_SEPARATOR, Script, is_separator};
+use crate::language::command::Command;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::script::{ANSWER_SEPARATOR, Script, is_separator};
 use std::cmp::Reverse;
 
 const FILE: &str = "scenario.txt";

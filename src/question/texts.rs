@@ -3,7 +3,7 @@
 
 use super::QuestionError;
 use crate::lab::link::{self, LinkError};
-use crate::world::input::normalize;
+use crate::scenario::input::normalize;
 use std::fmt;
 
 /// The file names of a question's scenario, English wording and Korean wording.

@@ -1,8 +1,9 @@
 //! Objects on the scene that a question highlights, or that the user clicks as an answer.
 
+use crate::cluster::ClientNode;
 use crate::kafka::record::TopicPartition;
 use crate::sim::NodeId;
-use crate::world::{ClientNode, World};
+use crate::world::World;
 use std::rc::Rc;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,8 +9,8 @@ mod run;
 pub use progress::{QuestionProgress, QuestionStatus, is_of_lesson};
 pub use run::{MAX_SAVED_STEPS, RunId, RunSource, RunThumbnail, SavedRun, UnreadableRun};
 
-use crate::world::error::ScenarioError;
-use crate::world::stamp::RELEASE;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::stamp::RELEASE;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

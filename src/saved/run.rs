@@ -4,15 +4,15 @@ use super::{ReadError, decode};
 use crate::lab::player::Player;
 use crate::lab::runner::DEFAULT_STEP_BUDGET;
 use crate::lab::{Lab, format_scenario};
+use crate::language::command::{Command, When};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::script::Script;
 use crate::sim::{EPOCH, Micros};
 use crate::text::twin::twin_name;
 use crate::text::{
     Lang, Rich, Word, branch_name, damaged_run_error, describe_open_error, empty_branch_name, incident_run_name, newer_run_error,
     simulated_branch_name,
 };
-use crate::world::command::{Command, When};
-use crate::world::error::ScenarioError;
-use crate::world::script::Script;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 

@@ -5,16 +5,16 @@ use super::health::counted_partitions;
 use super::journey::{self, Journey, JourneyStep};
 use super::view::{AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, GroupView, HealthCounter, OutsideView, PartitionView};
 use super::waiting::{self, WaitReason};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::RequestFault;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::why::WhyTarget;
+use crate::ledger::{Failover, LedgerSend, OffsetAndEpoch};
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
-use crate::world::fate::{Failover, LedgerSend, OffsetAndEpoch};
-use crate::world::trace::TraceEntry;
 use std::mem::discriminant;
 use std::rc::Rc;
 

@@ -3,8 +3,8 @@
 
 use super::view::ClusterView;
 use crate::kafka::config::{Scope, keys};
-use crate::world::command::Command;
-use crate::world::grammar::{COMMANDS, ExpectedSyntax, trigger_names};
+use crate::language::command::Command;
+use crate::language::grammar::{COMMANDS, ExpectedSyntax, trigger_names};
 
 /// The result of pressing Tab.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -152,7 +152,7 @@ pub struct NodeIndex {
 
 impl NodeIndex {
     pub fn from_view(view: &ClusterView) -> NodeIndex {
-        let mut ends = SortedMap::from_iter([(crate::world::ADMIN, Endpoint::Admin)]);
+        let mut ends = SortedMap::from_iter([(crate::cluster::ADMIN, Endpoint::Admin)]);
         for (i, controller) in view.controllers.iter().enumerate() {
             ends.insert(NodeId(controller.id), Endpoint::Controller(i));
         }

@@ -1,7 +1,7 @@
 //! A cursor over a run's facts that detects when the run was rewound or replaced.
 
+use crate::cluster::trace::TraceEntry;
 use crate::lab::facts::Facts;
-use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// The position of a reader in a run's facts.

@@ -3,13 +3,13 @@
 use super::flight::{FlightView, Payload, read};
 use super::scaled;
 use super::theme::HOP_DURATION;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::lab::Lab;
 use crate::lab::lookahead::Lookahead;
 use crate::lab::player::{MAX_FRAME_DURATION, MAX_PLAYBACK_RATE, MIN_PLAYBACK_RATE, PlaybackRate, Player, REAL_TIME};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::trace::TraceEntry;
 
 /// The reason for the current playback speed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -4,9 +4,9 @@
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::{RecordBatch, RecordId, TopicPartition, is_internal};
+use crate::ledger::{LedgerSend, OffsetAndEpoch, SendStatus};
 use crate::sim::NodeId;
 use crate::world::World;
-use crate::world::fate::{LedgerSend, OffsetAndEpoch, SendStatus};
 use std::rc::Rc;
 
 /// The record that the captions follow through the cluster. It is always a record sent by a command.

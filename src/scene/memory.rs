@@ -2,11 +2,11 @@
 //! which records are recent.
 
 use super::cursor::FactCursor;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
 use crate::lab::facts::Facts;
 use crate::sim::{Micros, SECOND, SortedMap};
-use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 
 /// How many leadership changes are kept.

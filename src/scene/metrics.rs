@@ -2,13 +2,14 @@
 //! the next point. A meter's point is a count of events.
 
 use super::cursor::FactCursor;
+use crate::cluster::FIRST_CONTROLLER;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::lab::facts::Facts;
 use crate::sim::{Micros, SECOND, SortedMap};
-use crate::world::trace::TraceEntry;
-use crate::world::{FIRST_CONTROLLER, World};
+use crate::world::World;
 use std::ops::Range;
 
 /// The maximum number of points kept for a meter. Beyond this limit, the older half of the points is merged in pairs.

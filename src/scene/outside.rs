@@ -6,11 +6,12 @@ use super::read::position;
 use super::view::{
     AckView, Activity, ApplicationView, ClientView, ConsumerView, OutcomeView, OutsideView, PositionView, RequestFailure, WriteView,
 };
+use crate::cluster::{OutsideFailure, OutsideNode, OutsideWrite, OutsideWriteResult};
 use crate::kafka::group::Group;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::share::partition::SharePartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use crate::world::{OutsideFailure, OutsideNode, OutsideWrite, OutsideWriteResult, World};
+use crate::world::World;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 

@@ -7,9 +7,9 @@ use super::path::{Path, Point};
 use super::scaled;
 use super::theme::{Ink, LEADER_ARROW_DURATION, PULSE_DURATION, SCREEN_SECOND};
 use super::view::ClusterView;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::sim::Micros;
-use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// A fading ring.

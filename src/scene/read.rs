@@ -6,6 +6,7 @@ use super::memory::SceneHistory;
 use super::topics::topics_in_view;
 use super::view::*;
 use super::{health, outside, share};
+use crate::cluster::{ADMIN, ConsumerNode};
 use crate::kafka::broker::replica::{Replica, ReplicaRole};
 use crate::kafka::broker::{Broker, BrokerState as State};
 use crate::kafka::clients::producer::Partitioner;
@@ -15,9 +16,9 @@ use crate::kafka::metadata::MetadataImage;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::record::{BatchKind, Topic, TopicPartition, is_internal};
 use crate::kafka::zookeeper::ZOOKEEPER;
+use crate::ledger::{Fate, LedgerSend, OffsetAndEpoch, SendStatus};
 use crate::sim::{NodeId, SECOND, SortedMap};
-use crate::world::fate::{Fate, LedgerSend, OffsetAndEpoch, SendStatus};
-use crate::world::{ADMIN, ConsumerNode, World};
+use crate::world::World;
 use std::rc::Rc;
 
 /// How long truncated records stay visible, in cluster time.
@@ -392,7 +393,7 @@ pub(super) fn outcome(world: &World, sent: &LedgerSend) -> OutcomeView {
 }
 
 fn producers(world: &World) -> Vec<Rc<ProducerView>> {
-    let of = |(node, p): (&NodeId, &crate::world::ProducerNode)| {
+    let of = |(node, p): (&NodeId, &crate::cluster::ProducerNode)| {
         let sends = world
             .ledger
             .recent_sends(*node)

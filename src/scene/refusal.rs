@@ -3,6 +3,7 @@
 //! The copy answers at once, even while time is paused. A refused input then leaves no trace in the run, and no client or broker is
 //! stopped for a change with which it could not start again.
 
+use crate::cluster::apply::Refusal;
 use crate::kafka::config::{Config, Scope};
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
@@ -10,11 +11,10 @@ use crate::kafka::protocol::Response;
 use crate::kafka::record::{Topic, is_valid_topic_name};
 use crate::lab::draft::ClusterDraft;
 use crate::lab::player::Player;
+use crate::language::command::{Command, NodeName, Placement, SendSpec};
+use crate::scenario::error::LineError;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::apply::Refusal;
-use crate::world::command::{Command, NodeName, Placement, SendSpec};
-use crate::world::error::LineError;
 use std::rc::Rc;
 
 /// How long the copy waits for an answer, in simulated time and in steps. An answer that takes longer is held up by a fault, which the

@@ -2,11 +2,12 @@
 
 use super::read::{self, unknown_group_state};
 use super::view::{ConsumerView, GroupView};
+use crate::cluster::ShareNode;
 use crate::kafka::group::state::GroupState;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::share::partition::SharePartition;
 use crate::sim::{NodeId, SortedMap};
-use crate::world::{ShareNode, World};
+use crate::world::World;
 use std::rc::Rc;
 
 /// Builds the share group views. `outside` has the external members, each with its group's name.

@@ -2,9 +2,9 @@
 
 use super::cursor::FactCursor;
 use crate::lab::Lab;
+use crate::language::command::Command;
 use crate::sim::{Micros, SECOND};
 use crate::world::account::{ClientAccounting, ClientImpactReport};
-use crate::world::command::Command;
 use std::rc::Rc;
 
 /// Faults that are at most this far apart belong to the same outage.

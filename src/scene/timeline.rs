@@ -2,14 +2,14 @@
 
 use super::cursor::FactCursor;
 use super::scaled;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::lab::Lab;
 use crate::lab::facts::Facts;
+use crate::ledger::{OffsetAndEpoch, RecordLedger};
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
-use crate::world::fate::{OffsetAndEpoch, RecordLedger};
-use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 use std::rc::Rc;
 

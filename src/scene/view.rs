@@ -6,8 +6,8 @@ use crate::kafka::clients::producer::partitioner::KeyHash;
 use crate::kafka::controller::quorum::QuorumRole;
 use crate::kafka::group::state::GroupState;
 use crate::kafka::record::{BatchKind, RecordId, Topic, TopicPartition};
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::{Micros, NodeId};
-use crate::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
 
 /// A controller of the quorum, or ZooKeeper in a ZooKeeper cluster.

@@ -1,12 +1,13 @@
 //! Answers "Why not?": what a partition, producer or consumer is waiting for, and when a timer will end the wait.
 
 use super::view::{ClusterView, ConsumerView, GroupView, PartitionView};
+use crate::cluster::{ClientNode, OutsideWrite};
 use crate::kafka::clients::consumer::{Consumer, ConsumerMemberState};
 use crate::kafka::group::Group;
 use crate::kafka::record::{RecordId, TopicPartition};
+use crate::language::command::SubscriptionSpec;
 use crate::sim::{Micros, NodeId};
-use crate::world::command::SubscriptionSpec;
-use crate::world::{ClientNode, OutsideWrite, World};
+use crate::world::World;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 

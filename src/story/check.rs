@@ -9,9 +9,9 @@ use crate::kafka::config::nearest::nearest_word;
 use crate::lab::runner::Runner;
 use crate::question::Wording;
 use crate::question::scenario::Directive;
+use crate::scenario::script::answer_matches;
 use crate::sim::NodeId;
 use crate::text::Lang;
-use crate::world::script::answer_matches;
 use std::rc::Rc;
 use strum::IntoEnumIterator;
 

@@ -1,10 +1,10 @@
 //! Parses a figure's file: the scenario that sets up the cluster, the controls, and the checks.
 
 use super::StoryError;
+use crate::language::command::Command;
 use crate::question::scenario::{self, Directive, Goal, Scenario};
-use crate::world::command::Command;
-use crate::world::error::ScenarioError;
-use crate::world::script::{ANSWER_SEPARATOR, Script};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::script::{ANSWER_SEPARATOR, Script};
 use strum::{EnumString, VariantNames};
 
 /// An optional element that a figure draws in addition to clients, brokers and logs.
@@ -213,7 +213,7 @@ impl FigureAction {
 }
 
 /// Returns the `SendSpec` in a command, if the command sends records.
-pub(super) fn sent_by(command: &Command) -> Option<&crate::world::command::SendSpec> {
+pub(super) fn sent_by(command: &Command) -> Option<&crate::language::command::SendSpec> {
     match command {
         Command::Send { send, .. } | Command::Produce { send, .. } => Some(send),
         _ => None,

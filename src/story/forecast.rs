@@ -1,15 +1,15 @@
 //! Runs a fork of a figure's run to find out which [`CaptionTrigger`]s will occur if the user does nothing more.
 
 use super::caption::{CaptionSubject, CaptionTrigger};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::broker::BrokerState;
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::PartitionRegistration;
 use crate::kafka::record::{RecordId, TopicPartition, is_internal};
 use crate::lab::Lab;
+use crate::ledger::{LedgerSend, OffsetAndEpoch, SendStatus};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::fate::{LedgerSend, OffsetAndEpoch, SendStatus};
-use crate::world::trace::TraceEntry;
 use std::ops::Range;
 use std::rc::Rc;
 

@@ -7,12 +7,12 @@ use super::plan::Motion;
 use super::playback::Playback;
 use crate::kafka::protocol::Request;
 use crate::kafka::record::is_internal;
+use crate::ledger::SendStatus;
 use crate::scene::flight::{FlightView, Payload, messages_in_flight};
 use crate::scene::read::{ViewOptions, build_cluster_view};
 use crate::scene::view::{CellMark, CellView, ClusterView, PartitionView};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::fate::SendStatus;
 use std::rc::Rc;
 
 /// The number of log slots read per replica. It exceeds what any figure can draw.

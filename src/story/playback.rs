@@ -10,15 +10,15 @@ use crate::kafka::record::RecordId;
 use crate::lab::player::Player;
 use crate::lab::runner::Runner;
 use crate::lab::{Lab, link};
+use crate::language::command::Command;
 use crate::question::Wording;
 use crate::question::scenario::Directive;
+use crate::scenario::error::ScenarioError;
 use crate::scene::memory::SceneHistory;
 use crate::scene::pacer::Pacer;
 use crate::sim::{Micros, NodeId};
 use crate::text::{Lang, reading_time};
 use crate::world::World;
-use crate::world::command::Command;
-use crate::world::error::ScenarioError;
 use std::rc::Rc;
 
 /// The maximum number of simulation steps for the setup or for one button press.

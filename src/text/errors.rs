@@ -2,13 +2,13 @@
 
 use super::say::say;
 use super::{Arg, Lang, Particle, Rich, format_list, particle};
+use crate::cluster::apply::LoadWorldError;
+use crate::cluster::apply::{Refusal, Requirement};
 use crate::kafka::config::{ConfigError, ConfigRequirement, ConfigType, Scope, ValidValues};
 use crate::lab::link::{LinkError, MAX_LINK_STEPS};
-use crate::world::apply::{Refusal, Requirement};
-use crate::world::error::{LineError, ScenarioError};
-use crate::world::grammar::{ExpectedSyntax, ParseError};
-use crate::world::limits::Limit;
-use crate::world::store::LoadWorldError;
+use crate::language::grammar::{ExpectedSyntax, ParseError};
+use crate::language::limits::Limit;
+use crate::scenario::error::{LineError, ScenarioError};
 
 /// Explains why a line of a scenario failed.
 pub fn describe_line_error(lang: Lang, error: &LineError) -> Rich {

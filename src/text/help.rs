@@ -3,8 +3,8 @@
 use super::Lang;
 use super::promise::describe_promise;
 use crate::lab::change::EXAMPLES;
-use crate::world::command::{Command, RequestFault};
-use crate::world::grammar::COMMANDS;
+use crate::language::command::{Command, RequestFault};
+use crate::language::grammar::COMMANDS;
 
 /// The `twin` command, which exists only in the console and not in scenarios.
 const TWIN: (&str, &[&str]) = ("twin", EXAMPLES);

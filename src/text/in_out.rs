@@ -3,8 +3,8 @@
 use super::errors::expected_config_value;
 use super::say::{broker_names, say};
 use super::{Arg, Lang, Rich, Word, format_list};
-use crate::world::paste::{ImportNote, PasteError, PasteExpected, PastedBroker, PastedCluster, PastedTopic};
-use crate::world::shell_scripts::ExportNote;
+use crate::paste::{ImportNote, PasteError, PasteExpected, PastedBroker, PastedCluster, PastedTopic};
+use crate::shell_scripts::ExportNote;
 
 /// How many brokers are listed by name.
 const MAX_LISTED_BROKERS: usize = 12;

@@ -5,10 +5,10 @@ use super::members::describe_reread;
 use super::say::say;
 use super::time::format_exact_duration;
 use super::{Arg, Lang, Rich, format_duration_us};
+use crate::language::command::Promise;
 use crate::sim::NodeId;
 use crate::sim::SECOND;
 use crate::world::account::{ClientImpactReport, Finding, ReportedClient, WorstCase};
-use crate::world::command::Promise;
 use crate::world::promise::{Outcome, PromiseVerdict};
 use std::rc::Rc;
 

@@ -6,9 +6,9 @@ use super::say::say;
 use super::{Lang, Rich, format_duration_us};
 use crate::kafka::fault::RequestFault;
 use crate::kafka::protocol::ElectionType;
+use crate::language::command::{Command, NodeName};
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
-use crate::world::command::{Command, NodeName};
 
 /// Describes a command of a question's scenario as an event, without attributing it to the user. `acks` is the producer's `acks` setting.
 pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> FactSentence {

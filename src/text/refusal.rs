@@ -2,10 +2,10 @@
 
 use super::say::say;
 use super::{Arg, Lang, Rich, describe_line_error};
+use crate::cluster::apply::Refusal;
 use crate::kafka::config::{ConfigError, ConfigRequirement};
+use crate::scenario::error::LineError;
 use crate::scene::refusal::InputRefusal;
-use crate::world::apply::Refusal;
-use crate::world::error::LineError;
 
 /// Names the refused value and the valid ones.
 pub fn describe_input_refusal(lang: Lang, refusal: &InputRefusal) -> Rich {

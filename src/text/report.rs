@@ -9,10 +9,10 @@ use super::{Arg, Lang, Rich, Word, format_clock, format_duration_us, format_list
 use crate::lab::Mismatch;
 use crate::lab::review::RunReview;
 use crate::lab::why::CauseStep;
+use crate::scenario::error::LineError;
 use crate::sim::EPOCH;
 use crate::world::World;
 use crate::world::account::{ClientImpactReport, ClientWait, Note, ReportedClient};
-use crate::world::error::LineError;
 use crate::world::promise::{Outcome, PromiseVerdict};
 use std::fmt::Display;
 

@@ -2,7 +2,7 @@
 
 use super::say::say;
 use super::{Arg, Lang, Rich, describe_line_error, format_clock_short, format_time_of_day_short};
-use crate::world::error::LineError;
+use crate::scenario::error::LineError;
 
 /// Names a branch after its first command: `kill 1` at 0:09.427.
 pub fn branch_name(lang: Lang, command: &str, since: i64) -> Rich {

@@ -5,8 +5,8 @@ use super::{Lang, Word, format_duration_us};
 use crate::kafka::clients::producer::partitioner::KeyHash;
 use crate::kafka::record::RecordsUnavailable;
 use crate::kafka::record::compression::Compression;
+use crate::ledger::RecordVerdict;
 use crate::scene::metrics::Metric;
-use crate::world::fate::RecordVerdict;
 
 pub(super) fn say(lang: Lang, en: &'static str, ko: &'static str, args: &[Arg]) -> Rich {
     fill_template(lang.pick(en, ko), args)

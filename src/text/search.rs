@@ -12,6 +12,8 @@ use super::what_if::describe_controllers_elsewhere;
 use super::{Arg, Lang, Rich, Word, describe_line_error, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
 use crate::lab::review::RunReview;
+use crate::language::command::Promise;
+use crate::scenario::error::ScenarioError;
 use crate::search::SearchError;
 use crate::search::availability::{AckWaits, OUTAGE_DURATION, Situation};
 use crate::search::evidence::{NotTestedReason, SearchOutcome};
@@ -23,8 +25,6 @@ use crate::search::trials::RemedyResult;
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::account::Note;
-use crate::world::command::Promise;
-use crate::world::error::ScenarioError;
 
 /// How many topics the rollout of a remedy lists by name.
 const MAX_LISTED_TOPICS: usize = 10;

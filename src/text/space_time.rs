@@ -10,10 +10,10 @@ use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::TopicPartition;
 use crate::lab::messages::DeliveryStatus;
 use crate::lab::why::{CauseKind, CauseStep};
+use crate::language::command::Command;
 use crate::scene::flight::RecordSpan;
 use crate::scene::space_time::{IgnoreReason, LateRecord, MessageLine};
 use crate::world::World;
-use crate::world::command::Command;
 
 /// The short label beside a step of the causal chain. The label is drawn on the node's lane, so it omits the node's name.
 pub fn step_label(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {

@@ -3,6 +3,7 @@
 use super::facts::{FactSentence, describe_fact, format_position};
 use super::say::say;
 use super::{Arg, Lang, PieceStyle, Rich, describe_cause_step, format_clock, format_duration_us, format_list};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::lab::alternatives::{Alternative, ChangeKind};
 use crate::lab::change::Change;
@@ -14,7 +15,6 @@ use crate::lab::why::{CauseKind, WhyTarget, cause_chain};
 use crate::lab::{Lab, RecordedCommand};
 use crate::sim::{EPOCH, Micros};
 use crate::world::canon::format_fact;
-use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// One statistic, with its value in both runs.

@@ -3,15 +3,16 @@
 use super::facts::{FactSentence, SubjectRole, describe_fact};
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names};
+use crate::cluster::ClientNode;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::timer::{BrokerTimer, ControllerTimer, GroupTimer, Timer, ZkTimer, ZooKeeperTimer};
 use crate::lab::why::{CauseKind, CauseStep};
+use crate::language::command::{Command, Outside, SendSpec};
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::NodeId;
-use crate::world::command::{Command, Outside, SendSpec};
-use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::TraceEntry;
-use crate::world::{ClientNode, World};
+use crate::world::World;
 
 /// Describes one step of a causal chain.
 pub fn describe_cause_step(lang: Lang, world: &World, moment: &CauseStep) -> FactSentence {

@@ -3,9 +3,9 @@
 use kafka_playground::lab::draft::{ClusterDraft, DraftTopic};
 use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::lab::routine::Routine;
+use kafka_playground::language::command::Command;
 use kafka_playground::scene::refusal::{InputRefusal, check_commands, check_draft};
 use kafka_playground::text::{Lang, describe_input_refusal};
-use kafka_playground::world::command::Command;
 
 fn reason(result: Result<(), InputRefusal>) -> String {
     result.err().map(|refusal| describe_input_refusal(Lang::En, &refusal).text()).unwrap_or_default()

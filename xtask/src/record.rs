@@ -13,9 +13,9 @@ mod run;
 
 use crate::needs::{self, KAFKA_VERSION};
 use kafka_conversation::{Conversation, random};
-use kafka_lab::world::command::{self, Profile};
-use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::script::{Script, ScriptStep};
+use kafka_lab::language::command::{self, Profile};
+use kafka_lab::scenario::error::ScenarioError;
+use kafka_lab::scenario::script::{Script, ScriptStep};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;

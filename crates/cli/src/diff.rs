@@ -1,6 +1,6 @@
 //! Computes a line-by-line diff of a command's expected and actual answer.
 
-use kafka_playground::world::script::answer_matches;
+use kafka_playground::scenario::script::answer_matches;
 
 /// Returns the diff. A line begins with two spaces if it matches, with `- ` if it is only in `expected`, and with `+ ` if it is only in
 /// `found`.

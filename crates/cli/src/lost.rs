@@ -4,12 +4,12 @@ use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::why::{WhyTarget, cause_chain, lost_at};
+use kafka_playground::language::command::Promise;
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::report::{describe_note, describe_unapplied, format_cause_step, verdict_lines};
 use kafka_playground::text::{self, Lang};
 use kafka_playground::world::World;
 use kafka_playground::world::account::Finding;
-use kafka_playground::world::command::Promise;
 use std::io::{self, Write};
 
 pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {

@@ -5,13 +5,13 @@ pub(crate) mod input;
 use crate::diff::diff;
 pub(crate) use crate::run::input::{open_run, read_scenario};
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS};
+use kafka_playground::cluster::apply::Refusal;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{self, ScenarioResult};
 use kafka_playground::lab::{Mismatch, export, link};
-use kafka_playground::world::apply::Refusal;
+use kafka_playground::scenario::error::{LineError, ScenarioError};
+use kafka_playground::scenario::script::{Script, answer_matches};
 use kafka_playground::world::canon;
-use kafka_playground::world::error::{LineError, ScenarioError};
-use kafka_playground::world::script::{Script, answer_matches};
 use std::io::{self, Write};
 
 /// Run scenarios and print them with their answers

@@ -34,9 +34,16 @@
 //! change whenever those do.
 #![forbid(unsafe_code)]
 
+pub mod cluster;
 pub mod incident;
+pub mod invariants;
 pub mod lab;
+pub mod language;
+pub mod ledger;
+pub mod paste;
+pub mod scenario;
 pub mod search;
+pub mod shell_scripts;
 pub mod world;
 
 pub use kafka_sim as kafka;
@@ -44,9 +51,11 @@ pub use kafka_sim::sim;
 
 #[doc(inline)]
 pub use {
+    cluster::{Cluster, apply::Refusal, trace::TraceEntry},
     kafka::{fact::Fact, record::TopicPartition},
     lab::{Lab, player::Player},
+    language::{command::Command, grammar::ParseError},
+    scenario::error::{LineError, ScenarioError},
     sim::{EPOCH, MILLISECOND, Micros, SECOND},
-    world::error::{LineError, ScenarioError},
-    world::{Cluster, World, apply::Refusal, command::Command, grammar::ParseError, trace::TraceEntry},
+    world::World,
 };

@@ -5,10 +5,10 @@
 use kafka_lab::lab::player::{Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
 use kafka_lab::lab::{Lab, golden};
+use kafka_lab::language::command::Command;
+use kafka_lab::scenario::script::Script;
 use kafka_lab::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use kafka_lab::world::account::ClientAccounting;
-use kafka_lab::world::command::Command;
-use kafka_lab::world::script::Script;
 use kafka_lab::world::{World, canon};
 use std::collections::BTreeSet;
 

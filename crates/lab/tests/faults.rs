@@ -3,6 +3,7 @@
 //! Why: a test that kills a broker "after two seconds" is flaky. Once in a hundred runs it fails for a reason unrelated to its purpose.
 
 use crate::stock_clients::{API_VERSIONS_REQUEST, TestServer, partition, produce};
+use kafka_lab::cluster::OutsideReply;
 use kafka_lab::kafka::errors::ErrorCode;
 use kafka_lab::kafka::fact::Fact;
 use kafka_lab::kafka::fault::injectable_errors;
@@ -13,9 +14,9 @@ use kafka_lab::lab::link;
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::{ScenarioResult, run};
 use kafka_lab::lab::why::{CauseKind, WhyTarget, cause_chain};
+use kafka_lab::language::command::Command;
 use kafka_lab::sim::{MILLISECOND, SECOND};
-use kafka_lab::world::command::Command;
-use kafka_lab::world::{OutsideReply, canon};
+use kafka_lab::world::canon;
 use std::collections::BTreeSet;
 
 /// A cluster with one producer, in which broker 1 leads `orders-0`.

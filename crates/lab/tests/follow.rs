@@ -2,10 +2,10 @@
 
 use kafka_lab::lab::Lab;
 use kafka_lab::lab::player::Player;
+use kafka_lab::language::command::{Command, Outside};
+use kafka_lab::scenario::script::Script;
 use kafka_lab::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use kafka_lab::world::World;
-use kafka_lab::world::command::{Command, Outside};
-use kafka_lab::world::script::Script;
 
 /// A recorded run with stock clients, in which the leader is cut off.
 const RUN: &str = include_str!("../../../tests/clients/cut-off.txt");

@@ -6,9 +6,9 @@ use kafka_lab::kafka::broker::replica::Replica;
 use kafka_lab::kafka::record::TopicPartition;
 use kafka_lab::lab::runner;
 use kafka_lab::lab::storm::{self, Storm};
+use kafka_lab::language::command::Command;
 use kafka_lab::sim::rng::Rng;
 use kafka_lab::world::World;
-use kafka_lab::world::command::Command;
 
 /// The number of storms, chosen so that they total more than a million steps.
 const SEEDS: u64 = 40;
@@ -82,7 +82,7 @@ fn no_bytes_make_the_grammar_panic() {
         if let Ok(Some(command)) = Command::parse_line(&text) {
             assert_eq!(Command::parse_line(&command.to_string()), Ok(Some(command)), "{text:?}");
         }
-        let _ = kafka_lab::world::script::Script::parse(&text);
+        let _ = kafka_lab::scenario::script::Script::parse(&text);
     }
 }
 

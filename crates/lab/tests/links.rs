@@ -1,15 +1,15 @@
 //! Tests that a printed, saved or shared run reopens to the same world, regardless of when the user applied its commands.
 
+use kafka_lab::cluster::apply::CommandId;
 use kafka_lab::lab::player::{DEFAULT_SCENARIO, Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
 use kafka_lab::lab::{Lab, export, link, runner};
+use kafka_lab::language::command::{Command, When};
+use kafka_lab::scenario::error::LineError;
+use kafka_lab::scenario::error::ScenarioError;
 use kafka_lab::sim::rng::Rng;
 use kafka_lab::sim::{EPOCH, Micros, NodeId, SECOND};
 use kafka_lab::world::World;
-use kafka_lab::world::apply::CommandId;
-use kafka_lab::world::command::{Command, When};
-use kafka_lab::world::error::LineError;
-use kafka_lab::world::error::ScenarioError;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,13 +3,13 @@
 //! Recordings of real clusters can't check this state. Brokers see the same metadata regardless of which controller leads, so a wrong
 //! election would show only rarely, as a lost metadata change.
 
+use kafka_lab::cluster::trace::TraceEntry;
+use kafka_lab::invariants::Checker;
 use kafka_lab::kafka::controller::quorum::QuorumRole;
 use kafka_lab::kafka::fact::Fact;
+use kafka_lab::language::command::Command;
 use kafka_lab::sim::NodeId;
 use kafka_lab::world::World;
-use kafka_lab::world::check::Checker;
-use kafka_lab::world::command::Command;
-use kafka_lab::world::trace::TraceEntry;
 
 struct QuorumHarness {
     world: World,

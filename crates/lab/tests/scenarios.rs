@@ -1,14 +1,14 @@
 //! Runs recorded scenarios and checks that the simulator gives the same output as real Kafka clusters. Set `SCENARIO_DIR` to read the
 //! scenarios from another folder.
 
+use kafka_lab::cluster::apply::{CommandId, Refusal};
+use kafka_lab::invariants::Checker;
 use kafka_lab::lab::runner::{self, Runner, ScenarioTarget};
+use kafka_lab::language::command::Command;
+use kafka_lab::scenario::error::ScenarioError;
+use kafka_lab::scenario::script::{Script, answer_matches};
 use kafka_lab::sim::Micros;
 use kafka_lab::world::World;
-use kafka_lab::world::apply::{CommandId, Refusal};
-use kafka_lab::world::check::Checker;
-use kafka_lab::world::command::Command;
-use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::script::{Script, answer_matches};
 use std::path::PathBuf;
 
 /// Returns the paths of the scenarios whose expected output was recorded on real clusters.

@@ -4,10 +4,10 @@ use kafka_lab::kafka::record::is_internal;
 use kafka_lab::lab::draft::{ClusterDraft, DraftTopic};
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::run_with_budget;
-use kafka_lab::world::command::{Command, When};
-use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::limits::Limit;
-use kafka_lab::world::script::{Script, answer_matches, for_appending};
+use kafka_lab::language::command::{Command, When};
+use kafka_lab::language::limits::Limit;
+use kafka_lab::scenario::error::ScenarioError;
+use kafka_lab::scenario::script::{Script, answer_matches, for_appending};
 
 fn lines(text: &[&str]) -> Vec<String> {
     text.iter().map(|line| (*line).to_owned()).collect()

@@ -3,9 +3,9 @@
 #[cfg(unix)]
 mod in_bash;
 
-use kafka_lab::world::command::Command;
-use kafka_lab::world::grammar::COMMANDS;
-use kafka_lab::world::shell_scripts::{ExportNote, ShellBlock, ShellScripts};
+use kafka_lab::language::command::Command;
+use kafka_lab::language::grammar::COMMANDS;
+use kafka_lab::shell_scripts::{ExportNote, ShellBlock, ShellScripts};
 
 fn blocks(lines: &[&str]) -> Vec<ShellBlock> {
     let mut scripts = ShellScripts::default();

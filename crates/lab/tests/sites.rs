@@ -2,16 +2,16 @@
 //!
 //! The recordings named `controllers-…` in `tests/kafka/ours` show what real Kafka does in the main cases.
 
+use kafka_lab::invariants::Checker;
 use kafka_lab::kafka::fact::Fact;
 use kafka_lab::kafka::record::{RecordId, TopicPartition};
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::{ScenarioResult, run};
 use kafka_lab::lab::why::{CauseKind, WhyTarget, cause_chain};
+use kafka_lab::language::command::Command;
 use kafka_lab::sim::rng::Rng;
 use kafka_lab::sim::{NodeId, SECOND};
 use kafka_lab::world::World;
-use kafka_lab::world::check::Checker;
-use kafka_lab::world::command::Command;
 use std::collections::BTreeSet;
 
 fn run_lines(lines: &str) -> ScenarioResult {

@@ -1,15 +1,16 @@
 //! A test driver that sends the requests of stock clients to a world, as the server does.
 
+use kafka_lab::cluster::OutsideReply;
 use kafka_lab::kafka::protocol::{FetchPartition, FetchRequest, Isolation, ReadOnlyApi, Request};
 use kafka_lab::kafka::record::format::HEADER_BYTES;
 use kafka_lab::kafka::record::{Record, RecordBatch, TopicPartition};
 use kafka_lab::lab::Lab;
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::run;
+use kafka_lab::language::command::{Command, Outside};
 use kafka_lab::sim::{MILLISECOND, Micros, SECOND, SortedMap};
-use kafka_lab::world::command::{Command, Outside};
+use kafka_lab::world::World;
 use kafka_lab::world::store::pack;
-use kafka_lab::world::{OutsideReply, World};
 use std::rc::Rc;
 
 /// A test double for the server that stock clients connect to. Applies their requests immediately and collects the replies.

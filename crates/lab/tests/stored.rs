@@ -2,16 +2,17 @@
 
 mod trace;
 
+use kafka_lab::cluster::apply::LoadWorldError;
+use kafka_lab::cluster::apply::Refusal;
 use kafka_lab::kafka::protocol::Request;
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::run;
 use kafka_lab::lab::storm::Storm;
+use kafka_lab::language::command::Command;
+use kafka_lab::scenario::error::LineError;
+use kafka_lab::scenario::error::ScenarioError;
 use kafka_lab::sim::{EPOCH, NodeId, SECOND};
-use kafka_lab::world::apply::Refusal;
-use kafka_lab::world::command::Command;
-use kafka_lab::world::error::LineError;
-use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::store::{LoadWorldError, StoredWorld, pack};
+use kafka_lab::world::store::{StoredWorld, pack};
 use kafka_lab::world::{World, canon};
 use std::fs;
 use std::path::Path;

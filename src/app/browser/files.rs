@@ -4,7 +4,7 @@ use crate::app::act::{Act, IncidentAct, QuestionAct, RunAct};
 use js_sys::{Array, Uint8Array};
 use kafka_playground::incident::{self, source::is_dump};
 use kafka_playground::question::{is_lesson, lesson_link};
-use kafka_playground::world::input::{decode, link_in};
+use kafka_playground::scenario::input::{decode, link_in};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};

@@ -4,8 +4,8 @@
 use crate::app::browser::storage;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::{CommandPrefix, RecordedCommand, format_scenario};
+use kafka_playground::language::command::When;
 use kafka_playground::sim::{Micros, SECOND};
-use kafka_playground::world::command::When;
 use std::cell::{Cell, RefCell};
 use wasm_bindgen::prelude::*;
 

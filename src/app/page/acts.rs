@@ -9,10 +9,10 @@ use crate::app::panels::runs;
 use crate::app::panels::selection::{configure::config_routine, link_faults};
 use crate::app::stage::inside::crew;
 use crate::app::ui::notice::Notice;
+use kafka_playground::cluster::apply::Refusal;
 use kafka_playground::lab::comparison::Side;
-use kafka_playground::world::apply::Refusal;
-use kafka_playground::world::command::Command;
-use kafka_playground::world::error::LineError;
+use kafka_playground::language::command::Command;
+use kafka_playground::scenario::error::LineError;
 
 impl Page {
     pub(super) fn act(&mut self, act: Act) {

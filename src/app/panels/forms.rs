@@ -5,11 +5,11 @@ use crate::app::panels::client_configs::{CONSUMER_SETTINGS, PRODUCER_SETTINGS, c
 use crate::app::ui::form::CommandForm;
 use crate::app::ui::{FormFields, Ui, ViewProps, choice_field, choice_option, number_field, text_field};
 use kafka_playground::kafka::config::Scope;
+use kafka_playground::language::command::{Command, Placement, Rate, SendSpec, SubscriptionSpec};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::Word;
 use kafka_playground::world::World;
-use kafka_playground::world::command::{Command, Placement, Rate, SendSpec, SubscriptionSpec};
 use std::rc::Rc;
 use yew::prelude::*;
 

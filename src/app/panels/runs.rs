@@ -11,9 +11,9 @@ use crate::app::ui::notice::Notice;
 use crate::app::ui::{Ui, format_run_time};
 use js_sys::Date;
 use kafka_playground::lab::link::{self, LinkError};
+use kafka_playground::scenario::error::ScenarioError;
+use kafka_playground::scenario::script::Script;
 use kafka_playground::text::{self, Lang, Word, report};
-use kafka_playground::world::error::ScenarioError;
-use kafka_playground::world::script::Script;
 use std::rc::Rc;
 
 /// Handles an action on a run. Opening another run closes the open question.

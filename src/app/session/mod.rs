@@ -5,12 +5,12 @@ pub(crate) mod runs;
 
 use crate::app::browser::panic_report;
 use futures_channel::oneshot;
+use kafka_playground::cluster::apply::CommandId;
 use kafka_playground::lab::player::{DEFAULT_SCENARIO, ParsedInput, PlaybackRate, Player};
+use kafka_playground::language::command::Command;
+use kafka_playground::scenario::error::{LineError, ScenarioError};
 use kafka_playground::scene::compose::DisplayList;
 use kafka_playground::sim::{Micros, SortedMap};
-use kafka_playground::world::apply::CommandId;
-use kafka_playground::world::command::Command;
-use kafka_playground::world::error::{LineError, ScenarioError};
 use live::{RemoteCluster, ServerConnection, ServerEvent};
 use runs::{RunId, RunSource};
 use std::cell::RefCell;

@@ -5,6 +5,8 @@ use super::pieces::rect;
 use crate::app::stage::why::ChainLine;
 use crate::app::ui::{XHTML, badge};
 use kafka_playground::lab::Lab;
+use kafka_playground::language::command::Command;
+use kafka_playground::ledger::OffsetAndEpoch;
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{Endpoint, HintBubble, Layout, LayoutMode, Rect, Zoom};
 use kafka_playground::scene::measure::{FontFace, estimate_text_width};
@@ -12,8 +14,6 @@ use kafka_playground::scene::path::{Point, svg_number};
 use kafka_playground::scene::view::{BrokerStatus, DisplayedRole};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Word, leader_hint, surviving_record_label};
-use kafka_playground::world::command::Command;
-use kafka_playground::world::fate::OffsetAndEpoch;
 use std::collections::BTreeMap;
 use yew::prelude::*;
 

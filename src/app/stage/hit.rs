@@ -2,8 +2,8 @@
 
 use crate::app::act::{Act, RailPage, Selected};
 use kafka_playground::kafka::record::{Topic, TopicPartition};
+use kafka_playground::ledger::OffsetAndEpoch;
 use kafka_playground::sim::NodeId;
-use kafka_playground::world::fate::OffsetAndEpoch;
 use std::fmt;
 
 pub(super) enum HitTarget {

@@ -2,13 +2,13 @@
 
 use crate::app::act::{Act, Selected, TimeAct};
 use crate::app::ui::{Ui, bold_name, format_run_time, rich};
+use kafka_playground::cluster::trace::TraceEntry;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, combined_cause_chain};
 use kafka_playground::scene::cursor::FactCursor;
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{FactSentence, Lang, Rich, SubjectRole, Word, describe_cause_step, describe_command};
 use kafka_playground::world::World;
-use kafka_playground::world::trace::TraceEntry;
 use std::rc::Rc;
 use yew::prelude::*;
 

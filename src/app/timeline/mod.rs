@@ -17,6 +17,7 @@ use charts::ChartsView;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::pair::TwinPair;
 use kafka_playground::lab::player::Player;
+use kafka_playground::language::command::Command;
 use kafka_playground::scene::control::next_fencing;
 use kafka_playground::scene::director::{Director, PaceReason, PlaybackPace};
 use kafka_playground::scene::narrator::Narrator;
@@ -24,7 +25,6 @@ use kafka_playground::scene::timeline::{CloseUp, TimelineBuilder, TimelineInput,
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{self, Lang, Word};
-use kafka_playground::world::command::Command;
 pub(crate) use lanes::{format_percent, mark_symbol};
 use read::{TimelineView, X};
 use rhythm::ActivityLanes;

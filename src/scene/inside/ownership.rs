@@ -1,12 +1,12 @@
 //! Derives from a run's facts which member of a group owned which partition, and when.
 
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
 use crate::lab::group_protocol::{concerns_assignment, is_member_of_client};
 use crate::scene::cursor::FactCursor;
 use crate::sim::{Micros, NodeId, SECOND};
-use crate::world::trace::TraceEntry;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 

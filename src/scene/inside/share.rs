@@ -1,13 +1,13 @@
 //! The detail view of a share group: which member holds each record's lock and for how long, and each record's delivery history.
 
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::kafka::record::share::RecordState;
 use crate::kafka::record::{RecordBatch, TopicPartition};
 use crate::lab::Lab;
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
-use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::TraceEntry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::rc::Rc;

@@ -7,9 +7,9 @@ use crate::kafka::group;
 use crate::kafka::log::Log;
 use crate::kafka::record::coordinator::{CoordinatorRecord, TransactionMetadata, TransactionState};
 use crate::kafka::record::{BatchKind, RecordBatch, TRANSACTION_TOPIC, TopicPartition};
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
-use crate::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
 
 /// How many offsets before the visible range are scanned, because a transaction may begin there.
@@ -261,7 +261,7 @@ fn cells(log: &Log, first: i64, transactions: &[(i64, TransactionSpan)]) -> Vec<
 }
 
 fn readers(world: &World, partition: &TopicPartition, last_stable_offset: i64, high_watermark: i64) -> Vec<PartitionReader> {
-    let reads = |(node, consumer): (&NodeId, &crate::world::ConsumerNode)| {
+    let reads = |(node, consumer): (&NodeId, &crate::cluster::ConsumerNode)| {
         let (_, position) = consumer.client.positions().find(|(of, _)| *of == partition)?;
         let (committed, next) = (consumer.client.is_read_committed(), position.valid_offset());
         let from = next.unwrap_or(0).max(last_stable_offset);

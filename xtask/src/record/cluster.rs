@@ -4,7 +4,7 @@ use super::client::JavaClient;
 use super::network::NamespaceNetwork;
 use super::{Paths, VERSION_3_9};
 use crate::needs::{self, KAFKA_VERSION};
-use kafka_lab::world::command::{self, Configs, Profile, TruncationProtocol};
+use kafka_lab::language::command::{self, Configs, Profile, TruncationProtocol};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs::{self, File};

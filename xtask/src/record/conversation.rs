@@ -4,7 +4,7 @@ use super::Paths;
 use super::run::RealClusterRunner;
 use kafka_conversation::session::Session;
 use kafka_conversation::{Conversation, random};
-use kafka_lab::world::command::Command;
+use kafka_lab::language::command::Command;
 use std::net::SocketAddr;
 use std::ops::Range;
 use std::path::Path;

@@ -2,10 +2,10 @@
 
 use super::Paths;
 use super::cluster::{RealCluster, configs_to_json};
-use kafka_lab::world::command::{
+use kafka_lab::language::command::{
     Command, ConfigResource, Configs, DescribeTarget, ElectionType, NodeName, Placement, SendSpec, SubscriptionSpec, TopicPartition,
 };
-use kafka_lab::world::script::Script;
+use kafka_lab::scenario::script::Script;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Child;

@@ -7,7 +7,7 @@ use crate::serve::ports::ListenerOptions;
 use crate::serve::test::FinishedTest;
 use crate::serve::{ProcessOptions, open_for_clients};
 use kafka_playground::lab::is_complete_scenario;
-use kafka_playground::world::command::Command;
+use kafka_playground::language::command::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};

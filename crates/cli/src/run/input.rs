@@ -2,10 +2,10 @@
 
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::{Lab, Mismatch, link};
+use kafka_playground::scenario::error::ScenarioError;
+use kafka_playground::scenario::input::{decode, link_in};
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::describe_mismatch;
-use kafka_playground::world::error::ScenarioError;
-use kafka_playground::world::input::{decode, link_in};
 use same_file::Handle;
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,12 +1,12 @@
 //! Notes what the clients of a test do: which requests they send about what, and what happens once a fault has struck.
 
+use kafka_playground::cluster::trace::TraceEntry;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::protocol::Request;
 use kafka_playground::kafka::protocol::group::GroupRequest;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::sim::{Micros, NodeId, Origin};
 use kafka_playground::world::World;
-use kafka_playground::world::trace::TraceEntry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;

@@ -3,13 +3,13 @@
 use crate::report;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::review::{RunReview, promises};
+use kafka_playground::language::command::{Command, Outside, Promise};
+use kafka_playground::scenario::error::LineError;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::format_report;
 use kafka_playground::world::World;
 use kafka_playground::world::account::ClientAccounting;
-use kafka_playground::world::command::{Command, Outside, Promise};
-use kafka_playground::world::error::LineError;
 use kafka_playground::world::promise::{Outcome, PromiseVerdict};
 use std::fmt::Write;
 

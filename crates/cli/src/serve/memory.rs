@@ -3,8 +3,8 @@
 use kafka_playground::kafka::config::Configs;
 use kafka_playground::kafka::metadata::ConfigResource;
 use kafka_playground::kafka::record::{BatchRecords, TopicPartition};
+use kafka_playground::language::command::Command;
 use kafka_playground::world::World;
-use kafka_playground::world::command::Command;
 use std::collections::BTreeMap;
 
 /// How much of each partition the server keeps, unless the scenario or the topic sets its own retention.

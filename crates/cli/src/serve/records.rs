@@ -3,9 +3,9 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use kafka_playground::kafka::log::Log;
 use kafka_playground::kafka::record::{BatchKind, RecordBatch, TopicPartition};
+use kafka_playground::ledger::OffsetAndEpoch;
 use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
-use kafka_playground::world::fate::OffsetAndEpoch;
 use serde_json::json;
 use std::collections::BTreeMap;
 

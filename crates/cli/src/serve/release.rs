@@ -1,6 +1,6 @@
 //! The API versions and features of the Kafka release that a profile stands for.
 
-use kafka_playground::world::command::Profile;
+use kafka_playground::language::command::Profile;
 use kafka_wire::ApiKey;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;

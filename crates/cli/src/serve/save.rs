@@ -1,9 +1,9 @@
 //! Writes the whole run to the file of `--save` while it happens.
 
 use kafka_playground::lab::{Lab, RecordedCommand, format_scenario, with_title};
+use kafka_playground::language::command::{Command, When};
+use kafka_playground::scenario::stamp::{self, Wholeness};
 use kafka_playground::world::World;
-use kafka_playground::world::command::{Command, When};
-use kafka_playground::world::stamp::{self, Wholeness};
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;

@@ -7,7 +7,7 @@ use super::report::IncidentReport;
 use crate::kafka::config::{self, Configs, Scope};
 use crate::kafka::metadata::registration::PartitionRegistration;
 use crate::kafka::record::is_internal;
-use crate::world::paste::{self, PastedCluster};
+use crate::paste::{self, PastedCluster};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 

@@ -2,7 +2,7 @@
 
 use super::record::DecodedRecord;
 use super::{dump, wire};
-use crate::world::input::decode;
+use crate::scenario::input::decode;
 use std::rc::Rc;
 
 /// A metadata record with its offset, timestamp and batch.

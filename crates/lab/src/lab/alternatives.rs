@@ -5,8 +5,8 @@ use super::comparison::{Comparison, RunDigest, RunMetrics};
 use super::twin::{Twin, TwinStopReason};
 use super::{Lab, RecordedCommand, is_user_action};
 use crate::kafka::protocol::Placement;
-use crate::world::command::{Command, NodeName};
-use crate::world::grammar::{PROFILES, TRUNCATIONS};
+use crate::language::command::{Command, NodeName};
+use crate::language::grammar::{PROFILES, TRUNCATIONS};
 use std::rc::Rc;
 
 /// How many of the user's most recent actions get an alternative run that omits the action.

@@ -1,10 +1,10 @@
 //! Keeps the commands of each client of a twin in order, when one of them takes longer than in the original run.
 
 use super::Lab;
+use crate::cluster::apply::CommandId;
+use crate::language::command::{Command, NodeName};
 use crate::sim::SortedMap;
 use crate::world::World;
-use crate::world::apply::CommandId;
-use crate::world::command::{Command, NodeName};
 use std::collections::VecDeque;
 use std::rc::Rc;
 

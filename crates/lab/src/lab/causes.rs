@@ -6,10 +6,10 @@ use super::change::Change;
 use super::review::RunReview;
 use super::twin::Twin;
 use super::why::{CauseKind, CauseStep, WhyTarget, cause_chain, combined_cause_chain};
+use crate::language::command::Command;
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::account::WorstCase;
-use crate::world::command::Command;
 use crate::world::promise::{Outcome, PromiseVerdict};
 use std::rc::Rc;
 

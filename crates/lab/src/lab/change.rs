@@ -2,12 +2,12 @@
 
 use super::group_protocol::GroupProtocol;
 use super::{Lab, RecordedCommand};
+use crate::cluster::apply::Refusal;
 use crate::kafka::record::is_internal;
-use crate::world::apply::Refusal;
-use crate::world::command::Command;
-use crate::world::error::LineError;
-use crate::world::grammar::{ExpectedSyntax, ParseError};
-use crate::world::script::Script;
+use crate::language::command::Command;
+use crate::language::grammar::{ExpectedSyntax, ParseError};
+use crate::scenario::error::LineError;
+use crate::scenario::script::Script;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::rc::Rc;

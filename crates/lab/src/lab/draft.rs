@@ -1,8 +1,8 @@
 //! Builds the scenario of a new cluster from the values of a form.
 
+use crate::language::command::{Command, NewCluster, Placement, Rate, SendSpec, SubscriptionSpec};
+use crate::language::grammar;
 use crate::sim::SECOND;
-use crate::world::command::{Command, NewCluster, Placement, Rate, SendSpec, SubscriptionSpec};
-use crate::world::grammar;
 use std::rc::Rc;
 
 pub const MAX_BROKERS: i32 = grammar::MAX_BROKERS as i32;

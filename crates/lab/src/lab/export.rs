@@ -2,10 +2,10 @@
 
 use super::messages::{DeliveryStatus, MessageTracker, TrackedMessage};
 use super::{Lab, Replay};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::protocol::{Request, Response};
+use crate::language::print::Quoted;
 use crate::sim::{EPOCH, Micros, NodeId, SortedMap};
-use crate::world::print::Quoted;
-use crate::world::trace::TraceEntry;
 use crate::world::{World, canon};
 
 /// A fact as a line of JSON, with its time in microseconds since the start.

@@ -1,6 +1,6 @@
 //! A view of a run's facts, indexed by fact number.
 
-use crate::world::trace::TraceEntry;
+use crate::cluster::trace::TraceEntry;
 use std::collections::VecDeque;
 use std::ops::Range;
 use std::rc::Rc;

@@ -3,12 +3,12 @@
 use super::player::Player;
 use super::runner::DEFAULT_STEP_BUDGET;
 use super::{Lab, RecordedCommand, Replay};
+use crate::cluster::apply::CommandId;
+use crate::language::command::{Command, When};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::script::{Script, ScriptStep};
 use crate::sim::Micros;
 use crate::world::World;
-use crate::world::apply::CommandId;
-use crate::world::command::{Command, When};
-use crate::world::error::ScenarioError;
-use crate::world::script::{Script, ScriptStep};
 use crate::world::store::pack;
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -20,7 +20,7 @@ enum RemoteUpdate {
     Command(Command),
     /// The remote run's clock reached the time that accompanies this update.
     Reached,
-    /// The [`state_hash`](crate::world::Cluster::state_hash) of the remote cluster.
+    /// The [`state_hash`](crate::cluster::Cluster::state_hash) of the remote cluster.
     State(u64),
 }
 

@@ -1,12 +1,13 @@
 //! The rebalance protocol and assignor of a consumer group, and the facts that concern its assignment.
 
 use super::Lab;
+use crate::cluster::ConsumerNode;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::group::assignor::ServerAssignor;
-use crate::world::command::{Command, SubscriptionSpec};
-use crate::world::trace::TraceEntry;
-use crate::world::{ConsumerNode, World};
+use crate::language::command::{Command, SubscriptionSpec};
+use crate::world::World;
 
 /// A group's rebalance protocol and assignor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,9 +1,9 @@
 //! Runs a copy of the world ahead of the playhead, to find out when something will happen if the user does nothing.
 
 use super::{CommandPrefix, Lab, Replay};
+use crate::cluster::trace::TraceEntry;
 use crate::sim::{Micros, SECOND};
 use crate::world::World;
-use crate::world::trace::TraceEntry;
 
 /// How far ahead to search in simulated time. Kafka's longest relevant timers are five minutes.
 const MAX_LOOKAHEAD_DURATION: Micros = 600 * SECOND;

@@ -2,11 +2,11 @@
 //! step.
 
 use super::{Lab, Replay, RunHistory};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::protocol::{Request, Response};
 use crate::sim::network::Flight;
 use crate::sim::{Micros, NodeId, Origin, SortedMap};
 use crate::world::World;
-use crate::world::trace::TraceEntry;
 
 /// The delivery status of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -30,11 +30,11 @@ pub use prefix::CommandPrefix;
 pub use scenario::{format_scenario, is_complete_scenario, with_title};
 pub use stored::Mismatch;
 
+use crate::cluster::apply::{CommandId, Refusal};
+use crate::cluster::trace::TraceEntry;
+use crate::language::command::{Command, Outside, When};
 use crate::sim::{EPOCH, Micros, NodeId};
 use crate::world::World;
-use crate::world::apply::{CommandId, Refusal};
-use crate::world::command::{Command, Outside, When};
-use crate::world::trace::TraceEntry;
 use facts::Facts;
 use follow::RemoteRun;
 use std::collections::{BTreeMap, VecDeque};

@@ -3,11 +3,11 @@
 use super::runner::{DEFAULT_STEP_BUDGET, Runner};
 use super::stored::Source;
 use super::{Lab, is_complete_scenario};
+use crate::cluster::apply::Refusal;
+use crate::language::command::Command;
+use crate::scenario::error::{LineError, ScenarioError};
+use crate::scenario::script::Script;
 use crate::sim::{EPOCH, MILLISECOND, Micros, SECOND};
-use crate::world::apply::Refusal;
-use crate::world::command::Command;
-use crate::world::error::{LineError, ScenarioError};
-use crate::world::script::Script;
 use std::rc::Rc;
 
 /// Simulation speed in millionths of real time: 1,000,000 is real time, and 1,000 is a thousandth of it.

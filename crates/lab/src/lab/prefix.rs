@@ -1,7 +1,7 @@
 //! Detects whether a run still begins with the commands that were seen earlier.
 
 use super::RecordedCommand;
-use crate::world::command::Command;
+use crate::language::command::Command;
 use std::rc::Rc;
 
 /// Identifies the first N commands of a run. Commands are compared by pointer, so two commands with the same text from different branches

@@ -2,14 +2,14 @@
 
 use super::why::WhyTarget;
 use super::{Lab, RecordedCommand, Replay};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::record::TopicPartition;
+use crate::language::command::{Command, Promise};
+use crate::scenario::error::LineError;
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport, EarlierRun, Finding};
-use crate::world::command::{Command, Promise};
-use crate::world::error::LineError;
 use crate::world::promise::{Outcome, PromiseVerdict};
-use crate::world::trace::TraceEntry;
 use std::ops::Range;
 use std::rc::Rc;
 

@@ -2,9 +2,9 @@
 //! has completed.
 
 use crate::kafka::config::Configs;
+use crate::language::command::{Command, ElectionType, NO_LEADER, NodeName, PartitionRegistration};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::command::{Command, ElectionType, NO_LEADER, NodeName, PartitionRegistration};
 use std::collections::VecDeque;
 use std::fmt;
 use std::rc::Rc;

@@ -1,15 +1,15 @@
 //! Runs a scenario: applies each command at its timestamp, or as soon as the previous commands have completed.
 
 use super::Lab;
+use crate::cluster::apply::{CommandId, Refusal};
+use crate::cluster::trace::TraceEntry;
+use crate::language::command::{Command, When};
+use crate::language::limits::SentVolume;
+use crate::scenario::error::{LineError, ScenarioError};
+use crate::scenario::script::{Script, ScriptStep};
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::account::ClientAccounting;
-use crate::world::apply::{CommandId, Refusal};
-use crate::world::command::{Command, When};
-use crate::world::error::{LineError, ScenarioError};
-use crate::world::limits::SentVolume;
-use crate::world::script::{Script, ScriptStep};
-use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 
 /// The default step budget of a run. Using it up takes seconds of real time, even in a browser.

@@ -1,7 +1,7 @@
 //! Prints a run as a scenario that reproduces the same world.
 
 use super::{Lab, RecordedCommand};
-use crate::world::command::Command;
+use crate::language::command::Command;
 use std::fmt::Write;
 
 /// Formats recorded commands as a scenario. The first N commands get no timestamp, where N is `in_turn`; see [`Lab::sequential_len`].

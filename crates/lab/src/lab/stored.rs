@@ -2,9 +2,9 @@
 
 use super::review::RunReview;
 use super::{Lab, RecordedCommand, format_scenario, with_title};
+use crate::language::command::Command;
+use crate::scenario::stamp::{self, RELEASE, Stamp, Wholeness};
 use crate::world::account::Finding;
-use crate::world::command::Command;
-use crate::world::stamp::{self, RELEASE, Stamp, Wholeness};
 use crate::world::{World, canon, store};
 use std::rc::Rc;
 

@@ -3,14 +3,14 @@
 //!
 //! This is part of the library so that `kafka-playground storm` can run storms longer than a test should take.
 
+use crate::invariants::Checker;
 use crate::kafka::fault::injectable_errors;
 use crate::kafka::protocol::Api;
+use crate::language::command::Command;
+use crate::language::grammar::trigger_names;
 use crate::sim::SECOND;
 use crate::sim::rng::Rng;
 use crate::world::World;
-use crate::world::check::Checker;
-use crate::world::command::Command;
-use crate::world::grammar::trigger_names;
 
 /// The default number of steps during which faults are injected.
 pub const DEFAULT_FAULT_STEPS: u64 = 8_000;

@@ -5,9 +5,9 @@ use super::change::Change;
 use super::comparison::{Comparison, RunDigest};
 use super::group_protocol::GroupProtocol;
 use super::{CommandPrefix, Lab, RecordedCommand};
+use crate::cluster::apply::{CommandId, Refusal};
+use crate::language::command::Command;
 use crate::sim::Micros;
-use crate::world::apply::{CommandId, Refusal};
-use crate::world::command::Command;
 use std::rc::Rc;
 
 /// The step budget of a twin: a few seconds of real time in a browser.

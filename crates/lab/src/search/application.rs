@@ -3,12 +3,13 @@
 
 use super::report::SearchSpec;
 use super::traffic::{after, send_of};
+use crate::cluster::ClientNode;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::{Fact, TransactionEndReason};
 use crate::lab::runner::ScenarioResult;
+use crate::language::command::{Acknowledgement, Command, Promise};
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
-use crate::world::command::{Acknowledgement, Command, Promise};
-use crate::world::trace::TraceEntry;
-use crate::world::{ClientNode, World};
+use crate::world::World;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 

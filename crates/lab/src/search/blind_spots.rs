@@ -6,14 +6,15 @@ use super::partitions::{MAX_RECORD_OVERHEAD, replicas_of};
 use super::scope::Scope;
 use super::traffic::{TRANSACTION_INTERVAL, is_repeatable, send_of, writes};
 use super::unclean_race;
+use crate::cluster::ShareNode;
 use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::protocol::Isolation;
 use crate::kafka::record::{Topic, is_internal};
+use crate::language::command::{Command, Promise};
 use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::world::World;
 use crate::world::account::{ClientAccounting, ReportedClient};
-use crate::world::command::{Command, Promise};
-use crate::world::{ShareNode, World};
 use std::collections::BTreeSet;
 
 /// Under steady traffic, a follower counts as caught up only as of its previous fetch (`Replica.updateFetchStateOrThrow`), so its lag can

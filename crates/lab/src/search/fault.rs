@@ -1,10 +1,10 @@
 //! The faults that a search injects. Each affects one node, one link or one rack.
 
 use crate::kafka::zookeeper::ZOOKEEPER;
+use crate::language::command::{Command, Fraction};
 use crate::sim::network::NetworkLink;
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
-use crate::world::command::{Command, Fraction};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;

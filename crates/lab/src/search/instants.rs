@@ -10,10 +10,10 @@ use super::outline::{self, WriteMessage};
 use super::run::SearchRun;
 use super::scope::Scope;
 use super::traffic::{LateWrite, is_repeatable};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
+use crate::language::command::When;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use crate::world::command::When;
-use crate::world::trace::TraceEntry;
 use std::collections::BTreeMap;
 
 /// A cluster counts as idle if its state is unchanged for longer than this. A fault is also tried just before an idle cluster's next state

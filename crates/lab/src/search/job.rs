@@ -8,8 +8,8 @@ use super::report::{SearchReport, SearchSpec, Shard};
 use super::schedule::ReportedRun;
 use super::trials::{RemedyResult, RemedyTrials};
 use super::{FaultSearch, SearchError};
+use crate::language::command::Command;
 use crate::sim::{MILLISECOND, Micros, SECOND};
-use crate::world::command::Command;
 use serde::{Deserialize, Serialize};
 
 /// How long a job works before it reports its progress, in wall-clock time.

@@ -42,11 +42,11 @@ mod variants;
 pub mod what_if;
 
 use crate::lab::runner;
+use crate::language::command::{Command, Promise};
+use crate::language::grammar::{ExpectedSyntax, ParseError};
+use crate::scenario::error::{LineError, ScenarioError};
 use crate::sim::EPOCH;
 use crate::world::account::Finding;
-use crate::world::command::{Command, Promise};
-use crate::world::error::{LineError, ScenarioError};
-use crate::world::grammar::{ExpectedSyntax, ParseError};
 use crate::world::promise::Outcome;
 use application::Application;
 use evidence::{Evidence, NotTestedReason, SearchOutcome};

@@ -4,6 +4,7 @@
 use super::fault::{CandidateFault, FaultKind};
 use super::hash::hash;
 use super::traffic::is_repeatable;
+use crate::cluster::RateStream;
 use crate::kafka::broker::{Broker, LogConfig};
 use crate::kafka::config::{self, Scope};
 use crate::kafka::fault::partition_matches_name;
@@ -11,10 +12,9 @@ use crate::kafka::log::Log;
 use crate::kafka::metadata::ConfigResource;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition};
+use crate::language::command::{Command, NodeName, Promise, SubscriptionSpec};
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
-use crate::world::cluster::RateStream;
-use crate::world::command::{Command, NodeName, Promise, SubscriptionSpec};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 

@@ -3,13 +3,13 @@
 
 use super::durations::MAX_TIMEOUT;
 use super::fault::CandidateFault;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
 use crate::kafka::record::{TRANSACTION_TOPIC, TopicPartition, is_internal};
+use crate::language::command::{Command, Promise};
 use crate::sim::{NodeId, SortedMap};
 use crate::world::World;
-use crate::world::command::{Command, Promise};
-use crate::world::trace::TraceEntry;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::iter::successors;

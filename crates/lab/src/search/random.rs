@@ -10,9 +10,9 @@ use super::schedule::Schedule;
 use super::scope::Scope;
 use super::traffic::transactional_producers;
 use super::what_if::LARGE_CLUSTER_BROKERS;
+use crate::language::command::{Command, Promise, When};
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, SECOND};
-use crate::world::command::{Command, Promise, When};
 use std::rc::Rc;
 
 const MAX_FAULTS_PER_RUN: u64 = 5;

@@ -5,9 +5,9 @@ use super::random::{pick, random_delay};
 use super::report::SearchSpec;
 use super::scope::Scope;
 use super::traffic::{self, CONNECT_DURATION, RECORD_INTERVAL, STREAM_KEYS, TRANSACTION_INTERVAL};
+use crate::language::command::{Command, Promise, Rate, SendSpec};
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, SECOND};
-use crate::world::command::{Command, Promise, Rate, SendSpec};
 use std::rc::Rc;
 
 const STREAM_INTERVALS: [Micros; 4] = [200 * MILLISECOND, SECOND, SECOND, 3 * SECOND];

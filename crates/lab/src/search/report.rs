@@ -3,8 +3,8 @@
 use super::evidence::{Evidence, NotTestedReason, SearchOutcome};
 use super::fault::{FaultDuration, FaultKind, NodeClass, NodeSelector};
 use super::schedule::ReportedRun;
+use crate::language::command::{Command, Promise};
 use crate::sim::Micros;
-use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
 
 /// A number of random runs so large that the search continues until the user stops it.

@@ -1,12 +1,12 @@
 //! Notes the retries and failures of a run's producers. Even if they did no harm, they can with other timing or more traffic.
 
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{MILLISECOND, NodeId, SortedMap};
 use crate::world::World;
-use crate::world::trace::TraceEntry;
 use std::collections::BTreeSet;
 
 /// How many more attempts a batch may need with other timing.

@@ -4,9 +4,9 @@ use super::remedy::Remedy;
 use super::scope::Scope;
 use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::record::is_internal;
+use crate::language::command::Command;
+use crate::scenario::script::Script;
 use crate::world::World;
-use crate::world::command::Command;
-use crate::world::script::Script;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

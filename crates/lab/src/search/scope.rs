@@ -13,10 +13,10 @@ use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::protocol::Placement;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::kafka::zookeeper::ZOOKEEPER;
+use crate::language::command::{Command, Promise};
+use crate::scenario::error::LineError;
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::world::World;
-use crate::world::command::{Command, Promise};
-use crate::world::error::LineError;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 

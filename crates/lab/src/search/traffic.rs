@@ -3,10 +3,11 @@
 use super::hash::hash;
 use super::partitions::{Classifier, PartitionClass};
 use super::run::SearchRun;
+use crate::cluster::ProducerNode;
 use crate::kafka::record::TopicPartition;
+use crate::language::command::{Acknowledgement, Command, Promise, Rate, SendSpec};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
-use crate::world::command::{Acknowledgement, Command, Promise, Rate, SendSpec};
-use crate::world::{ProducerNode, World};
+use crate::world::World;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

@@ -1,7 +1,8 @@
 //! Counts the signs that a fault still has effects. A cluster has recovered if none of the counts is higher than before the fault.
 
+use crate::cluster::ConsumerNode;
 use crate::sim::{Micros, SECOND};
-use crate::world::{ConsumerNode, World};
+use crate::world::World;
 
 /// How much longer a run waits for a group that has no coordinator or does not read. The coordinator's partition may get a leader only in a
 /// periodic election (`leader.imbalance.check.interval.seconds`), and a consumer may notice a new partition only when it refreshes its

@@ -4,9 +4,9 @@ use crate::kafka::broker::Broker;
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::TopicPartition;
+use crate::language::command::Promise;
 use crate::sim::NodeId;
 use crate::world::World;
-use crate::world::command::Promise;
 
 pub(super) fn can_break(promise: &Promise) -> bool {
     *promise == Promise::NothingLost || promise.needs_readers()

@@ -11,10 +11,10 @@ use super::traffic::{LateWrite, after, is_repeatable, own_key, repeated, send_of
 use crate::kafka::clients::producer::ProducerConfig;
 use crate::kafka::record::TopicPartition;
 use crate::kafka::zookeeper::ZOOKEEPER;
+use crate::language::command::{Command, Promise, SendSpec, When};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::account::Finding;
-use crate::world::command::{Command, Promise, SendSpec, When};
 use crate::world::promise::{Outcome, PromiseVerdict};
 use std::collections::{BTreeMap, BTreeSet};
 

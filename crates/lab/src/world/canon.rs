@@ -1,12 +1,13 @@
 //! Canonical text for facts and clusters, and fingerprints of that text. The command line prints both, and they are used to compare runs.
 
-use super::print::{DisplayDuration, FaultText};
-use super::trace::TraceEntry;
-use super::{ClientNode, Cluster, World, describe};
+use crate::cluster::trace::TraceEntry;
+use crate::cluster::{ClientNode, Cluster};
 use crate::kafka::fact::{Fact, PartitionChoice, ShareChange, TransactionEndReason};
 use crate::kafka::protocol::CallError;
 use crate::kafka::record::{RecordId, TopicPartition};
+use crate::language::print::{DisplayDuration, FaultText};
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
+use crate::world::{World, describe};
 use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 use std::rc::Rc;
@@ -311,11 +312,11 @@ pub fn format_state(world: &World) -> String {
             text.push('\n');
         }
     };
-    put(describe::describe(world, &super::command::DescribeTarget::Brokers));
-    put(describe::describe(world, &super::command::DescribeTarget::Quorum));
+    put(describe::describe(world, &crate::language::command::DescribeTarget::Brokers));
+    put(describe::describe(world, &crate::language::command::DescribeTarget::Quorum));
     if let Some(image) = world.metadata() {
         for (topic, image) in &image.topics {
-            put(describe::describe(world, &super::command::DescribeTarget::Topic(topic.clone())));
+            put(describe::describe(world, &crate::language::command::DescribeTarget::Topic(topic.clone())));
             for partition in 0..image.partitions.len() as i32 {
                 // Do not decode the records of stock clients, because recordings omit most of them.
                 put(describe::describe_log(world, &TopicPartition::new(topic, partition), false));
@@ -324,7 +325,7 @@ pub fn format_state(world: &World) -> String {
     }
     let groups: BTreeSet<&Rc<str>> = world.clients.values().filter_map(ClientNode::group).collect();
     for group in groups {
-        put(describe::describe(world, &super::command::DescribeTarget::Group(group.clone())));
+        put(describe::describe(world, &crate::language::command::DescribeTarget::Group(group.clone())));
     }
     for ((from, to), link) in world.network.changed_links() {
         let (latency, jitter) = (DisplayDuration(link.latency), DisplayDuration(link.jitter));

@@ -1,8 +1,6 @@
 //! The output of `describe` and `read`, one canonical line per item.
 
-use super::command::DescribeTarget;
-use super::fate::{OffsetAndEpoch, SendStatus};
-use super::{ClientNode, Cluster, World};
+use crate::cluster::{ClientNode, Cluster};
 use crate::kafka::clients::consumer::ConsumedRecord;
 use crate::kafka::errors::Exception;
 use crate::kafka::log::Log;
@@ -11,7 +9,10 @@ use crate::kafka::metadata::{BrokerRegistration, MetadataImage};
 use crate::kafka::protocol::QuorumLeader;
 use crate::kafka::record::compression::Compression;
 use crate::kafka::record::{BatchKind, BatchRecords, OFFSETS_TOPIC, Record, RecordBatch, RecordsUnavailable, Topic, TopicPartition};
+use crate::language::command::DescribeTarget;
+use crate::ledger::{OffsetAndEpoch, SendStatus};
 use crate::sim::NodeId;
+use crate::world::World;
 use std::fmt::Write;
 use std::rc::Rc;
 

@@ -1,16 +1,16 @@
 //! Deferred commands, which are applied after a delay (`after`) or when a trigger occurs (`on`), and the commands that had no effect.
 
-use super::answers::PendingCommand;
-use super::cluster::Cluster;
-use super::cluster::apply::Refusal;
-use super::command::{Command, NodeName, Placement, Trigger};
-use super::trace::TraceEntry;
+use crate::cluster::Cluster;
+use crate::cluster::apply::Refusal;
+use crate::cluster::pending::PendingCommand;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::config::{ConfigError, ConfigRequirement, ValidValues};
 use crate::kafka::controller::MAX_NEW_PARTITIONS;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::fault::{matches_pattern, partition_matches_name, request_mentions};
 use crate::kafka::protocol::Request;
+use crate::language::command::{Command, NodeName, Placement, Trigger};
 use crate::sim::network::{NetworkDelivery, Ticket};
 use crate::sim::{Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};

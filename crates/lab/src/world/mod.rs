@@ -3,48 +3,29 @@
 pub mod account;
 mod answers;
 pub mod canon;
-pub mod check;
-pub(crate) mod cluster;
-pub mod command;
 pub mod describe;
-pub mod error;
-pub mod fate;
-pub mod grammar;
-pub mod input;
 mod later;
-pub mod limits;
-mod overwrite;
-pub mod paste;
-pub mod print;
 pub mod promise;
-mod record_set;
 mod roles;
-pub mod script;
-pub mod shell_scripts;
-pub mod stamp;
 pub mod store;
-mod topic_ids;
-pub mod trace;
 
+use crate::cluster::apply::LoadWorldError;
+use crate::cluster::apply::{CommandId, Refusal};
+use crate::cluster::pending::PendingCommand;
+use crate::cluster::trace::TraceEntry;
+use crate::cluster::{self, Cluster, OutsideReply, apply};
 use crate::kafka::broker::{Broker, BrokerState};
 use crate::kafka::protocol::Request;
 use crate::kafka::record::{RecordId, TopicPartition};
+use crate::language::command::Command;
+use crate::language::limits::SentVolume;
+use crate::ledger::{Fate, LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
 use crate::sim::{Micros, NodeId, Origin};
-use answers::{CommandTracker, PendingCommand};
-use cluster::apply::{CommandId, Refusal};
-pub use cluster::{
-    ADMIN, ClientNode, Cluster, ConsumerNode, FIRST_CLIENT, FIRST_CONTROLLER, MessageFaultCommands, OutsideFailure, OutsideNode,
-    OutsideReply, OutsideWrite, OutsideWriteResult, ProducerNode, ShareNode, apply,
-};
-use command::Command;
-use fate::{Fate, LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
+use answers::CommandTracker;
 pub use later::UnappliedCommand;
 use later::{DeferredCommands, DueCommand};
-use limits::SentVolume;
 use roles::StruckRoles;
 use std::ops::Deref;
-use store::LoadWorldError;
-use trace::TraceEntry;
 
 /// A cluster with its observers. The observers receive each fact before the next node runs. Only commands change the cluster, never
 /// observers.

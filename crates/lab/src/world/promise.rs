@@ -2,11 +2,11 @@
 //!
 //! This module returns data and no text, because test reports, the page and the fault search all share it.
 
-use super::account::{ClientImpactReport, Finding, ReportedClient, Reread, WorstCase};
-use super::command::Promise;
-use super::{World, describe};
+use crate::language::command::Promise;
+use crate::scenario::script::answer_matches;
 use crate::sim::{Micros, SECOND};
-use crate::world::script::answer_matches;
+use crate::world::account::{ClientImpactReport, Finding, ReportedClient, Reread, WorstCase};
+use crate::world::{World, describe};
 
 /// The time in which the controller replaces a dead leader, with room for an election of the controller itself.
 const FAILOVER_DURATION: Micros = 30 * SECOND;

@@ -1,8 +1,8 @@
 //! Replaces the roles and patterns in a command with the nodes and names that they stand for.
 
-use super::cluster::Cluster;
-use super::cluster::apply::Refusal;
-use super::command::{Command, NodeName};
+use crate::cluster::Cluster;
+use crate::cluster::apply::Refusal;
+use crate::language::command::{Command, NodeName};
 use crate::sim::{NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

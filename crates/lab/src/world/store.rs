@@ -7,13 +7,14 @@
 mod migration;
 mod version_6;
 
-use super::World;
-use super::answers::CommandTracker;
-use super::cluster::Cluster;
-use super::fate::RecordLedger;
-use super::later::DeferredCommands;
-use super::roles::StruckRoles;
+use crate::cluster::Cluster;
+use crate::cluster::apply::LoadWorldError;
 use crate::kafka::log::shared::SharedChunks;
+use crate::ledger::RecordLedger;
+use crate::world::World;
+use crate::world::answers::CommandTracker;
+use crate::world::later::DeferredCommands;
+use crate::world::roles::StruckRoles;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec;
@@ -36,15 +37,6 @@ pub struct StoredWorld {
     answers: CommandTracker,
     later: DeferredCommands,
     roles: StruckRoles,
-}
-
-/// Why a stored world cannot be loaded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LoadWorldError {
-    /// The text is corrupt or is not a stored world.
-    Damaged,
-    /// The world was stored by a later release, or by a build between two releases.
-    Version,
 }
 
 impl World {

@@ -3,9 +3,9 @@
 use crate::app::act::{Act, FormStatus, RunAct, Submission};
 use crate::app::panels::selection::configure::config_routine;
 use crate::app::screen::Screen;
+use kafka_playground::language::command::Command;
+use kafka_playground::scenario::error::LineError;
 use kafka_playground::scene::refusal::{InputRefusal, check_commands, check_draft};
-use kafka_playground::world::command::Command;
-use kafka_playground::world::error::LineError;
 use yew::Callback;
 
 /// Carries out a submission. `reply` is told what becomes of it.

@@ -2,8 +2,8 @@
 
 use crate::app::act::Act;
 use crate::app::ui::{Ui, aria_bool, icon, rich};
+use kafka_playground::paste::{LineStatus, PasteError, PastedCluster, PastedLine};
 use kafka_playground::text::{Word, in_out};
-use kafka_playground::world::paste::{LineStatus, PasteError, PastedCluster, PastedLine};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;

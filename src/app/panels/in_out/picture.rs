@@ -1,9 +1,9 @@
 //! A small diagram of the pasted cluster: brokers are rows and partitions are columns; a leader is a square and a follower is a ring.
 
 use crate::app::ui::Ui;
+use kafka_playground::paste::{PastedBroker, PastedCluster, PastedPartition, PastedTopic};
 use kafka_playground::scene::measure::{FontFace, truncate_to_width};
 use kafka_playground::text::{Word, in_out};
-use kafka_playground::world::paste::{PastedBroker, PastedCluster, PastedPartition, PastedTopic};
 use yew::prelude::*;
 
 /// The maximum number of partitions that are drawn. More would only slow down rendering.

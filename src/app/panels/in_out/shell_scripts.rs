@@ -3,8 +3,8 @@
 use crate::app::act::Act;
 use crate::app::browser::files;
 use crate::app::ui::{Ui, icon, rich};
+use kafka_playground::shell_scripts::ShellBlock;
 use kafka_playground::text::{Word, format_clock_short, in_out};
-use kafka_playground::world::shell_scripts::ShellBlock;
 use std::rc::Rc;
 use yew::prelude::*;
 

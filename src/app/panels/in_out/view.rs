@@ -5,9 +5,9 @@ use super::picture::picture;
 use super::shell_scripts::{copy_all_button, scripts};
 use crate::app::act::{Act, MainView};
 use crate::app::ui::{Ui, rich};
+use kafka_playground::paste::PastedCluster;
+use kafka_playground::shell_scripts::ShellBlock;
 use kafka_playground::text::{Word, in_out};
-use kafka_playground::world::paste::PastedCluster;
-use kafka_playground::world::shell_scripts::ShellBlock;
 use std::rc::Rc;
 use yew::prelude::*;
 

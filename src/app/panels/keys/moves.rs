@@ -3,10 +3,10 @@
 use super::view::{KeysView, client_symbol, topic_selector};
 use crate::app::act::{Act, KeysAct};
 use crate::app::ui::{Ui, rich};
+use kafka_playground::language::command::Command;
 use kafka_playground::scene::inside::keys::{CLIENTS, KeyMovement};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::text::{Word, keys as say};
-use kafka_playground::world::command::Command;
 use yew::prelude::*;
 
 const WIDTH: f64 = 386.0;

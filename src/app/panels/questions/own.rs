@@ -3,6 +3,7 @@
 use super::QuestionPhase;
 use super::panel::QuestionView;
 use crate::app::stage::targets::AnswerTargets;
+use kafka_playground::cluster::trace::TraceCause;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::Lab;
@@ -12,7 +13,6 @@ use kafka_playground::scene::caption::{self, Caption};
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{self, Arg, Lang, Rich, describe_election, fill_template, next_leader_question};
 use kafka_playground::world::World;
-use kafka_playground::world::trace::TraceCause;
 
 pub(super) struct OwnRunQuestion {
     partition: TopicPartition,

@@ -5,10 +5,10 @@ use kafka_playground::lab::link::{LinkError, checked_link};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{CauseKind, CauseStep, cause_chain};
 use kafka_playground::lab::{Lab, RecordedCommand};
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::search::schedule::ReportedRun;
 use kafka_playground::text::search::{describe_violation, describe_violation_evidence, found_run_name};
 use kafka_playground::text::{Lang, Rich};
-use kafka_playground::world::command::{Command, Promise};
 use std::rc::Rc;
 
 pub(super) struct FoundRun {

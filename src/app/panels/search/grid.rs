@@ -4,10 +4,10 @@
 use crate::app::act::{Act, SearchAct};
 use crate::app::ui::Ui;
 use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
+use kafka_playground::language::command::Promise;
 use kafka_playground::search::report::{FirstFaultCase, SearchReport};
 use kafka_playground::text::Word;
 use kafka_playground::text::search::case_aria_label;
-use kafka_playground::world::command::Promise;
 use yew::prelude::*;
 
 /// The maximum number of rows shown. Only clusters with many brokers reach it. Once a violation is found, only rows that break the promise

@@ -6,6 +6,7 @@ use super::grid::grid;
 use crate::app::act::{Act, RailPage, SearchAct, SearchForm};
 use crate::app::stage::why::render_row_with_action;
 use crate::app::ui::{Ui, ViewProps, icon, rich};
+use kafka_playground::language::command::Promise;
 use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
 use kafka_playground::search::fault::FaultKind;
 use kafka_playground::search::report::{SearchLevel, SearchReport};
@@ -21,7 +22,6 @@ use kafka_playground::text::search::{
     untried_topic_label,
 };
 use kafka_playground::text::{Word, format_clock, format_list};
-use kafka_playground::world::command::Promise;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;

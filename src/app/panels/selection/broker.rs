@@ -8,13 +8,13 @@ use crate::app::ui::{Ui, description_entry, label};
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::kafka::zookeeper::ZOOKEEPER;
 use kafka_playground::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
+use kafka_playground::language::command::{Command, NodeName};
+use kafka_playground::language::print::DisplayDuration;
 use kafka_playground::scene::view::{BrokerStatus, BrokerView, ClusterView};
 use kafka_playground::search::odds::Disruption;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId};
 use kafka_playground::text::{Lang, Word, format_duration_us};
 use kafka_playground::world::World;
-use kafka_playground::world::command::{Command, NodeName};
-use kafka_playground::world::print::DisplayDuration;
 use std::rc::Rc;
 use yew::prelude::*;
 

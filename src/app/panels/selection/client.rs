@@ -10,9 +10,9 @@ use crate::app::stage::producer_card::Outcomes;
 use crate::app::ui::{Ui, description_entry};
 use kafka_playground::kafka::clients::producer::TransactionStatus;
 use kafka_playground::kafka::record::RecordId;
+use kafka_playground::language::command::{Acknowledgement, Command, NodeName};
 use kafka_playground::scene::view::{ConsumerView, OutcomeView, ProducerView};
 use kafka_playground::text::{Word, send_rate_label};
-use kafka_playground::world::command::{Acknowledgement, Command, NodeName};
 use std::rc::Rc;
 use yew::prelude::*;
 

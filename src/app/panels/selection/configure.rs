@@ -1,10 +1,11 @@
 //! Builds the commands that change a config, including any broker restart or client reopening that the change requires.
 
 use crate::app::act::ConfigTarget;
+use kafka_playground::cluster::ClientNode;
 use kafka_playground::kafka::config::{self, Scope, UpdateMode};
 use kafka_playground::lab::routine::Routine;
-use kafka_playground::world::command::{Command, ConfigResource};
-use kafka_playground::world::{ClientNode, World};
+use kafka_playground::language::command::{Command, ConfigResource};
+use kafka_playground::world::World;
 use std::rc::Rc;
 
 pub(crate) fn config_routine(world: &World, of: &ConfigTarget, name: &Rc<str>, value: &Rc<str>) -> Routine {

@@ -9,6 +9,7 @@ use crate::app::stage::why::render_statement;
 use crate::app::ui::{Ui, description_entry, label, rich_with_tooltips};
 use kafka_playground::kafka::fact::FactKind;
 use kafka_playground::lab::Lab;
+use kafka_playground::language::command::{Command, NodeName};
 use kafka_playground::scene::control::{ControlView, MetadataReaderView, SessionView, control_view, next_fencing};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView, ControllerView};
 use kafka_playground::sim::{EPOCH, Micros};
@@ -16,7 +17,6 @@ use kafka_playground::text::{
     Lang, Rich, Term, Word, controller_state_label, describe_fencing_window, format_clock, format_duration_us, session_time_left_label,
     zookeeper_vs_kraft_rows,
 };
-use kafka_playground::world::command::{Command, NodeName};
 use std::rc::Rc;
 use yew::prelude::*;
 

@@ -3,8 +3,8 @@
 use crate::app::act::{Act, Submission};
 use crate::app::ui::form::CommandForm;
 use crate::app::ui::{FormFields, Ui};
+use kafka_playground::language::command::{Command, NodeName};
 use kafka_playground::text::Word;
-use kafka_playground::world::command::{Command, NodeName};
 use yew::prelude::*;
 
 pub(super) const NO_DISK_ICON: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 2.5 10 0M6.200 8.5l3.6 3.6m0-3.6l-3.6 3.6";

@@ -6,12 +6,13 @@ use super::pieces::{labelled_value, select_button};
 use crate::app::act::LinkFault;
 use crate::app::act::{Act, Selected};
 use crate::app::ui::Ui;
+use kafka_playground::cluster::ADMIN;
+use kafka_playground::language::command::{Fraction, NodeName};
+use kafka_playground::language::print::DisplayDuration;
 use kafka_playground::scene::view::{ClusterView, LinkDirection};
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{Word, format_duration_us};
-use kafka_playground::world::command::{Fraction, NodeName};
-use kafka_playground::world::print::DisplayDuration;
-use kafka_playground::world::{ADMIN, World};
+use kafka_playground::world::World;
 use std::rc::Rc;
 use yew::prelude::*;
 

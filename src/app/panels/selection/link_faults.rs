@@ -2,9 +2,9 @@
 
 use crate::app::act::LinkFault;
 use crate::app::run_view::RunView;
+use kafka_playground::language::command::{Command, Fraction};
 use kafka_playground::sim::{MILLISECOND, NodeId};
 use kafka_playground::world::World;
-use kafka_playground::world::command::{Command, Fraction};
 
 /// Injects a fault on a network link, or removes the fault if it is active.
 pub(crate) fn toggle_link_fault(run: &mut RunView, a: NodeId, b: NodeId, fault: LinkFault) {

@@ -4,11 +4,12 @@ use super::faults::{CROSS_ICON, DOWN_ARROW_ICON, FaultButton, PAUSE_ICON};
 use super::pieces::labelled_value;
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, description_entry, format_run_time};
+use kafka_playground::cluster::MessageFaultCommands;
 use kafka_playground::kafka::protocol::{Request, Response};
+use kafka_playground::language::command::{self, CallPart, Command};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::Word;
-use kafka_playground::world::command::{self, CallPart, Command};
-use kafka_playground::world::{MessageFaultCommands, World};
+use kafka_playground::world::World;
 use std::rc::Rc;
 use yew::prelude::*;
 

@@ -2,10 +2,10 @@
 
 use crate::app::act::Selected;
 use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::ledger::OffsetAndEpoch;
 use kafka_playground::question::SceneObject;
 use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
-use kafka_playground::world::fate::OffsetAndEpoch;
 
 /// Returns the item's stable name, which [`find_by_name`] accepts. Returns `None` for network links, messages and explanations, which have
 /// no such name.

@@ -8,6 +8,8 @@ use crate::app::ui::form::CommandForm;
 use crate::app::ui::{FormFields, Ui, description_entry, icon, label, rich, rich_with_tooltips};
 use kafka_playground::kafka::protocol::ElectionType;
 use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::language::command::Command;
+use kafka_playground::ledger::OffsetAndEpoch;
 use kafka_playground::scene::measure::offset_label;
 use kafka_playground::scene::view::{CellView, ClusterView, DisplayedRole, PartitionView, ReplicaListing, ReplicaView};
 use kafka_playground::scene::waiting::{self, WaitReason};
@@ -15,8 +17,6 @@ use kafka_playground::text::{
     self, Lang, Rich, Word, describe_safe_records, follower_fetching_label, format_ids, isr_size_label, replica_listing_label,
 };
 use kafka_playground::world::World;
-use kafka_playground::world::command::Command;
-use kafka_playground::world::fate::OffsetAndEpoch;
 use yew::prelude::*;
 
 #[derive(Debug, PartialEq)]

@@ -3,8 +3,8 @@
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, description_entry};
 use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::language::command::Command;
 use kafka_playground::text::Word;
-use kafka_playground::world::command::Command;
 use yew::prelude::*;
 
 /// Renders a label above a number or other short value.

@@ -2,14 +2,14 @@
 
 use crate::app::act::Act;
 use crate::app::ui::{Ui, format_run_time, rich};
+use kafka_playground::cluster::trace::TraceEntry;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{RecordId, RecordsUnavailable, TopicPartition};
 use kafka_playground::lab::Lab;
+use kafka_playground::ledger::{Fate, OffsetAndEpoch, RecordVerdict};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{Word, describe_record_locations, explain_stored_twice, explain_unreadable_content, record_verdict_label};
-use kafka_playground::world::fate::{Fate, OffsetAndEpoch, RecordVerdict};
-use kafka_playground::world::trace::TraceEntry;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;

@@ -2,9 +2,9 @@
 
 use super::pieces::{command_button, labelled_value, partition_buttons};
 use crate::app::ui::{Ui, description_entry};
+use kafka_playground::language::command::Command;
 use kafka_playground::scene::view::TopicColumnsView;
 use kafka_playground::text::Word;
-use kafka_playground::world::command::Command;
 use yew::prelude::*;
 
 pub(super) fn panel(ui: &Ui, topic: &TopicColumnsView) -> Html {

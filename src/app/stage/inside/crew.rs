@@ -3,10 +3,10 @@
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, icon, selected_value};
 use kafka_playground::lab::group_protocol::members;
+use kafka_playground::language::command::Command;
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::Word;
 use kafka_playground::world::World;
-use kafka_playground::world::command::Command;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;

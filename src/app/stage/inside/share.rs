@@ -4,12 +4,12 @@ use super::pieces::{Bar, StepRow, footer, grid, step_table, tab_index};
 use crate::app::act::{Act, ConfigTarget, Selected};
 use crate::app::ui::{Ui, aria_bool, format_run_time, rich};
 use kafka_playground::kafka::record::share::RecordState;
+use kafka_playground::language::command::Acknowledgement;
 use kafka_playground::scene::inside::share::{
     AcquiredRange, DeliveryAttempt, DeliveryHistory, ShareCell, ShareInside, ShareMemberView, SharePartitionView,
 };
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Word, format_duration_us, inside as say};
-use kafka_playground::world::command::Acknowledgement;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;

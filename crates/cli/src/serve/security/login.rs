@@ -2,7 +2,7 @@
 
 use super::random_text;
 use super::scram::{ClientFirst, Credential, Exchange, Hash};
-use kafka_playground::world::command::Profile;
+use kafka_playground::language::command::Profile;
 use kafka_wire::{ApiKey, Bytes, Request, RequestHeader, Response, SaslAuthenticateResponse, SaslHandshakeResponse};
 use std::collections::BTreeMap;
 use std::sync::Arc;

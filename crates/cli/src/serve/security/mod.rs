@@ -6,8 +6,8 @@ mod scram;
 mod tls;
 
 use super::span;
+use kafka_playground::language::command::Profile;
 use kafka_playground::sim::Micros;
-use kafka_playground::world::command::Profile;
 use login::Users;
 pub(super) use login::{Login, LoginReply, MAX_LOGIN_FRAME_BYTES};
 use std::io;

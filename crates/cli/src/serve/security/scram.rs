@@ -3,7 +3,7 @@
 //! General SASL libraries do not fit: Kafka applies no SASLprep, and its releases check the nonce in different ways.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use kafka_playground::world::command::Profile;
+use kafka_playground::language::command::Profile;
 use ring::{digest, hmac, pbkdf2};
 use std::num::NonZeroU32;
 use subtle::ConstantTimeEq;

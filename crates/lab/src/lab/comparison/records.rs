@@ -1,11 +1,11 @@
 //! Identifies records across two runs, to find records that were reordered or resent.
 
 use super::{DifferenceKind, RunDifference, Side};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::{Micros, NodeId};
-use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::TraceEntry;
 use crate::world::{World, canon};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

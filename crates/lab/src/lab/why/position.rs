@@ -4,8 +4,8 @@
 use super::{CauseSearch, NumberedFact};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
+use crate::language::command::Command;
 use crate::sim::NodeId;
-use crate::world::command::Command;
 
 impl<'a> CauseSearch<'a> {
     /// The request to set the group's offset to `offset`, unless the group has had another position since then.

@@ -1,12 +1,12 @@
 //! The things that the user can ask "Why?" about, and the facts that can change each explanation.
 
 use super::{changes_record, is_link_between, node_with_state_change, resolves_send};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::record::{RecordId, TopicPartition};
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::{NodeId, Origin};
 use crate::world::World;
-use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// The thing that the user asks "Why?" about.

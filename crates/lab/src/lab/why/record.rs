@@ -2,12 +2,12 @@
 
 use super::relations::is_outcome;
 use super::{CauseSearch, NumberedFact};
+use crate::cluster::trace::{TraceCause, TraceEntry};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::{Micros, NodeId};
-use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::{TraceCause, TraceEntry};
 
 /// The time at which an acknowledged record was lost. Usually this is the time at which a leader without the record took over. For a record
 /// that a deposed leader appended, it is the time of the append.

@@ -1,9 +1,9 @@
 //! Predicates that say whether a fact concerns a link, a record, a node or another fact.
 
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::NodeId;
-use crate::world::trace::TraceEntry;
 
 pub(super) fn is_link_between(from: NodeId, to: NodeId, a: NodeId, b: NodeId) -> bool {
     (from, to) == (a, b) || (from, to) == (b, a)

@@ -3,10 +3,10 @@
 use super::finding::Finding;
 use super::report::{ClientImpactReport, ClientStats, ClientWait, ReportedClient};
 use super::{ClientAccounting, Tallies};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::record::is_internal;
 use crate::sim::Micros;
 use crate::world::World;
-use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// The kinds of harm that can depend on earlier records, reads or subscriptions. For example, a tombstone that has expired leaves no trace

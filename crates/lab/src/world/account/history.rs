@@ -1,10 +1,10 @@
 //! Tracks when the records of a partition were stored, and which of them a later leader lacks.
 
 use crate::kafka::record::OffsetRange;
+use crate::ledger::OffsetAndEpoch;
+use crate::ledger::overwrite::Overwrite;
+use crate::ledger::record_set::RecordSet;
 use crate::sim::Micros;
-use crate::world::fate::OffsetAndEpoch;
-use crate::world::overwrite::Overwrite;
-use crate::world::record_set::RecordSet;
 use std::collections::VecDeque;
 
 /// How many stored batches, and how many lost batches, are kept per partition.

@@ -6,13 +6,13 @@
 
 use super::finding::{Finding, WorstCase};
 use super::history::FactAt;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
+use crate::ledger::OffsetAndEpoch;
+use crate::ledger::overwrite::Overwrite;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
-use crate::world::fate::OffsetAndEpoch;
-use crate::world::overwrite::Overwrite;
-use crate::world::trace::TraceEntry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 

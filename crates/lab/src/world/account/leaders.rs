@@ -3,13 +3,14 @@
 
 use super::finding::{Finding, Findings, WorstCase};
 use super::history::FactAt;
+use crate::cluster::trace::TraceEntry;
+use crate::cluster::{FIRST_CLIENT, FIRST_CONTROLLER};
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::record::{Topic, TopicPartition, is_internal};
+use crate::language::command::{NodeName, Role};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
-use crate::world::command::{NodeName, Role};
-use crate::world::trace::TraceEntry;
-use crate::world::{FIRST_CLIENT, FIRST_CONTROLLER, World};
+use crate::world::World;
 use std::cmp::max_by_key;
 use std::collections::BTreeSet;
 use std::ops::Range;

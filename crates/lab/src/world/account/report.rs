@@ -5,8 +5,8 @@ use super::history::FactAt;
 use super::lane::ActivityTimeline;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::TopicPartition;
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::{Micros, NodeId, SortedMap};
-use crate::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
 
 /// A producer, group or consumer in a report. A group member's reads count both for the group and for the member.

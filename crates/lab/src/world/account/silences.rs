@@ -7,11 +7,11 @@ use super::finding::Finding;
 use super::history::FactAt;
 use super::writes::MAX_BACKOFF_FACTOR;
 use super::{ClientAccounting, Tallies};
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
-use crate::world::trace::TraceEntry;
 use std::ops::Range;
 
 impl ClientAccounting {

@@ -4,10 +4,10 @@ use super::finding::{Finding, WorstCase};
 use super::report::ReportedClient;
 use super::writes::no_partition;
 use super::{ClientAccounting, PartitionAccount, Tallies};
+use crate::cluster::{OutsideNode, Prerequisite, SetupWait};
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
-use crate::world::cluster::{OutsideNode, Prerequisite, SetupWait};
 
 impl ClientAccounting {
     pub(super) fn add_delayed_starts(&self, world: &World, now: Micros, tallies: &mut Tallies) {

@@ -3,7 +3,7 @@
 use super::records::Records;
 use crate::kafka::log::Log;
 use crate::kafka::record::RecordBatch;
-use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+use crate::ledger::record_set::{OffsetAndEpoch, RecordSet};
 use std::rc::Rc;
 
 /// The keys of a compacted partition's records.

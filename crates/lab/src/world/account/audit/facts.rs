@@ -5,15 +5,15 @@ use super::partition::AssumedRecord;
 use super::records::{Attempt, Identity, Origin, StoredCopy};
 use super::transactions::{AbandonedTransaction, Decision, Marker, ProducerTransaction, TransactionalBatch, TransactionalId};
 use super::{Audit, PartitionAudit, TopicAudit, simulated_attempt};
+use crate::cluster::FIRST_CLIENT;
+use crate::cluster::trace::TraceEntry;
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::{Fact, FactKind, TransactionEndReason};
 use crate::kafka::protocol::{Api, Isolation};
 use crate::kafka::record::{OffsetRange, Topic, TopicPartition, is_internal};
+use crate::ledger::record_set::OffsetAndEpoch;
 use crate::sim::{Micros, NodeId, SortedMap};
-use crate::world::FIRST_CLIENT;
 use crate::world::account::history::FactAt;
-use crate::world::record_set::OffsetAndEpoch;
-use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 impl Audit {

@@ -2,9 +2,9 @@
 
 use super::prefetch::{Interruption, Prefetch};
 use crate::kafka::record::OffsetRange;
+use crate::ledger::record_set::{OffsetAndEpoch, RecordSet};
 use crate::sim::NodeId;
 use crate::world::account::history::FactAt;
-use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;

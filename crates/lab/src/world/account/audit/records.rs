@@ -5,9 +5,9 @@
 
 use super::transactions::OutputWrite;
 use crate::kafka::record::{RecordDigest, RecordId, Topic};
+use crate::ledger::record_set::{OffsetAndEpoch, RecordSet};
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::account::history::FactAt;
-use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An application may send a record again if its acknowledgement takes this long.

@@ -9,13 +9,13 @@ use super::transactions::TransactionOutcome;
 use super::{Audit, PartitionAudit, TopicAudit};
 use crate::kafka::log::Log;
 use crate::kafka::record::{OffsetRange, RecordBatch, Topic, TopicPartition};
+use crate::ledger::record_set::{OffsetAndEpoch, RecordSet};
+use crate::ledger::{Losses, has_reached_leader};
 use crate::sim::{Micros, SECOND, SortedMap};
 use crate::world::World;
 use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::report::ReportedClient;
 use crate::world::account::summary::Summary;
-use crate::world::fate::{Losses, has_reached_leader};
-use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 

@@ -2,9 +2,9 @@
 
 use super::PartitionAudit;
 use crate::kafka::record::{Digests, OffsetRange, RecordDigest, Topic, TopicPartition};
+use crate::ledger::record_set::{OffsetAndEpoch, RecordSet};
 use crate::sim::{NodeId, SortedMap};
 use crate::world::account::history::FactAt;
-use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::ops::Range;
 use std::rc::Rc;
 

@@ -1,11 +1,11 @@
 //! Finds the input that a transactional pipeline has, or may have, passed without an effect.
 
 use super::{Input, Pipelines, digests};
+use crate::ledger::record_set::RecordSet;
 use crate::sim::SortedMap;
 use crate::world::account::audit::prefetch::Interruption;
 use crate::world::account::audit::transactions::{Decision, TransactionOutcome, TransactionalBatch};
 use crate::world::account::finding::{Finding, Findings};
-use crate::world::record_set::RecordSet;
 use std::collections::BTreeSet;
 
 /// What an abort has discarded, or is going to discard.

@@ -2,10 +2,10 @@
 
 use super::{Input, Pipelines, digests};
 use crate::kafka::record::Topic;
+use crate::ledger::record_set::RecordSet;
 use crate::world::account::audit::groups::{GroupProgress, TransactionalCommit};
 use crate::world::account::audit::transactions::{TransactionOutcome, TransactionalBatch};
 use crate::world::account::finding::{Finding, Findings};
-use crate::world::record_set::RecordSet;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;

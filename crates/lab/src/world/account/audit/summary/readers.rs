@@ -2,6 +2,7 @@
 
 use super::{Fates, IN_FLIGHT_DURATION};
 use crate::kafka::record::TopicPartition;
+use crate::ledger::record_set::{OffsetAndEpoch, RecordSet};
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::account::audit::groups::{GroupProgress, Jumps, UngroupedReads};
@@ -10,7 +11,6 @@ use crate::world::account::finding::{Finding, WorstCase};
 use crate::world::account::history::FactAt;
 use crate::world::account::report::ReportedClient;
 use crate::world::account::summary::{Summary, are_apart};
-use crate::world::record_set::{OffsetAndEpoch, RecordSet};
 use std::rc::Rc;
 
 impl Fates<'_> {
