@@ -266,28 +266,31 @@ fn the_page_keeps_its_content_security_policy() {
     assert_none("these break the policy", &wrong);
 }
 
+/// Whether Cargo compiles `file`, which is in a `tests` folder: it starts a test program, or a compiled file declares it as a module.
+fn is_in_test_program(file: &str, sources: &BTreeMap<String, String>) -> bool {
+    let Some((package, name)) = file.split_once("tests/") else { return false };
+    let manifest = read(&format!("{package}Cargo.toml"));
+    let is_discovered = !manifest.contains("autotests = false") && !name.trim_end_matches("/main.rs").contains('/');
+    if is_discovered || manifest.contains(&format!("path = \"tests/{name}\"")) {
+        return true;
+    }
+    let Some((folder, module)) = file.trim_end_matches(".rs").trim_end_matches("/mod").rsplit_once('/') else { return false };
+    let declares = |text: &String| code(text).any(|(_, line)| line.ends_with(&format!("mod {module};")));
+    let parents = ["/mod.rs", "/main.rs", ".rs"].map(|ending| format!("{folder}{ending}"));
+    parents.iter().any(|parent| parent != file && sources.get(parent).is_some_and(declares) && is_in_test_program(parent, sources))
+}
+
 #[test]
 fn no_test_is_left_out() {
     // A test that never runs gives false confidence.
     let [ignore, test] = ["ignore", "test"].map(|name| format!("#[{name}"));
-    let runs = |file: &str, text: &str| match file.split_once("tests/") {
-        // These packages link their tests as one program, so each file must be a module of it.
-        Some((package @ ("" | "crates/kafka/" | "crates/lab/"), name)) => {
-            let module = name.trim_end_matches(".rs");
-            module.contains('/')
-                || ["main", "browser"].contains(&module)
-                || read(&format!("{package}tests/main.rs")).contains(&format!("mod {module};"))
-        }
-        Some(_) => true,
-        // The other libraries are compiled without their unit tests.
-        None => file.starts_with("crates/cli/") || file.starts_with("xtask/") || !code(text).any(|(_, line)| line.contains(&test)),
-    };
-    let left_out: Vec<String> = rust(&["src", "tests", "crates", "xtask", "benches"])
-        .into_iter()
-        .filter(|(file, text)| !runs(file, text) || code(text).any(|(_, line)| line.contains(&ignore)))
-        .map(|(file, _)| file)
-        .collect();
-    assert_none("these leave tests out", &left_out);
+    let sources = BTreeMap::from_iter(rust(&["src", "tests", "crates", "xtask", "benches"]));
+    // The other libraries are compiled without their unit tests.
+    let runs = |file: &str| file.starts_with("crates/cli/src/") || file.starts_with("xtask/") || is_in_test_program(file, &sources);
+    assert!(runs("tests/scene/layout.rs") && !runs("tests/scene/undeclared.rs") && !runs("tests/undeclared/mod.rs"));
+    let has = |text: &str, attribute: &str| code(text).any(|(_, line)| line.contains(attribute));
+    let left_out = sources.iter().filter(|(file, text)| has(text, &ignore) || (has(text, &test) && !runs(file)));
+    assert_none("these leave tests out", &left_out.map(|(file, _)| file.clone()).collect::<Vec<_>>());
 }
 
 #[test]

@@ -11,7 +11,7 @@ use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::{self, Lang, Rich, Term, Word};
 
-use crate::narration::HeadlessPage;
+use crate::text::narration::HeadlessPage;
 
 /// Runs the opening scene, and then `lines`.
 fn after(lines: &str) -> Player {

@@ -388,7 +388,7 @@ const SCENES: &[&str] = &[
      share s1 topics=t group=g
      wait 8s",
     // A record that reaches the next leader too late.
-    super::space_time::LATE_FETCH_SCENARIO,
+    crate::scene::space_time::LATE_FETCH_SCENARIO,
     // Faults of brokers, disks and network links.
     "cluster brokers=4 seed=1 broker.session.timeout.ms=600 broker.heartbeat.interval.ms=100 replica.lag.time.max.ms=500 log.dirs=a,b
      topic t replicas=1,2,3 min.insync.replicas=2

@@ -59,7 +59,7 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
 // Why: a user who kills a broker wants to know how long their application stalled. The page measures the stall from the time of the fault.
 #[test]
 fn stalls_measured_from_the_fault_include_existing_clients() {
-    let player = Player::open(include_str!("clients/killed.txt")).expect("a run that reaches its end");
+    let player = Player::open(include_str!("../clients/killed.txt")).expect("a run that reaches its end");
     let since = latest_outage_start(&player.lab).expect("a broker was killed");
     let waits = |first: usize| {
         let report = ImpactTracker::default().updated_report(&player.lab, first).expect("a report");
@@ -74,7 +74,7 @@ fn stalls_measured_from_the_fault_include_existing_clients() {
 // Why: users record a run of their application, and later ask what happened to its records. The page's tests open the same recording.
 #[test]
 fn a_recorded_run_of_a_stock_client_names_the_records_it_lost() {
-    let mut player = Player::open(include_str!("clients/cut-off.txt")).expect("a run that reaches its end");
+    let mut player = Player::open(include_str!("../clients/cut-off.txt")).expect("a run that reaches its end");
     let lab = &player.lab;
     let lost: Vec<_> = lab.world().ledger.lost_after_ack().collect();
     let names: Vec<String> = lost.iter().map(|(partition, at)| format!("{partition}@{} e{}", at.offset, at.epoch)).collect();

@@ -20,7 +20,7 @@ use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
 use kafka_playground::text::{self, Lang};
 
 /// A Java producer writes with acks=all and a consumer reads with librdkafka. Broker 1 is killed at 0:10.4 and fenced at 0:16.5.
-const KILLED: &str = include_str!("clients/killed.txt");
+const KILLED: &str = include_str!("../clients/killed.txt");
 
 fn view_at(player: &mut Player, at: Micros) -> ClusterView {
     player.lab.seek(EPOCH + at);

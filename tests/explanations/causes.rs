@@ -38,7 +38,7 @@ fn a_fault_that_prolongs_an_outage_is_named() {
 #[test]
 fn a_fault_whose_effect_is_unknown_is_marked() {
     // Why: a run with external clients can't be repeated without the fault.
-    let recording = include_str!("runs/reset-by-member.txt").replace("connect ops", "connect shop");
+    let recording = include_str!("../runs/reset-by-member.txt").replace("connect ops", "connect shop");
     let with_fault = recording.replace("topic t replicas=1,2,3\n", "topic t replicas=1,2,3\ndisk 3 latency=1us\npromise read-once\n");
     assert_causes(&with_fault, &["disk 3 latency=1us (may be unrelated)"], &[]);
 }

@@ -1,9 +1,6 @@
 //! Tests the scene: its static elements must match the cluster's state, and its animations must match the messages in the network.
 
-pub(crate) mod health;
-mod refusals;
-
-use crate::narration::HeadlessPage;
+use crate::text::narration::HeadlessPage;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
@@ -31,7 +28,7 @@ use kafka_playground::world::describe::describe;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The opening scene with "Keep sending" on, so that there is always traffic to draw and to narrate.
-const OPENING: &str = include_str!("busy.txt");
+const OPENING: &str = include_str!("../busy.txt");
 
 fn opening() -> Player {
     Player::open(OPENING).expect("the opening scene")

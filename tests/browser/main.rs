@@ -1,44 +1,25 @@
 //! Tests of the page in headless Chromium. `cargo xtask test` builds the site and runs them; plain `cargo test` skips them.
 
-#[path = "browser/axe.rs"]
 mod axe;
-#[path = "browser/calm.rs"]
 mod calm;
-#[path = "browser/captions.rs"]
 mod captions;
-#[path = "browser/compare.rs"]
 mod compare;
-#[path = "browser/driver.rs"]
 #[allow(dead_code)] // xtask uses the rest
 mod driver;
-#[path = "browser/forms.rs"]
 mod forms;
-#[path = "browser/groups.rs"]
 mod groups;
-#[path = "browser/incident.rs"]
 mod incident;
-#[path = "browser/inside.rs"]
 mod inside;
-#[path = "browser/live.rs"]
 mod live;
-#[path = "browser/loading.rs"]
 mod loading;
-#[path = "browser/questions.rs"]
 mod questions;
-#[path = "browser/runs.rs"]
 mod runs;
-#[path = "browser/search.rs"]
 mod search;
-#[path = "browser/served.rs"]
 mod served;
-#[path = "browser/server.rs"]
 #[allow(dead_code)] // xtask uses the rest
 mod server;
-#[path = "browser/space_time.rs"]
 mod space_time;
-#[path = "browser/storage.rs"]
 mod storage;
-#[path = "browser/story.rs"]
 mod story;
 
 use driver::{Browser, Options, Site, key};

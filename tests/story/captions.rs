@@ -3,7 +3,7 @@
 //! Why: visitors press any button at any time, and trust the caption below the picture. The figures plan their captions on a fork of the
 //! run. These tests ignore that plan, and compare each caption with the picture and the run in every frame.
 
-use crate::story::{front_page, start_figure};
+use super::build::{front_page, start_figure};
 use kafka_playground::kafka::broker::BrokerState;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::ledger::SendStatus;

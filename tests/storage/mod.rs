@@ -1,0 +1,5 @@
+//! Tests that saved files, links and browser storage open again.
+
+mod browser;
+mod recordings;
+mod releases;
