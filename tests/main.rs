@@ -4,6 +4,7 @@ mod attribution;
 mod attribution_of_pipelines;
 mod explanations;
 mod incident;
+mod judge;
 mod language;
 mod missed_tombstones;
 mod overwritten;

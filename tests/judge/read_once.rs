@@ -1,0 +1,7 @@
+//! Judges the cases that are mainly about `read-once`.
+
+#[test]
+fn each_case_gets_its_verdicts() {
+    // Why: each file begins with its own reason.
+    super::check_cases("judge/read-once");
+}
