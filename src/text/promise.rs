@@ -33,6 +33,15 @@ pub fn describe_promise(lang: Lang, promise: &Promise) -> Rich {
         Promise::EffectOnce => {
             say(lang, "Each input of a transactional pipeline takes effect once", "트랜잭션 파이프라인의 입력은 한 번씩만 반영됨", &[])
         }
+        Promise::Pipeline(pipeline) => say(
+            lang,
+            "Each record of %0 has one record in %1",
+            "%0의 레코드마다 %1에 레코드가 하나씩 있음",
+            &[Arg::Code(&pipeline.input), Arg::Code(&pipeline.output)],
+        ),
+        Promise::AllOrNothing => {
+            say(lang, "A transaction is committed or aborted as a whole", "트랜잭션은 전체가 커밋되거나 전체가 중단됨", &[])
+        }
         Promise::WriteWithin(span) => within("Every write succeeds within %0", "모든 쓰기가 %0 안에 성공함", *span),
         Promise::ReadWithin(span) => within("No consumer lags by more than %0", "컨슈머가 %0 넘게 뒤처지지 않음", *span),
         Promise::OnlineWithin(span) => {
@@ -486,6 +495,8 @@ fn kept_template(promise: &Promise, has_wait: bool) -> Template {
         Promise::EffectOnce => {
             ("%0 input record|s committed, each by one transaction.", "입력 레코드 %0개를 각각 트랜잭션 하나가 커밋했습니다.")
         }
+        Promise::Pipeline(_) => ("%0 input record|s, each with one output.", "입력 레코드 %0개에 출력이 하나씩 있습니다."),
+        Promise::AllOrNothing => ("%0 transaction|s, each with one outcome.", "트랜잭션 %0개가 각각 하나의 결과로 끝났습니다."),
         Promise::ReadOnce => (
             "%0 read|s of records, none repeated except after a seek or a deliberate offset reset.",
             "레코드를 %0번 읽었고, seek나 의도한 오프셋 초기화 뒤를 빼면 다시 읽은 적은 없습니다.",
@@ -514,6 +525,8 @@ fn nothing_to_check_template(promise: &Promise) -> Template {
         Promise::EffectOnce => {
             ("No transaction committed the offset of an input record.", "입력 레코드의 오프셋을 커밋한 트랜잭션이 없습니다.")
         }
+        Promise::Pipeline(_) => ("Neither topic has a committed record.", "두 토픽 모두 커밋된 레코드가 없습니다."),
+        Promise::AllOrNothing => ("No transaction with records has ended.", "레코드를 쓰고 끝난 트랜잭션이 없습니다."),
         Promise::OnlineWithin(_) | Promise::Answer { .. } => ("There is no partition.", "파티션이 없습니다."),
     }
 }

@@ -37,6 +37,7 @@
 pub mod cluster;
 pub mod incident;
 pub mod invariants;
+pub mod judge;
 pub mod lab;
 pub mod language;
 pub mod ledger;

@@ -65,6 +65,13 @@ pub struct ShareNode {
     pub client: ShareConsumer,
 }
 
+impl ProducerNode {
+    /// Whether a stream runs, or continues when the producer is started again.
+    pub(crate) fn has_stream(&self) -> bool {
+        self.rate.is_some() || self.interrupted_rate.is_some()
+    }
+}
+
 impl ClientNode {
     /// The group and the topics of a simulated consumer that subscribes to topics.
     pub(crate) fn subscription(&self) -> Option<(&Rc<str>, &[Rc<str>])> {

@@ -41,6 +41,12 @@ impl Cluster {
         self.controllers.keys().map(|id| NodeId(*id)).filter(|node| self.process_of(*node) == *node)
     }
 
+    /// ZooKeeper, the dedicated controllers, and the brokers that have not been unregistered.
+    pub(crate) fn servers(&self) -> impl Iterator<Item = NodeId> {
+        let zookeeper = self.zookeeper.is_some().then_some(crate::kafka::zookeeper::ZOOKEEPER);
+        zookeeper.into_iter().chain(self.dedicated_controllers()).chain(self.member_brokers().map(NodeId))
+    }
+
     /// The rack of a broker or a controller.
     pub fn rack_of(&self, node: NodeId) -> Option<Rc<str>> {
         match self.brokers.get(&self.process_of(node).0) {

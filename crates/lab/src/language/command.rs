@@ -329,6 +329,10 @@ pub enum Promise {
     NoAbortedRead,
     /// In a pipeline that commits its offsets in transactions, each input record is processed by exactly one committed transaction.
     EffectOnce,
+    /// Each record of one topic has one record in another.
+    Pipeline(Pipeline),
+    /// A transaction is committed or aborted as a whole.
+    AllOrNothing,
     /// Every write is acknowledged within this time.
     WriteWithin(Micros),
     /// Every record is read within this time of being stored. This applies to each group and to each consumer without a group.
@@ -339,6 +343,15 @@ pub enum Promise {
     ReadOnce,
     /// At the end of the run, `describe` prints these lines. `*` matches any text within a line.
     Answer { what: DescribeTarget, answer: Vec<String> },
+}
+
+/// The topics of a pipeline that has one output for each input.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Pipeline {
+    pub input: Rc<str>,
+    pub output: Rc<str>,
+    /// Whether an output has the key of its input. Otherwise only the numbers are compared.
+    pub is_by_key: bool,
 }
 
 /// An input from an external client, such as a stock Kafka client. The caller assigns the connection ids.
@@ -616,6 +629,10 @@ impl fmt::Display for Promise {
             Promise::ReadAll => f.write_str("promise read-all"),
             Promise::NoAbortedRead => f.write_str("promise no-aborted-read"),
             Promise::EffectOnce => f.write_str("promise effect-once"),
+            Promise::Pipeline(Pipeline { input, output, is_by_key }) => {
+                write!(f, "promise effect-once in={input} out={output} by={}", if *is_by_key { "key" } else { "count" })
+            }
+            Promise::AllOrNothing => f.write_str("promise all-or-nothing"),
             Promise::WriteWithin(span) => write!(f, "promise write-within {}", DisplayDuration(*span)),
             Promise::Answer { what, answer } => write!(f, "promise {what} answer={}", QuoteIfNeeded(&answer.join("\n"))),
         }

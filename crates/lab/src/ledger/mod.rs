@@ -431,6 +431,11 @@ impl RecordLedger {
         self.partitions.get(partition).is_some_and(|records| records.committed.has(position))
     }
 
+    /// The records below an offset that a consumer has read.
+    pub(crate) fn read_before(&self, partition: &TopicPartition, offset: i64) -> Vec<OffsetRange> {
+        self.partitions.get(partition).map(|records| records.read.within(0..offset).ranges().collect()).unwrap_or_default()
+    }
+
     /// How many records of a partition were acknowledged, including lost ones.
     pub fn acknowledged_count(&self, partition: &TopicPartition) -> u64 {
         self.partitions.get(partition).map_or(0, |records| records.acknowledged.len())

@@ -32,8 +32,12 @@ impl Overwrite {
         else {
             return None;
         };
+        Some((partition, Overwrite::by_append(at, *leader_epoch, *from)))
+    }
+
+    pub(crate) fn by_append(at: Micros, epoch: i32, from: i64) -> Overwrite {
         let former_epoch = i32::MIN + ((at - EPOCH) / SECOND).clamp(0, MAX_SECONDS.into()) as i32;
-        Some((partition, Overwrite { offsets: OffsetRange { epoch: *leader_epoch, from: *from, to: i64::MAX }, former_epoch }))
+        Overwrite { offsets: OffsetRange { epoch, from, to: i64::MAX }, former_epoch }
     }
 
     /// Returns the overwrites with which a new topic takes all positions of a lost one. They must be applied in this order.

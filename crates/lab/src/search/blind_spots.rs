@@ -78,7 +78,7 @@ fn truncation_race(scope: &Scope) -> Option<NotTestedReason> {
 /// Finds a transaction that the scenario has left open, if it matters when that ends. The traffic joins it, and commits it at once.
 fn open_transaction(scope: &Scope) -> Option<NotTestedReason> {
     let world = &scope.base.world;
-    let matters = scope.promise.time_limit().is_some() || world.deferred_lines().next().is_some();
+    let matters = scope.promise.limit().is_some() || world.deferred_lines().next().is_some();
     let (_, producer) = world.producers().filter(|_| matters).find(|(_, of)| {
         of.client.transaction_manager().is_some_and(|manager| manager.status == TransactionStatus::InTransaction)
             && scope.traffic.iter().filter_map(send_of).any(|(sender, _)| *sender == of.name)
@@ -177,7 +177,7 @@ fn offset_beyond_end(world: &World) -> Option<NotTestedReason> {
 /// Finds the longest wait that the default traffic avoids. Also returns how much longer a fault may then make a client wait.
 pub(super) fn bypassed_wait(scope: &Scope) -> Option<(NotTestedReason, Micros)> {
     let batching = longest_batching_wait(scope);
-    let time_left = batching.as_ref().map(|(_, left)| *left).or(scope.promise.time_limit())?;
+    let time_left = batching.as_ref().map(|(_, left)| *left).or(scope.promise.limit())?;
     batching.into_iter().chain(long_transaction(scope, time_left)).min_by_key(|(_, left)| *left)
 }
 
@@ -222,7 +222,7 @@ fn longest_batching_wait(scope: &Scope) -> Option<(NotTestedReason, Micros)> {
     };
     let (wait, node) = waits.into_iter().max()?;
     let reason = NotTestedReason::LongBatchingWait { client: world.name(node).to_string(), setting: setting.to_owned() };
-    Some((reason, scope.promise.time_limit()? - wait))
+    Some((reason, scope.promise.limit()? - wait))
 }
 
 /// Finds a compacted topic of the traffic in which a replica can be away for longer than a tombstone is kept.

@@ -586,7 +586,7 @@ fn overrun_in(run: &SearchRun, promise: &Promise) -> Option<NotTestedReason> {
 }
 
 fn close_to_limit(run: &SearchRun, verdict: &PromiseVerdict) -> Option<NotTestedReason> {
-    let (wait, limit) = (verdict.longest_wait(), verdict.promise.time_limit()?);
+    let (wait, limit) = (verdict.longest_wait(), verdict.promise.limit()?);
     if wait > limit / 100 * CLOSE_TO_LIMIT_PERCENT {
         return Some(NotTestedReason::CloseToLimit { faults: fault_names(run) });
     }

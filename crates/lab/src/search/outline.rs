@@ -115,7 +115,7 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
     // A run must reach its end to be repeated at other times, so another duration can't stand for its own.
     run.timeout_race().map(|_| BTreeSet::from_iter(run.injections.iter().map(|injection| injection.lasts))).hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting, and on who must wait for a timeout.
-    if scope.promise.time_limit().is_some() {
+    if scope.promise.limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));
         // TCP repeats an attempt to connect after 1, 3 and 7 seconds, so its age decides how long it outlasts a cut.
         let attempts = scope.nodes.iter().flat_map(|from| world.network.connection_attempts(*from).map(move |attempt| (from, attempt)));
@@ -151,7 +151,7 @@ pub(super) fn writes_in_flight(scope: &Scope, run: &SearchRun) -> Vec<(NodeId, N
         FlightBody::Request { request, .. } if is_first && run.follows_readers && request.api() == Api::OffsetCommit => {
             Some(WriteMessage::OffsetCommit)
         }
-        FlightBody::Response { response: Response::Fetch(fetched), .. } if is_first && scope.promise.time_limit().is_some() => {
+        FlightBody::Response { response: Response::Fetch(fetched), .. } if is_first && scope.promise.limit().is_some() => {
             fetched.iter().any(|of| is_internal(&of.partition.topic) && !of.batches.is_empty()).then_some(WriteMessage::CoordinatorRecord)
         }
         FlightBody::Open if is_first && world.producer(flight.from).is_some() => Some(WriteMessage::Open),

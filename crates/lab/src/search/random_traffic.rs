@@ -39,7 +39,7 @@ pub(super) fn generate(scope: &Scope, spec: &SearchSpec, moments: &[Micros], rng
     for (producer, destinations) in all.iter() {
         let node = world.client(producer).and_then(|node| world.producer(node));
         // Nor would a producer that can't keep up with a burst.
-        let per_record = node.filter(|_| scope.promise.time_limit().is_some()).map_or(0, |of| traffic::time_per_record(world, of));
+        let per_record = node.filter(|_| scope.promise.limit().is_some()).map_or(0, |of| traffic::time_per_record(world, of));
         let mut writer = Writer { producer, destinations, moments, min_interval: min_interval.max(per_record), rng };
         let has_own_stream = node.is_some_and(|of| of.rate.is_some());
         commands.extend(if transactional.contains(producer) {

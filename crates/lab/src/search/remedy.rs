@@ -83,7 +83,7 @@ pub(super) fn remedies(scenario: &str, scope: &Scope, found: &Schedule, harmed: 
     let harmed = harmed.filter(|harmed| world.user_topics().any(|topic| topic == *harmed));
     let harmed: Vec<&Rc<str>> = world.user_topics().filter(|topic| harmed.is_none_or(|harmed| harmed == *topic)).collect();
     let Ok(script) = Script::parse(scenario).map(|script| with_explicit_defaults(script, world)) else { return Vec::new() };
-    let is_too_slow = promise.time_limit().is_some() && !has_skip;
+    let is_too_slow = promise.limit().is_some() && !has_skip;
     let settings = if is_too_slow { faster_settings(world, promise, found) } else { safer_settings(&script, world, scope, found, &harmed) };
     let failed = || found.injections.iter().flat_map(|injection| &injection.fault.nodes);
     // Against a fault of a client, more replicas could help only by chance, because they change the timing.
@@ -207,7 +207,7 @@ fn supports_elr(command: &Command) -> bool {
 fn faster_settings(world: &World, promise: &Promise, found: &Schedule) -> Vec<String> {
     // The timeout can expire once for each fault, and the recovery may take as long again.
     let parts = found.injections.len().max(1) as Micros + 1;
-    let target = (promise.time_limit().unwrap_or_default() / parts).max(MIN_TIMEOUT);
+    let target = (promise.limit().unwrap_or_default() / parts).max(MIN_TIMEOUT);
     let (ms, heartbeat_ms) = (target / MILLISECOND, target / MILLISECOND / HEARTBEATS_PER_SESSION);
     let mut settings = Vec::new();
     match world.zookeeper {

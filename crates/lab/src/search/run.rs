@@ -158,7 +158,7 @@ impl SearchRun {
     pub(super) fn new(world: World, promise: &Promise, application: Application) -> SearchRun {
         // Consumers cannot affect whether an acknowledged record is stored. Ignoring them makes more states equal.
         let follows_readers = *promise != Promise::NothingLost;
-        let longest = durations::timeouts(&world).last().copied().max(promise.time_limit()).unwrap_or_default();
+        let longest = durations::timeouts(&world).last().copied().max(promise.limit()).unwrap_or_default();
         // A consumer notices a change with its next heartbeat, and commits what it has read only some time later.
         let consumers = world.consumers().filter(|_| follows_readers).map(|(_, consumer)| consumer.client.config());
         let min_duration = consumers.map(|config| config.auto_commit_interval.max(config.heartbeat_interval)).max().unwrap_or_default();
@@ -190,7 +190,7 @@ impl SearchRun {
             active: Vec::new(),
             prolonged: BTreeSet::new(),
             changed_at: world.now,
-            settling_time: promise.time_limit().is_none().then(|| durations::settling_time(&world)),
+            settling_time: promise.limit().is_none().then(|| durations::settling_time(&world)),
             initial_settling_time: (!is_at_rest(&world, follows_readers)).then(|| durations::settling_time(&world)),
             min_fault_age: 0,
             is_settling: false,
@@ -627,7 +627,7 @@ impl SearchRun {
     /// the run longer would get the blame.
     fn has_wait_without_fault(&self) -> bool {
         let is_wait = |doubt| matches!(doubt, Finding::StillOffline | Finding::PendingWrites | Finding::PendingReads);
-        self.injections.is_empty() && self.promise.time_limit().is_some() && self.verdict().finding.is_some_and(is_wait)
+        self.injections.is_empty() && self.promise.limit().is_some() && self.verdict().finding.is_some_and(is_wait)
     }
 
     /// Whether a running consumer, or a group with one, has records to read.

@@ -91,7 +91,7 @@ impl Scope {
         faults.retain(|fault| !fault.is_excluded_by(world, &spec.spared));
         recoveries.retain(|step| !step.is_excluded_by(world, &spec.spared));
 
-        let given = spec.lasts.iter().filter_map(|lasts| lasts.finite()).chain(spec.promise.time_limit());
+        let given = spec.lasts.iter().filter_map(|lasts| lasts.finite()).chain(spec.promise.limit());
         let longest = given.chain(durations::timeouts(world)).max().unwrap_or_default();
         let at_rest = follows_readers.then(|| base.world_at_rest());
         let classifier = Classifier::new(world, &faults, &spec.meanwhile, at_rest.as_ref(), longest.saturating_mul(spec.faults as Micros));
@@ -129,7 +129,7 @@ impl Scope {
         }
 
         let timeouts = durations::timeouts(&trial.world);
-        let with_promise: BTreeSet<Micros> = timeouts.iter().copied().chain(spec.promise.time_limit()).filter(|time| *time > 0).collect();
+        let with_promise: BTreeSet<Micros> = timeouts.iter().copied().chain(spec.promise.limit()).filter(|time| *time > 0).collect();
         let default_durations = durations::default_durations(&Vec::from_iter(with_promise));
         // The user may have chosen a duration to outlast a retention time, so no shorter one can stand for it.
         let own = spec.lasts.iter().filter(|lasts| !default_durations.contains(lasts)).filter_map(|lasts| lasts.finite());

@@ -136,7 +136,7 @@ impl Trial {
             self.result.breaking_seed = Some(seed);
             return;
         }
-        let is_searched = seed <= SEARCHED_SEEDS && spec.promise.time_limit().is_some() && !is_large(&self.search.scope.base.world);
+        let is_searched = seed <= SEARCHED_SEEDS && spec.promise.limit().is_some() && !is_large(&self.search.scope.base.world);
         (self.result.search, self.reseeded) = (None, search.filter(|_| is_searched).map(|search| (seed, search)));
     }
 }

@@ -142,13 +142,8 @@ impl VariantTrials {
         let is_near = |limit| 3 * wait + check_period(&run.world, wait) > limit || ends_zookeeper_sessions(scope, schedule);
         let ack_wait = ack_wait(run, &scope.promise);
         let near_timeout = ack_wait.filter(|wait| is_near_timeout(&run.world, *wait));
-        let critical = scope
-            .promise
-            .time_limit()
-            .is_some_and(is_near)
-            .then_some(wait)
-            .max(near_timeout)
-            .max(wait_near_blocking_limit(run, &scope.promise));
+        let critical =
+            scope.promise.limit().is_some_and(is_near).then_some(wait).max(near_timeout).max(wait_near_blocking_limit(run, &scope.promise));
         let later = critical.map(|wait| self.later_times(scope, schedule, wait)).unwrap_or_default();
         let later = [later, self.other_races(run, schedule)].concat();
         let fewer_sends = if ack_wait >= Some(MIN_CONNECT_TIMEOUT) { self.with_failed_leaders_only(scope, schedule) } else { Vec::new() };

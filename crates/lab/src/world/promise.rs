@@ -64,8 +64,8 @@ impl PromiseVerdict {
 
 impl Promise {
     /// The promises that are checked if a run declares none. Every correct at-least-once or exactly-once application keeps them.
-    pub const DEFAULTS: [Promise; 5] =
-        [Promise::NothingLost, Promise::KeyOrder, Promise::ReadAll, Promise::NoAbortedRead, Promise::EffectOnce];
+    pub const DEFAULTS: [Promise; 6] =
+        [Promise::NothingLost, Promise::KeyOrder, Promise::ReadAll, Promise::NoAbortedRead, Promise::AllOrNothing, Promise::EffectOnce];
 
     /// Evaluates the promise against a run's report and its final world.
     pub(crate) fn evaluate(&self, report: &ClientImpactReport, world: &World) -> PromiseVerdict {
@@ -292,7 +292,7 @@ impl Promise {
                 ],
             ),
             Promise::OnlineWithin(_) => (&[F::Offline], &[F::PartlyOffline, F::StillOffline, F::DeletedOffline]),
-            Promise::Answer { .. } => (&[], &[]),
+            Promise::Answer { .. } | Promise::AllOrNothing | Promise::Pipeline(_) => (&[], &[]),
         }
     }
 
@@ -324,11 +324,12 @@ impl Promise {
             Promise::EffectOnce => coverage.transactional_inputs,
             Promise::OnlineWithin(_) => coverage.partitions,
             Promise::Answer { .. } => 1,
+            Promise::AllOrNothing | Promise::Pipeline(_) => 0,
         }
     }
 
     /// For a promise about a time, the longest wait that it allows.
-    pub(crate) fn time_limit(&self) -> Option<Micros> {
+    pub(crate) fn limit(&self) -> Option<Micros> {
         self.wait_limit().map(|(_, limit)| limit)
     }
 

@@ -1,7 +1,7 @@
 //! Parses the `promise` command.
 
 use super::{ExpectedSyntax, LineParser, Parsed, describe};
-use crate::language::command::Promise;
+use crate::language::command::{Pipeline, Promise};
 
 pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
     let within = |line: &mut LineParser| line.next(ExpectedSyntax::Duration)?.duration();
@@ -16,6 +16,7 @@ pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
         ("read-all", 'a'),
         ("no-aborted-read", 'b'),
         ("effect-once", 'e'),
+        ("all-or-nothing", 't'),
         ("write-within", 'p'),
         ("describe", 'd'),
     ];
@@ -29,7 +30,8 @@ pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
         'r' => Promise::ReadOnce,
         'a' => Promise::ReadAll,
         'b' => Promise::NoAbortedRead,
-        'e' => Promise::EffectOnce,
+        'e' => parse_pipeline(line)?.map_or(Promise::EffectOnce, Promise::Pipeline),
+        't' => Promise::AllOrNothing,
         'p' => Promise::WriteWithin(within(line)?),
         _ => {
             let what = describe(line)?;
@@ -38,4 +40,19 @@ pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
             Promise::Answer { what, answer: answer.text.lines().map(str::to_owned).collect() }
         }
     })
+}
+
+/// Parses the options of `effect-once`. Returns `None` if there are none.
+fn parse_pipeline(line: &mut LineParser) -> Parsed<Option<Pipeline>> {
+    let mut options = line.options(&["in", "out", "by"], None)?;
+    let is_by_key = options.read("by", |word| word.choice(&[("key", true), ("count", false)]))?;
+    match [options.take("in"), options.take("out")] {
+        [Some(input), Some(output)] => Ok(Some(Pipeline {
+            input: input.text.as_str().into(),
+            output: output.text.as_str().into(),
+            is_by_key: is_by_key.unwrap_or(true),
+        })),
+        [None, None] if is_by_key.is_none() => Ok(None),
+        [input, _] => Err(options.missing(ExpectedSyntax::Given(if input.is_none() { "in" } else { "out" }))),
+    }
 }
