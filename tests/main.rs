@@ -1,13 +1,10 @@
 //! All tests that need no browser, in one binary, because each additional test binary would link the library again.
 
-mod attribution;
-mod attribution_of_pipelines;
 mod explanations;
 mod incident;
 mod judge;
 mod language;
 mod missed_tombstones;
-mod overwritten;
 mod scene;
 mod search;
 mod search_application;
@@ -32,16 +29,4 @@ mod storage;
 mod story;
 mod text;
 mod tidy;
-mod verdicts;
-mod verdicts_after_later_events;
-mod verdicts_after_loss;
-mod verdicts_of_dead_letters;
-mod verdicts_of_former_leaders;
-mod verdicts_of_injected_errors;
-mod verdicts_of_keys;
-mod verdicts_of_new_topics;
-mod verdicts_of_pipelines;
-mod verdicts_of_prefetch;
-mod verdicts_of_reads;
-mod verdicts_of_waits;
 mod what_if;

@@ -1,6 +1,8 @@
 //! Tests that "What led to it" names the faults that contributed to a harm, and no others.
 
-use crate::verdicts::{report, run};
+use crate::judge::{WITH_GROUP, WITH_PRODUCER, assert_says, report, run};
+use kafka_playground::kafka::fact::Fact;
+use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, cause_chain};
 
 const CLUSTER: &str = "cluster brokers=4 · topic o replicas=1,2,3 min.insync.replicas=2 · producer p · produce p o value=1";
 
@@ -137,4 +139,105 @@ fn the_send_of_the_lost_record_is_named() {
     };
     assert_causes(&scenario(0), &["key bob"], &["key alice"]);
     assert_causes(&scenario(1), &["key bob"], &[]);
+}
+
+#[test]
+fn a_loss_is_explained_although_its_topic_is_created_again() {
+    // Why: the new topic has another record at the same position, and the report told that record's history.
+    let lab =
+        run("cluster brokers=2 · topic t replicas=1 · producer p · produce p t value=a · lose-disk 1 · start 1 · wait 10s · delete t \
+        · wait 5s · topic t replicas=2 · producer q · produce q t value=b");
+    assert_says(&lab, &["produce p t value=a", "broker-1 loses t-0@0"]);
+    assert!(!report(&lab).contains("value=b"), "{}", report(&lab));
+}
+
+#[test]
+fn the_cause_of_a_loss_names_the_power_losses() {
+    // Why: with `acks=all` the same records are lost, so blaming the acks would lead to a useless remedy.
+    let lab = run(&format!(
+        "{WITH_PRODUCER} · produce p1 orders value=a · power-loss 1 · power-loss 2 · power-loss 3 · start 1 · start 2 · start 3 · wait 1m"
+    ));
+    assert_says(&lab, &["1 record lost", "power-loss 1", "power-loss 2", "power-loss 3"]);
+    // The search finds this one. Broker 2 never has the record, so it is not to blame.
+    let found = "send p1 orders value=a · power-loss 2 · @8.071 power-loss 3 · @9.053 start 2 · @9.071 start 3 · @17.08 power-loss 1 \
+        · @18.08 start 1 · wait 10s";
+    let lab = run(&format!("{WITH_PRODUCER} · {found}"));
+    assert_says(&lab, &["1 record lost", "You power-loss 1", "broker-1 loses orders-0@0"]);
+    assert!(!report(&lab).contains("broker-2 loses"), "{}", report(&lab));
+}
+
+#[test]
+fn every_broken_promise_is_explained_from_its_fault_on() {
+    // Why: these three once had an empty explanation.
+    let plain = WITH_PRODUCER.replace("producer p1", "producer p1 enable.idempotence=false batch.size=1");
+    let twice = format!("{plain} · on Produce lose response · produce p1 orders value=a · promise stored-once");
+    assert_says(&run(&twice), &["the response is lost", "p1 retries a batch", "broker-1 appends orders-0@1"]);
+    let reordered = format!("{plain} · on Produce error NOT_ENOUGH_REPLICAS · send p1 orders key=k value=a count=3 · wait 5s");
+    assert_says(&run(&reordered), &["broker-1 refuses p1's Produce request", "p1 retries a batch", "broker-1 appends orders-0@2"]);
+    let next = "consumer c2 topics=orders group=g auto.offset.reset=earliest · wait 1m · promise read-once";
+    let reread = format!("{WITH_GROUP} · produce p1 orders · wait 100ms · kill c1 · {next}").replacen(
+        "group=g",
+        "group=g enable.auto.commit=false",
+        1,
+    );
+    assert_says(&run(&reread), &["You kill c1", "its session timed out", "c2 reads orders-0@0"]);
+}
+
+#[test]
+fn the_second_read_of_a_former_owner_is_explained() {
+    // Why: a read below the committed offset was taken for a deliberate seek.
+    let zombie =
+        "consumer c2 topics=orders group=g · wait 8s · freeze c1 · produce p1 orders value=v count=3 · wait 55s · thaw c1 · wait 10s";
+    assert_says(&run(&format!("{WITH_GROUP} · {zombie} · promise read-once")), &["c2 had read orders-0@", "not knowing yet"]);
+}
+
+#[test]
+fn the_second_delivery_to_a_share_group_is_explained() {
+    // Why: only a delivery count above 1 was noticed, and the new leader counts from 1.
+    let scenario = "cluster brokers=3 · topic a replicas=1,2,3 · producer p · config group=g share.auto.offset.reset=earliest \
+        · share s topics=a group=g · wait 15s · cut s -> 1 · produce p a · wait 100ms · kill 1 · wait 1m";
+    assert_says(&run(&format!("{scenario} · promise read-once")), &["that a share group got again is a-0@0", "What led to it"]);
+}
+
+#[test]
+fn a_loss_by_a_delayed_abort_names_the_marker() {
+    // Why: a delayed EndTxn ends the next transaction (KAFKA-17754), which looks like a decision of the application.
+    assert_says(&run(include_str!("../runs/late-abort.txt")), &["ABORT", "is committed"]);
+}
+
+#[test]
+fn a_second_read_names_the_commit_that_was_ignored() {
+    // Why: the remedy differs from that for a commit that was never made.
+    assert_says(&run(&format!("{}\npromise read-once", include_str!("../runs/assign-from-start.txt"))), &["The offset was committed"]);
+}
+
+#[test]
+fn a_loss_is_explained_although_a_new_record_has_its_offset_and_epoch() {
+    // Why: records were told apart by offset and epoch alone.
+    let lab = run("cluster brokers=1 profile=3.9-zk · topic t replicas=1 · producer p enable.idempotence=false · produce p t value=old \
+        · power-loss 1 · wait 30s · start 1 · wait 30s · on Produce t lose response · produce p t value=new");
+    assert_says(&lab, &["value=old", "power-loss 1"]);
+}
+
+#[test]
+fn a_loss_keeps_its_time_when_the_topic_is_deleted() {
+    // Why: the verdict gave the end of the run as the time of the loss.
+    let loss =
+        "cluster brokers=2 · topic t replicas=1,2 · producer p acks=1 · produce p t · wait 1s · cut 1 2 · produce p t · kill 1 · wait 15s";
+    let time = |then| run(&format!("{loss} · {then} · promise nothing-lost")).review().verdicts[0].worst_case_time().expect("a loss");
+    assert_eq!(time("delete t · wait 5s"), time("wait 5s"));
+}
+
+#[test]
+fn a_second_unclean_election_is_named_as_the_cause_of_a_loss() {
+    // Why: the partition was still recovering from the first one, and the new leader had another record at that offset.
+    let lab = run(
+        "cluster brokers=2 broker.session.timeout.ms=4000 · topic t replicas=1,2 unclean.leader.election.enable=true · producer p \
+        · kill 1 · wait 10s · produce p t value=first · kill 2 · start 1 · wait 10s · produce p t value=second · kill 1 · start 2 · wait 20s",
+    );
+    let (partition, position) =
+        lab.world().lost_records().into_iter().rfind(|(_, position)| position.epoch > 1).expect("the second record is lost");
+    let is_election = |fact: &Fact| matches!(fact, Fact::LeaderElected { to: 2, unclean: true, .. });
+    let is_cause = |step: &CauseStep| matches!(&step.what, CauseKind::Fact(entry) if is_election(&entry.fact));
+    assert!(cause_chain(&lab, &WhyTarget::Record(partition, position)).iter().any(is_cause));
 }

@@ -1,15 +1,21 @@
-//! Tests the judge against labelled runs. README.md describes the cases.
+//! Tests the judge: its verdicts on labelled runs, which README.md describes, and the reports that are built on them.
 
+mod comparisons;
+mod counts;
 mod effect_once;
+mod evidence;
 mod key_order;
 mod no_aborted_read;
 mod nothing_lost;
 mod nothing_read_lost;
 mod online_within;
+mod passing;
 mod read_all;
 mod read_once;
 mod read_within;
 mod recordings;
+mod report;
+mod simulation;
 mod stored_once;
 mod write_within;
 
@@ -17,10 +23,36 @@ use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::language::command::{Command, Promise};
+use kafka_playground::text::Lang;
+use kafka_playground::text::report::format_report;
 use kafka_playground::world::World;
 use kafka_playground::world::promise::Outcome;
 use std::path::Path;
 use std::{env, fs};
+
+/// A cluster with a topic and a producer.
+pub(crate) const WITH_PRODUCER: &str = "cluster brokers=3 · topic orders replicas=1,2,3 min.insync.replicas=2 · producer p1 · wait 8s";
+/// A cluster with a topic, a producer, and a group that has joined.
+pub(crate) const WITH_GROUP: &str =
+    "cluster brokers=3 · topic orders replicas=1,2,3 · producer p1 · consumer c1 topics=orders group=g · wait 6s";
+
+/// Runs a scenario whose lines are separated by ` · `.
+pub(crate) fn run(scenario: &str) -> Lab {
+    Player::open(&scenario.replace(" · ", "\n")).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
+}
+
+pub(crate) fn report(lab: &Lab) -> String {
+    let review = lab.review();
+    format_report(Lang::En, &review, lab.world(), &review.causes(lab), None)
+}
+
+#[track_caller]
+pub(crate) fn assert_says(lab: &Lab, parts: &[&str]) {
+    let report = report(lab);
+    for part in parts {
+        assert!(report.contains(part), "{part:?} is not in:\n{report}");
+    }
+}
 
 /// The verdict on a promise, as a case spells it.
 fn verdict(lab: &Lab, promise: &Promise) -> String {

@@ -6,7 +6,6 @@ mod follow;
 mod invariants;
 mod links;
 mod outside;
-mod promises;
 mod quorum;
 mod races;
 mod roles;
