@@ -1,7 +1,7 @@
 //! Checks the page against WCAG 2.2 AA with axe, visiting its views by keyboard only.
 
 use super::compare::LOST_RECORD_SCENARIO;
-use super::driver::{Browser, Options, key};
+use super::driver::{Browser, FINISH_ANIMATIONS_SCRIPT, Options, key};
 use super::{TestResult, ensure, open};
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
@@ -19,6 +19,7 @@ pub(crate) fn inject(browser: &Browser) -> TestResult {
 }
 
 pub(crate) fn violations(browser: &Browser) -> Result<Vec<String>, String> {
+    browser.js(FINISH_ANIMATIONS_SCRIPT)?;
     Ok(browser.js(AXE_SCRIPT)?.as_array().into_iter().flatten().map(|rule| rule.to_string()).collect())
 }
 

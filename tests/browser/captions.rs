@@ -25,10 +25,11 @@ fn earlier_captions_can_be_read_again() -> TestResult {
     // Why: users may miss a caption, not know one of its terms, or rewind the run. They must still find their way without help.
     let (browser, _site) = open(&Options::default())?;
     browser.js("playground.apply('kill 3')")?;
-    browser.wait_for("return /controller does not know it yet/.test(caption().textContent)")?;
+    // Pause in the same script, so that the caption cannot pass before the next one runs.
+    browser.wait_for("return /controller does not know it yet/.test(caption().textContent) && (playground.pause(), true)")?;
     browser.js("caption().querySelector('dfn').focus()")?;
     browser.wait_for("return /fences dead brokers/.test(one('tooltip')?.textContent)")?;
-    browser.js("document.activeElement.blur(); playground.pause(); playground.seek(playground.state().time + 14e6)")?;
+    browser.js("document.activeElement.blur(); playground.seek(playground.state().time + 14e6)")?;
     browser.click("one('button', 'What was explained before')")?;
     browser.wait_for("return /does not know it yet/.test(caption().textContent)")?;
     browser.click("one('button', '0:', caption())")?;

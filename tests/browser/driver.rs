@@ -12,8 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// How long to wait for anything before the test fails.
-pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long to wait for anything before the test fails. Only a failing test waits this long, so it can be generous to a busy machine.
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The settings of a browser.
 #[derive(Clone, Debug)]
@@ -26,11 +26,13 @@ pub(crate) struct Options {
     pub(crate) dark: bool,
     /// Whether to emulate `prefers-reduced-motion`.
     pub(crate) reduced_motion: bool,
+    /// Whether pages may install their service worker. It copies the whole site, which takes longer than many tests.
+    pub(crate) service_worker: bool,
 }
 
 impl Default for Options {
     fn default() -> Options {
-        Options { size: (1440, 900), language: "en-US", dark: false, reduced_motion: false }
+        Options { size: (1440, 900), language: "en-US", dark: false, reduced_motion: false, service_worker: false }
     }
 }
 
@@ -65,12 +67,33 @@ const SCRIPT_PRELUDE: &str = "
     const lost = () => parseInt(all('button', '', one('list', 'Cluster health') ?? null).at(-1)?.textContent ?? 0);
     const caption = () => [...document.querySelectorAll('[data-caption]')].find((sentence) => sentence.checkVisibility());";
 
+/// Runs in every new document, and counts its timers without a delay. After 16 ms of work, Yew leaves the rest to such a timer. So on a
+/// busy machine, an event has often been delivered while its effect is not on the page yet.
+const COUNT_YIELDS_SCRIPT: &str = "{
+    const [setTimer, pending] = [setTimeout, new Set()];
+    window.setTimeout = (run, delay, ...rest) => {
+        const timer = setTimer((...given) => { pending.delete(timer); run(...given) }, delay, ...rest);
+        if (!delay) pending.add(timer);
+        return timer;
+    };
+    // A page that plays may always have more to render, so the wait is limited.
+    window.untilRendered = async () => {
+        for (let turn = 0; turn < 10 && pending.size > 0; turn++) await new Promise((done) => setTimer(done));
+    };
+}";
+
+const NO_SERVICE_WORKER_SCRIPT: &str = "if (navigator.serviceWorker) navigator.serviceWorker.register = () => new Promise(() => {})";
+
+/// Brings all CSS animations to their end. A click misses a button whose panel is still sliding in.
+pub(crate) const FINISH_ANIMATIONS_SCRIPT: &str = "for (const animation of document.getAnimations()) animation.finish();";
+
 /// A pool of idle browsers. Browsers are reused, because starting one and compiling the wasm takes longer than most tests.
 static IDLE_DRIVERS: Mutex<Vec<Arc<Driver>>> = Mutex::new(Vec::new());
 
 /// A browser with one new tab. Earlier tests may have used the same browser, but with other origins.
 pub(crate) struct Browser {
     driver: Arc<Driver>,
+    options: Options,
 }
 
 /// WebDriver's codes for keys that are not characters.
@@ -120,7 +143,7 @@ impl Driver {
         }
         let answer = driver.call("POST", "/session", Some(&wanted))?;
         driver.session = format!("/session/{}", answer["sessionId"].as_str().ok_or("a session without an id")?);
-        driver.post("/timeouts", &json!({"script": 60_000, "pageLoad": 60_000}))?;
+        driver.post("/timeouts", &json!({"script": WAIT_TIMEOUT.as_millis(), "pageLoad": WAIT_TIMEOUT.as_millis()}))?;
         Ok(driver)
     }
 
@@ -184,14 +207,22 @@ impl Browser {
             Some(idle.swap_remove(at))
         });
         let driver = idle.map_or_else(|| Driver::start(options.language).map(Arc::new), Ok)?;
-        let browser = Browser { driver };
+        let browser = Browser { driver, options: options.clone() };
         // chromedriver opens tabs in the background, where elements get no focus and timers are late.
         browser.devtools_command("Page.bringToFront", &json!({}))?;
-        browser.resize(options.size.0, options.size.1)?;
+        browser.prepare_tab()?;
         browser.set_media_preferences(options.dark, options.reduced_motion)?;
         // Discard console messages from an earlier test.
         browser.take_console_messages()?;
         Ok(browser)
+    }
+
+    fn prepare_tab(&self) -> Result<(), String> {
+        let Options { size: (width, height), service_worker, .. } = self.options;
+        for source in [COUNT_YIELDS_SCRIPT].into_iter().chain((!service_worker).then_some(NO_SERVICE_WORKER_SCRIPT)) {
+            self.devtools_command("Page.addScriptToEvaluateOnNewDocument", &json!({"source": source}))?;
+        }
+        self.resize(width, height)
     }
 
     fn post(&self, path: &str, body: &Value) -> Result<Value, String> {
@@ -213,42 +244,50 @@ impl Browser {
         self.post("/refresh", &json!({})).map(|_| ())
     }
 
-    /// Runs `body` as the body of a JavaScript function and returns its result. If the result is a promise, awaits it.
+    /// Waits until the page has rendered what happened so far, then runs `body` as the body of an async JavaScript function.
     pub(crate) fn js(&self, body: &str) -> Result<Value, String> {
         self.js_with(body, &[])
     }
 
     /// Like `js`, but passes `arguments` to the function.
     pub(crate) fn js_with(&self, body: &str, arguments: &[Value]) -> Result<Value, String> {
-        let script = format!("{SCRIPT_PRELUDE} {{ {body} }}");
+        let script = format!("await window.untilRendered?.(); {SCRIPT_PRELUDE} {{ {body} }}");
         self.post("/execute/sync", &json!({"script": script, "args": arguments})).map_err(|e| format!("{e}\n  in: {body}"))
     }
 
-    /// Waits until a script returns a truthy value, and returns that value.
+    /// Waits until a script returns a truthy value, and returns that value. The script may throw until then.
     pub(crate) fn wait_for(&self, body: &str) -> Result<Value, String> {
         self.wait_up_to(WAIT_TIMEOUT, body)
     }
 
     /// Like [`Self::wait_for`], for work whose duration depends on the speed of the machine.
     pub(crate) fn wait_up_to(&self, timeout: Duration, body: &str) -> Result<Value, String> {
+        let is_truthy = |value: &Value| ![Value::Null, json!(false), json!(0), json!("")].contains(value);
+        self.retry(timeout, || Some(self.js(body)?).filter(is_truthy).ok_or_else(|| format!("still false: {body}")))
+    }
+
+    fn retry(&self, timeout: Duration, attempt: impl Fn() -> Result<Value, String>) -> Result<Value, String> {
         let began = Instant::now();
         loop {
-            let value = self.js(body)?;
-            if !matches!(value, Value::Null | Value::Bool(false)) && value != json!(0) && value != json!("") {
-                return Ok(value);
+            match attempt() {
+                Err(why) if began.elapsed() > timeout => {
+                    return Err(format!("timed out: {why}\n  the console says: {:?}", self.take_console_messages()));
+                }
+                Err(_) => std::thread::sleep(Duration::from_millis(40)),
+                done => return done,
             }
-            if began.elapsed() > timeout {
-                return Err(format!("timed out waiting for: {body}\n  the console says: {:?}", self.take_console_messages()));
-            }
-            std::thread::sleep(Duration::from_millis(40));
         }
     }
 
-    /// Clicks in the middle of the element that an expression finds, such as `one('button', 'Send')`.
+    /// Clicks in the middle of the element that an expression finds, such as `one('button', 'Send')`. Waits until the element is there, and
+    /// nothing covers it.
     pub(crate) fn click(&self, element: &str) -> Result<(), String> {
-        let found = self.js(&format!("return {element}"))?;
-        let id = id(&found).ok_or_else(|| format!("no {element}"))?;
-        self.post(&format!("/element/{id}/click"), &json!({})).map(|_| ()).map_err(|e| format!("clicking {element}: {e}"))
+        let attempt = || {
+            let found = self.js(&format!("{FINISH_ANIMATIONS_SCRIPT} return {element}"))?;
+            let id = id(&found).ok_or_else(|| format!("no {element}"))?;
+            self.post(&format!("/element/{id}/click"), &json!({})).map_err(|e| format!("clicking {element}: {e}"))
+        };
+        self.retry(WAIT_TIMEOUT, attempt).map(drop)
     }
 
     /// The accessible names of the elements that an expression finds, as the browser computes them for screen readers.
@@ -264,8 +303,7 @@ impl Browser {
         let before = self.driver.get("/window")?;
         let next = self.post("/window/new", &json!({"type": "tab"}))?;
         self.go_to_tab(&next["handle"])?;
-        let (width, height) = Options::default().size;
-        self.resize(width, height)?;
+        self.prepare_tab()?;
         Ok(before)
     }
 
@@ -273,11 +311,13 @@ impl Browser {
         self.post("/window", &json!({"handle": tab})).map(|_| ())
     }
 
-    /// Presses keys one after another.
+    /// Presses keys one after another. Each waits for the effect of the last, which may move the focus and so decide who gets the key.
     pub(crate) fn press(&self, keys: &[&str]) -> Result<(), String> {
-        let actions: Vec<Value> =
-            keys.iter().flat_map(|k| [json!({"type": "keyDown", "value": k}), json!({"type": "keyUp", "value": k})]).collect();
-        self.post("/actions", &json!({"actions": [{"type": "key", "id": "keyboard", "actions": actions}]})).map(|_| ())
+        keys.iter().try_for_each(|key| {
+            self.js("")?;
+            let actions = json!([{"type": "keyDown", "value": key}, {"type": "keyUp", "value": key}]);
+            self.post("/actions", &json!({"actions": [{"type": "key", "id": "keyboard", "actions": actions}]})).map(drop)
+        })
     }
 
     /// Resizes the page, in CSS pixels.

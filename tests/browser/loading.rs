@@ -24,7 +24,7 @@ fn copy_folder(from: &Path, to: &Path) -> std::io::Result<()> {
 #[test]
 fn embedded_figures_and_questions_open_offline() -> TestResult {
     // Why: a class that has loaded the front page once must be able to follow all its links without a network.
-    let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
+    let (site, browser) = (Site::serve(&site())?, Browser::start(&Options { service_worker: true, ..Options::default() })?);
     browser.navigate(&site.address)?;
     browser.wait_for(IS_CONTROLLED)?;
     let address = site.address.clone();
@@ -55,7 +55,7 @@ fn an_update_breaks_neither_open_tabs_nor_offline_use() -> TestResult {
             std::thread::spawn(move || server::respond(stream, "/", &served, "max-age=600"));
         }
     });
-    let browser = Browser::start(&Options::default())?;
+    let browser = Browser::start(&Options { service_worker: true, ..Options::default() })?;
     browser.navigate(&lab)?;
     browser.wait_for(IS_CONTROLLED)?;
 

@@ -12,6 +12,8 @@ mod incident;
 mod inside;
 mod live;
 mod loading;
+#[path = "../../crates/lab/tests/long.rs"]
+mod long;
 mod questions;
 mod runs;
 mod search;
@@ -29,6 +31,7 @@ use kafka_playground::lab::{Lab, golden, runner};
 use kafka_playground::scenario::script::answer_matches;
 use kafka_playground::sim::EPOCH;
 use kafka_playground::world::canon;
+use long::short_or_long;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -140,7 +143,7 @@ fn number(state: &Value, pointer: &str) -> i64 {
 #[test]
 fn loads_cleanly_from_its_own_origin() -> TestResult {
     // Why: console errors, content security policy violations and requests to other hosts each break the page for some users.
-    let (browser, site) = open(&Options::default())?;
+    let (browser, site) = open(&Options { service_worker: true, ..Options::default() })?;
     ensure(browser.js("return hits('p').length")? == json!(4), || "the page doesn't show four partitions".into())?;
     ensure(browser.js("return hits('r').length")? == json!(12), || "the page doesn't show twelve replicas".into())?;
     ensure(browser.js("return !!one('button', 'Send')")? == json!(true), || "there is no Send button".into())?;
@@ -169,7 +172,7 @@ fn scenarios_pass_in_wasm() -> TestResult {
     files.retain(|f| f.extension().is_some_and(|e| e == "txt"));
     files.sort();
     let (mut held, mut wrong) = (0, Vec::new());
-    for file in files {
+    for file in files.into_iter().step_by(short_or_long(8, 1)) {
         let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let text = std::fs::read_to_string(&file).map_err(|e| format!("{name}: {e}"))?;
         let native = runner::run(&text);
@@ -367,8 +370,12 @@ fn the_lab_works_by_keyboard_alone() -> TestResult {
     browser.wait_for("return document.activeElement.id === 'console'")?;
     // Tab reaches every kind of control, and each has a visible focus ring.
     browser.js("document.activeElement?.blur()")?;
+    let kinds = ["skip", "send", "play", "power", "grid", "link", "console", "playhead", "language", "other"];
     let mut reached = BTreeSet::new();
     for _ in 0..120 {
+        if reached.len() == kinds.len() {
+            break;
+        }
         browser.press(&[key::TAB])?;
         let kind = browser.js(
             "const e = document.activeElement; if (!e || e === document.body) return null; \
@@ -383,7 +390,7 @@ fn the_lab_works_by_keyboard_alone() -> TestResult {
             ensure(ring >= outline, || format!("the focus of {kind} changes {ring} pixels visibly, of an outline of {outline}"))?;
         }
     }
-    for kind in ["skip", "send", "play", "power", "grid", "link", "console", "playhead", "language"] {
+    for kind in kinds {
         ensure(reached.contains(kind), || format!("Tab does not reach {kind}: {reached:?}"))?;
     }
     Ok(())
@@ -491,26 +498,30 @@ fn the_log_follows_the_playhead() -> TestResult {
     let (browser, _site) = open_paused()?;
     unfold(&browser, "Events")?;
     keep_sending(&browser)?;
-    let below = "const list = one('region', 'Events', one('region', 'Events')); \
-                 return [...list.querySelectorAll('li')].at(-1).getBoundingClientRect().bottom - list.getBoundingClientRect().bottom";
+    let wait_until_below = |condition: &str| {
+        browser.wait_for(&format!(
+            "const list = one('region', 'Events', one('region', 'Events'));
+             await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
+             await untilRendered();
+             const hidden = [...list.querySelectorAll('li')].at(-1).getBoundingClientRect().bottom - list.getBoundingClientRect().bottom;
+             return {condition}"
+        ))
+    };
     for seconds in [1, 30, 60] {
         advance_seconds(&browser, seconds)?;
-        browser.js("return new Promise((done) => setTimeout(done, 300))")?;
-        let hidden = browser.js(below)?.as_f64().unwrap_or(-1.0);
-        ensure((-300.0..4.0).contains(&hidden), || format!("{hidden} px of newer facts are out of sight after {seconds} s"))?;
+        wait_until_below("hidden >= -300 && hidden < 4")?;
     }
     // If the user has scrolled up, the scroll position is kept.
-    browser.js("one('region', 'Events', one('region', 'Events')).scrollBy(0, -100_000)")?;
+    browser.js("const list = one('region', 'Events', one('region', 'Events')); list.scrollBy(0, -100_000); await new Promise(requestAnimationFrame)")?;
     advance_seconds(&browser, 1)?;
     browser.js("return new Promise((done) => setTimeout(done, 300))")?;
-    let hidden = browser.js(below)?.as_f64().unwrap_or(-1.0);
-    ensure(hidden > 100.0, || "the log lost the user's scroll position".into())
+    wait_until_below("hidden > 100").map(drop)
 }
 
 #[test]
 fn opens_without_a_network() -> TestResult {
     // Why: once loaded, the page must work offline.
-    let (browser, site) = open(&Options::default())?;
+    let (browser, site) = open(&Options { service_worker: true, ..Options::default() })?;
     browser.js("return navigator.serviceWorker.ready.then(() => true)")?;
     browser.wait_for("return caches.keys().then((names) => names.length > 0)")?;
     let address = site.lab_url();

@@ -1,6 +1,7 @@
 //! Tests of the questions on the page: each is opened, answered and judged, in both languages.
 
 use super::driver::{Browser, Options, key};
+use super::long::short_or_long;
 use super::{IS_READY_SCRIPT, TestResult, ensure, open, state};
 use kafka_playground::question::index::{self, IndexEntry};
 use kafka_playground::question::{FILE_NAMES, Question, QuestionFiles, QuestionRun, lesson_link};
@@ -65,7 +66,9 @@ fn every_question_runs_to_its_end_in_korean() -> TestResult {
 fn answer_all(language: &'static str, lang: Lang) -> TestResult {
     let (browser, _site) = open(&reduced_motion(language))?;
     open_question_list(&browser)?;
-    for (number, entry) in entries()?.iter().enumerate() {
+    let total = entries()?.len();
+    let answered = short_or_long(5, total);
+    for (number, entry) in entries()?.iter().enumerate().take(answered) {
         let (question, run) = question(&entry.folder)?;
         let place = || format!("{} in {language}", entry.folder);
         if number == 0 {
@@ -93,12 +96,15 @@ fn answer_all(language: &'static str, lang: Lang) -> TestResult {
         let next = [Word::NextQuestion, Word::BackToMyRun].map(|word| word.of(lang));
         browser.click(&format!("one('button', '{}') ?? one('button', '{}')", next[0], next[1]))?;
     }
-    // The last button returns to the previous run.
+    // The last question's button returns to the previous run, and so does Escape.
+    if answered < total {
+        browser.wait_for(OPTION_COUNT_SCRIPT)?;
+        browser.press(&[key::ESCAPE])?;
+    }
     browser.wait_for("return !document.querySelector('[data-question]') && !!playground.state().consumers.c3")?;
-    ensure(
-        text(&browser, &format!("one('button', '{}')", Word::Questions.of(lang)))?.ends_with(&format!(" {0}/{0}", entries()?.len())),
-        || "not every question counts as answered".into(),
-    )?;
+    ensure(text(&browser, &format!("one('button', '{}')", Word::Questions.of(lang)))?.ends_with(&format!(" {answered}/{total}")), || {
+        "the count of answered questions is wrong".into()
+    })?;
     let said = browser.take_console_messages()?;
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
@@ -290,7 +296,7 @@ fn after_the_answer_both_runs_can_be_compared() -> TestResult {
 #[test]
 fn a_question_opens_again_without_a_network() -> TestResult {
     // Why: the page works offline, and so should a question that the user has already opened.
-    let (browser, site) = open(&reduced_motion("en-US"))?;
+    let (browser, site) = open(&Options { service_worker: true, ..reduced_motion("en-US") })?;
     browser.js("return navigator.serviceWorker.ready.then(() => true)")?;
     browser.reload()?;
     browser.wait_for(IS_READY_SCRIPT)?;

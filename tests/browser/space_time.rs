@@ -79,12 +79,13 @@ fn select_produce_request(browser: &Browser) -> TestResult {
     let middle =
         browser.js("const { x, y, width, height } = hit('l/10001/2').getBoundingClientRect(); return [x + width / 2, y + height / 2]")?;
     for at in (number(&sent, "/sentAt")..number(&sent, "/arrivesAt")).step_by(200) {
-        browser.js(&format!("playground.seek({at}); return new Promise((done) => setTimeout(done, 60))"))?;
+        browser
+            .js(&format!("playground.seek({at}); await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"))?;
         for kind in ["mousePressed", "mouseReleased"] {
             let event = json!({"type": kind, "x": middle[0], "y": middle[1], "button": "left", "clickCount": 1});
             browser.devtools_command("Input.dispatchMouseEvent", &event)?;
         }
-        if browser.js("return new Promise((done) => setTimeout(() => done(!!one('heading', 'message Produce')), 60))")? == json!(true) {
+        if browser.js("return !!one('heading', 'message Produce')")? == json!(true) {
             return Ok(());
         }
     }

@@ -71,7 +71,7 @@ fn the_first_screen_is_small_and_needs_no_scrolling() -> TestResult {
 #[test]
 fn a_record_flows_and_survives_its_leader() -> TestResult {
     // Why: sending a record in the first figure is the front page's main use case.
-    let (browser, _site) = open(&Options::default())?;
+    let (browser, _site) = open(&Options { service_worker: true, ..Options::default() })?;
     press(&browser, "first", "send")?;
     wait(&browser, "said('first').startsWith('apple goes to broker 2.') && figure('first').querySelector('[data-lane=\"1\"]')")?;
     wait(
@@ -314,7 +314,7 @@ fn old_links_and_frames_lead_to_the_lab() -> TestResult {
 
 #[test]
 fn the_front_page_caches_the_lab_for_offline_use() -> TestResult {
-    let (browser, site) = open(&Options::default())?;
+    let (browser, site) = open(&Options { service_worker: true, ..Options::default() })?;
     browser.wait_for("return !!navigator.serviceWorker.controller")?;
     let (korean, lab) = (format!("{}ko/", site.address), site.lab_url());
     drop(site);

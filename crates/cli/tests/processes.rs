@@ -26,7 +26,7 @@ fn a_killed_server_leaves_no_process_and_no_folder() {
     // Why: a CI timeout or the OOM killer ends the server with SIGKILL, and its test went on for ever.
     for command in ["serve", "explore"] {
         let folder = tempfile::tempdir().expect("a folder");
-        let mut server = start(folder.path(), &[command], "(setsid sleep 60 & echo $! > new); echo $$ >> new; mv new pids; sleep 60");
+        let mut server = start(folder.path(), &[command], "(setsid sleep 600 & echo $! > new); echo $$ >> new; mv new pids; sleep 600");
         wait_until("the test has started", || folder.path().join("pids").exists());
         let runs = || Vec::from_iter(fs::read_dir(&folder).expect("the folder").flatten().map(|it| it.path()).filter(|it| it.is_dir()));
         // The folder of a run has the test's output and its temporary files.

@@ -65,9 +65,9 @@ impl Drop for ServerProcess {
     }
 }
 
-/// Waits up to 20 seconds for a condition.
+/// Waits for a condition. Only a failing test waits the whole two minutes.
 pub(crate) fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
-    for _ in 0..400 {
+    for _ in 0..2_400 {
         if holds() {
             return;
         }

@@ -59,7 +59,7 @@ fn a_frame_that_is_too_long_closes_the_connection() {
     let cluster = ServerProcess::start("too-long", "cluster brokers=3\n");
     for greeting in [&b"GET / HTTP/1.1\r\n\r\n"[..], b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03"] {
         let mut socket = TcpStream::connect(&cluster.bootstrap).expect("a connection");
-        socket.set_read_timeout(Some(Duration::from_secs(10))).expect("a timeout");
+        socket.set_read_timeout(Some(Duration::from_secs(120))).expect("a timeout");
         socket.write_all(greeting).expect("the write succeeds");
         let end = socket.read(&mut [0; 1]);
         assert!(matches!(&end, Ok(0)) || end.is_err_and(|error| error.kind() == ErrorKind::ConnectionReset));

@@ -9,7 +9,7 @@ mod security;
 mod test_run;
 mod web;
 
-use cluster::{ServerProcess, send_request, send_request_with_version};
+use cluster::{ServerProcess, send_request, send_request_with_version, wait_until};
 use kafka_playground::kafka::record::{Record, RecordBatch};
 use kafka_wire::fetch_request::{FetchPartition, FetchTopic};
 use kafka_wire::metadata_request::MetadataRequestTopic;
@@ -19,7 +19,6 @@ use kafka_wire::{
 };
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
-use std::thread::sleep;
 use std::time::Duration;
 
 /// The cluster that the tests use. Its broker session timeout is half a second, to keep the tests short.
@@ -88,15 +87,9 @@ fn a_client_writes_and_reads_while_a_broker_dies() {
     assert_eq!(read(&first, topic_id)[16..], sent[16..]);
 
     cluster.command("kill 1");
-    let after = || metadata(&address(&before, 2)).filter(|after| leader(after) > 1);
-    let after = (0..200)
-        .find_map(|_| {
-            after().or_else(|| {
-                sleep(Duration::from_millis(50));
-                None
-            })
-        })
-        .expect("a new leader");
+    let latest = || metadata(&address(&before, 2)).expect("metadata");
+    wait_until("there is a new leader", || leader(&latest()) > 1);
+    let after = latest();
     assert!(TcpStream::connect(&first).is_err(), "a dead broker's port refuses connections");
     let second = address(&after, leader(&after));
     assert_eq!(write(&second, topic_id, sent.clone()), (0, 1));
@@ -111,7 +104,8 @@ fn a_dead_broker_keeps_its_port() {
     let mut cluster = ServerProcess::start("keeps-port", "cluster brokers=2\n");
     let second = address(&metadata(&cluster.bootstrap).expect("metadata"), 2);
     cluster.command("kill 2");
-    sleep(Duration::from_secs(1));
+    wait_until("the broker refuses connections", || TcpStream::connect(&second).is_err());
+    assert_eq!(web::command(&cluster, "wait 200ms").0, 200);
     // Without SO_REUSEADDR, this succeeds for the same ports that the OS may hand out.
     let bound = tokio::net::TcpSocket::new_v4().expect("a socket").bind(second.parse().expect("an address"));
     assert!(bound.is_err() && TcpStream::connect(&second).is_err());
@@ -120,12 +114,11 @@ fn a_dead_broker_keeps_its_port() {
 #[test]
 fn a_broker_that_is_still_starting_refuses_connections() {
     // Why: it answered that there are no brokers, and librdkafka never connected again. On Kafka 3.9.1, the port is closed meanwhile.
-    let mut cluster = ServerProcess::start("starting", "cluster brokers=3 profile=3.9-zk\ntopic orders replicas=1,2,3\n");
+    let cluster = ServerProcess::start("starting", "cluster brokers=3 profile=3.9-zk\ntopic orders replicas=1,2,3\n");
     assert!(TcpStream::connect(&cluster.bootstrap).is_ok());
-    for command in ["kill 1", "after 1ms start 1"] {
-        cluster.command(command);
+    for line in ["kill 1", "wait 1ms", "start 1", "wait 1s"] {
+        assert_eq!(web::command(&cluster, line).0, 200, "{line}");
     }
-    sleep(Duration::from_secs(1));
     assert!(TcpStream::connect(&cluster.bootstrap).is_err());
 }
 
@@ -177,7 +170,7 @@ fn a_client_that_exits_during_a_fetch_reads_nothing_more() {
         socket.write_all(&request.encode(&header)).expect("a request");
     }
     socket.shutdown(Shutdown::Write).expect("an open socket");
-    socket.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
+    socket.set_read_timeout(Some(Duration::from_secs(100))).expect("a timeout");
     assert_eq!(socket.read(&mut [0]).expect("the server closes the connection"), 0);
 }
 

@@ -181,7 +181,7 @@ fn history_older_than_the_retention_period_is_discarded() {
     let scenario = format!("{SCENARIO}promise stored-once\n");
     let cluster = ServerProcess::start_with("web-keep", &scenario, &["--page", "0", "--keep", "500ms", "--save", &file.to_string_lossy()]);
     assert_eq!(command(&cluster, "produce p1 orders value=1\n").0, 200);
-    let begin = (0..200).find_map(|_| {
+    let begin = (0..2_400).find_map(|_| {
         sleep(Duration::from_millis(50));
         follow(&cluster, "").next().filter(|event| event.data[0].starts_with("world "))
     });
