@@ -4,6 +4,8 @@ mod explanations;
 mod incident;
 mod judge;
 mod language;
+#[path = "../crates/lab/tests/long.rs"]
+mod long;
 mod missed_tombstones;
 mod scene;
 mod search;

@@ -1,5 +1,6 @@
 //! Tests twins, which repeat a run with one change: the first difference between the two runs, and their outcomes.
 
+use crate::long::short_or_long;
 use crate::stock_clients::{TestServer, produce};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
@@ -129,8 +130,8 @@ fn count_facts(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
 fn the_first_difference_is_the_earliest_that_the_facts_show() {
     // Why: the main result is the point where the runs diverge. Every earlier fact about records, leaders and brokers must also occur in
     // the other run, though possibly at a different time.
-    let mut found = 0;
-    for seed in 0..10 {
+    let (seeds, mut found) = (short_or_long(3, 10), 0);
+    for seed in 0..seeds {
         let lab = run_scenario(&random_run(seed));
         let act = lab.commands()[7].command.to_string();
         for change in ["acks=all", "acks=1", "min.insync.replicas=3", "seed=99", &format!("without {act}")] {
@@ -146,10 +147,10 @@ fn the_first_difference_is_the_earliest_that_the_facts_show() {
                     assert!(*early <= there || is_act, "seed {seed}, {change}: {words}, {early} before {first:?}, and {there} there");
                 }
             }
-            found += usize::from(first.is_some());
+            found += u64::from(first.is_some());
         }
     }
-    assert!(found > 20, "only {found} differ");
+    assert!(found > 2 * seeds, "only {found} differ");
 }
 
 /// A scenario in which the leader dies before a follower has the record.

@@ -1,5 +1,6 @@
 //! Tests the incident report against simulated runs, in which it is known what was lost. The report gets only their metadata.
 
+use crate::long::short_or_long;
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use kafka_playground::incident::election::ElectionRisk;
@@ -15,8 +16,6 @@ use kafka_playground::world::World;
 use serde_json::{Value, json};
 use std::rc::Rc;
 
-/// `INCIDENT_RUNS` selects another number.
-const DEFAULT_RUNS: u64 = 150;
 const COMMANDS_PER_RUN: usize = 14;
 
 /// A simulated run, and its metadata as `kafka-dump-log.sh` would print it.
@@ -157,7 +156,8 @@ fn random_run(seed: u64) -> DumpedRun {
 fn the_report_names_every_loss_and_no_clean_election() {
     // Why: on real clusters, it missed a loss after a cancelled reassignment, and took a completed one for an unclean election.
     let (mut losses, mut wrong) = (0, Vec::new());
-    for seed in 0..std::env::var("INCIDENT_RUNS").map_or(DEFAULT_RUNS, |runs| runs.parse().expect("a number of runs")) {
+    let runs = short_or_long(60, 150);
+    for seed in 0..runs {
         let run = random_run(seed);
         let incident = reader::read(vec![InputFile { path: "dump.txt".into(), data: run.dump.into_bytes() }]).expect("a log");
         let risks = Vec::from_iter(IncidentReport::new(&incident).elections.iter().map(|election| election.risk));
@@ -180,7 +180,7 @@ fn the_report_names_every_loss_and_no_clean_election() {
         losses += u64::from(has_lost);
     }
     assert!(wrong.is_empty(), "{} wrong reports:\n{}", wrong.len(), wrong.join("\n"));
-    assert!(losses >= 10, "only {losses} runs lost a record");
+    assert!(losses >= runs / 15, "only {losses} runs lost a record");
     println!("{losses} runs lost a record");
 }
 

@@ -1,5 +1,6 @@
 //! Tests the scenario language: printed commands parse back, errors suggest corrections, and help and Tab completion cover all commands.
 
+use crate::long::short_or_long;
 use kafka_playground::scenario::error::ScenarioError;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -453,8 +454,8 @@ fn any_text_is_parsed_or_refused() {
         state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (state >> 33) as usize % n
     };
-    let mut read = 0;
-    for _ in 0..60_000 {
+    let (lines, mut read) = (short_or_long(12_000, 60_000), 0);
+    for _ in 0..lines {
         let mut line = if pick(4) > 0 { COMMANDS[pick(COMMANDS.len())].0.to_owned() } else { CANONICAL[pick(CANONICAL.len())].to_owned() };
         for _ in 0..pick(5) {
             if pick(3) > 0 {
@@ -474,7 +475,7 @@ fn any_text_is_parsed_or_refused() {
             Err(error) => assert!(!error.to_string().is_empty()),
         }
     }
-    assert!(read > 1_000, "only {read} lines were parsed as commands");
+    assert!(read > lines / 60, "only {read} lines were parsed as commands");
 }
 
 fn scenarios() -> Vec<PathBuf> {

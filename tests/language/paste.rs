@@ -1,5 +1,6 @@
 //! Tests importing pasted output of Kafka's tools: every line is parsed or reported, and the simulated cluster matches the pasted one.
 
+use crate::long::short_or_long;
 use crate::search_coverage::pick;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
@@ -833,7 +834,7 @@ fn random_cluster(rng: &mut Rng) -> (String, Vec<i32>) {
 #[test]
 fn random_clusters_are_rebuilt_as_they_were_pasted() {
     // Why: the import starts and stops brokers, which takes time. With some settings, it went on too early and lost a topic.
-    for seed in 0..300 {
+    for seed in 0..short_or_long(40, 300) {
         let (text, running) = random_cluster(&mut Rng::stream(seed, "paste"));
         println!("{text}");
         let scenario = assert_builds(&read_without_errors(&text));

@@ -1,5 +1,6 @@
 //! Tests the scene: its static elements must match the cluster's state, and its animations must match the messages in the network.
 
+use crate::long::short_or_long;
 use crate::text::narration::HeadlessPage;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::group::state::GroupState;
@@ -413,7 +414,8 @@ fn playback_reaches_the_next_event_quickly() {
         "cut p1 1",
     ];
     let (mut silences, mut longest, mut slowest) = (0, 0, 0);
-    for seed in 0..12 {
+    let seeds = short_or_long(4, 12);
+    for seed in 0..seeds {
         let mut rng = Rng::stream(seed, "waiting");
         let mut player = opening();
         if seed % 2 == 0 {
@@ -453,7 +455,7 @@ fn playback_reaches_the_next_event_quickly() {
         }
     }
     println!("{silences} silences of at most {} ms; consequences within {} ms", longest / 1_000, slowest / 1_000);
-    assert!(silences > 100, "only {silences} silences");
+    assert!(silences > seeds * 25 / 3, "only {silences} silences");
 }
 
 /// Converting a time to an x position and back must give the same time, or dragging the playhead would seek to the wrong instant.

@@ -1,5 +1,6 @@
 //! Checks the inside views of groups and the Keys view by recomputing their numbers from the facts of the run.
 
+use crate::long::short_or_long;
 use kafka_playground::kafka::clients::producer::partitioner::KeyHash;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::TopicPartition;
@@ -156,8 +157,8 @@ fn rebalance(lab: &Lab) -> RebalanceInside {
 fn rebalance_statistics_match_the_facts() {
     // Why: users choose a group protocol by the rebalance statistics. The statistics must match the facts of this run, and the facts of
     // independent runs of the same commands under the other protocols.
-    let mut compared = 0;
-    for seed in 0..24 {
+    let (seeds, mut compared) = (short_or_long(6, 24), 0);
+    for seed in 0..seeds {
         let lab = run_scenario(&random_run(seed));
         let view = rebalance(&lab);
         assert_eq!(view.by_protocol.len(), 3, "eager, cooperative and KIP-848");
@@ -171,7 +172,7 @@ fn rebalance_statistics_match_the_facts() {
             compared += one.stats.unread;
         }
     }
-    assert!(compared > 40, "only {compared} partitions had to wait");
+    assert!(compared as u64 > seeds * 5 / 3, "only {compared} partitions had to wait");
 }
 
 #[test]
@@ -218,7 +219,7 @@ fn an_eager_rebalance_also_stops_members_that_keep_their_partitions() {
 #[test]
 fn partition_counts_per_member_match_the_facts() {
     // Why: users who see that 98 of 198 members are idle will want another assignor. The view's comparison shows which one to choose.
-    for seed in 0..8 {
+    for seed in 0..short_or_long(2, 8) {
         let lab = run_scenario(&random_run(seed));
         let own = GroupProtocol::for_group(lab.world(), "g").expect("members");
         let mut compared = compare_protocols(&lab, &members::other_protocols(own));

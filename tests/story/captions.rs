@@ -4,6 +4,7 @@
 //! run. These tests ignore that plan, and compare each caption with the picture and the run in every frame.
 
 use super::build::{front_page, start_figure};
+use crate::long::short_or_long;
 use kafka_playground::kafka::broker::BrokerState;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::ledger::SendStatus;
@@ -512,7 +513,7 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
 #[test]
 fn the_first_screen_tells_the_truth() {
     use CaptionTrigger::*;
-    let seen = visit("first", 0..1_000);
+    let seen = visit("first", 0..short_or_long(120, 2_000));
     // All these caption triggers must occur. Otherwise the random button presses cover too little to prove anything.
     let expected = [
         Appended, Copied, Committed, Delivered, Waiting, Delayed, Lagging, Refused, Failed, Silent, Elected, Fenced, Down, Offline,
@@ -523,11 +524,6 @@ fn the_first_screen_tells_the_truth() {
         [] as [&CaptionTrigger; 0],
         "these moments never appeared"
     );
-}
-
-#[test]
-fn the_first_screen_tells_the_truth_with_other_seeds() {
-    visit("first", 1_000..2_000);
 }
 
 #[test]
@@ -570,7 +566,7 @@ fn a_broker_that_is_back_has_what_its_caption_says() {
     // A follower rejoins the ISR once it has the committed records, while its leader may have more. The caption once called it up to date.
     let start = start_figure(&front_page(Lang::En), "first");
     let mut was_behind_its_leader = false;
-    for seed in 0..27 {
+    for seed in short_or_long(24, 0)..27 {
         let mut rng = Rng::stream(seed, "back");
         let mut visit = Visit { history: format!(" seed {seed}:"), ..Visit::new(start.clone()) };
         visit.press_and_watch(ControlPress::Action(0));
@@ -612,7 +608,8 @@ fn the_error_that_the_second_chapter_promises_comes() {
 #[test]
 fn every_chapter_tells_the_truth() {
     for worded in front_page(Lang::En).figures().skip(1) {
-        visit(&worded.figure.name, 0..if worded.figure.switches.is_empty() { 100 } else { 400 });
+        let seeds = short_or_long(8, 100);
+        visit(&worded.figure.name, 0..if worded.figure.switches.is_empty() { seeds } else { 4 * seeds });
     }
 }
 

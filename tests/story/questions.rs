@@ -1,5 +1,6 @@
 //! Tests quiz questions and lessons. Above all, an invalid question must give an error with a location and a reason.
 
+use crate::long::short_or_long;
 use kafka_playground::lab::comparison::DifferenceKind;
 use kafka_playground::lab::player::DEFAULT_SCENARIO;
 use kafka_playground::lab::twin::Twin;
@@ -170,12 +171,11 @@ fn a_mistake_in_a_lesson_has_its_line() {
 
 #[test]
 fn no_text_breaks_the_reader() {
-    // The page opens questions from untrusted authors. Set `FUZZ_RUNS` to run more iterations.
-    let runs = std::env::var("FUZZ_RUNS").map_or(3_000, |runs| runs.parse().expect("a number"));
+    // The page opens questions from untrusted authors.
     let questions = ["acks", "rolling-restart", "leader-dies"].map(texts);
     let mut rng = Rng::stream(12, "questions");
     let mut below = |n: usize| rng.below(n as u64) as usize;
-    for _ in 0..runs {
+    for _ in 0..short_or_long(500, 3_000) {
         let mut texts = questions[below(questions.len())].clone();
         for _ in 0..=below(4) {
             let text = &mut texts[below(3)];

@@ -4,6 +4,7 @@
 //! metadata and the responses that producers received. It does not use `RecordLedger`: the captions are derived from it, so the test would
 //! repeat its mistakes.
 
+use crate::long::short_or_long;
 use crate::stock_clients::{batch, produce_to};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::metadata::registration::PartitionRegistration;
@@ -24,7 +25,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::thread;
 
-const RUNS: u64 = 1_000;
 /// The number of simulation steps per run. Faults are injected throughout.
 const STEPS_PER_RUN: u64 = 500;
 
@@ -385,8 +385,8 @@ fn check_captions(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, b
 
 #[test]
 fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
-    let cores = thread::available_parallelism().map_or(1, usize::from);
-    let shares: Vec<_> = (0..cores).map(|core| thread::spawn(move || check_captions((core as u64..RUNS).step_by(cores)))).collect();
+    let (cores, runs) = (thread::available_parallelism().map_or(1, usize::from), short_or_long(36, 1_000));
+    let shares: Vec<_> = (0..cores).map(|core| thread::spawn(move || check_captions((core as u64..runs).step_by(cores)))).collect();
     let (mut heard, mut false_ones) = (BTreeMap::<_, bool>::new(), Vec::new());
     for (phrases, wrong) in shares.into_iter().map(|share| share.join().expect("no run panics")) {
         phrases.into_iter().for_each(|(phrase, is_said)| *heard.entry(phrase).or_default() |= is_said);
@@ -394,8 +394,8 @@ fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
     }
     let first: Vec<&String> = false_ones.iter().take(10).collect();
     assert!(false_ones.is_empty(), "{} runs say something false: {first:#?}", false_ones.len());
-    // Every phrase must appear in some run. Otherwise a reworded caption would silently go unchecked.
+    // Every phrase must appear in some run of the long test. Otherwise a reworded caption would silently go unchecked.
     let unsaid: Vec<_> =
         heard.iter().filter(|(phrase, is_said)| !**is_said && !RARE_PHRASES.contains(phrase)).map(|(phrase, _)| phrase).collect();
-    assert!(unsaid.is_empty(), "no run says {unsaid:?}");
+    assert!(short_or_long(unsaid.len() < heard.len() / 2, unsaid.is_empty()), "no run says {unsaid:?}");
 }

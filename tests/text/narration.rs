@@ -3,6 +3,7 @@
 //! The tests parse the English captions and compare them with the picture, the logs and the facts. They use neither `scene::journey` nor
 //! `RecordLedger`, because the captions are derived from those.
 
+use crate::long::short_or_long;
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::protocol::{ProducedPartition, Request, Response};
@@ -458,10 +459,9 @@ const RARE_PHRASES: &[&str] =
 #[test]
 fn whatever_is_pressed_the_caption_describes_the_picture() {
     // Why: visitors press controls in any order and at any moment, and they trust the caption.
-    const RUNS: u64 = 2_000;
     let opening = HeadlessPage::with_opening_scene();
     let (mut compared, mut wrong, mut frames) = (BTreeSet::new(), Vec::new(), 0);
-    'runs: for seed in 0..RUNS {
+    'runs: for seed in 0..short_or_long(100, 2_000) {
         let mut rng = Rng::stream(seed, "presses");
         let (mut screen, mut script) = (opening.clone(), Vec::new());
         let mut witness = NarrationOracle { seen: screen.player.lab.fact_count_at_playhead(), ..NarrationOracle::default() };
@@ -504,13 +504,13 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
     }
     println!("{frames} different frames");
     assert!(wrong.is_empty(), "{} runs have a false caption:\n{}", wrong.len(), wrong[..wrong.len().min(12)].join("\n"));
-    // Every phrase must appear in some run. Otherwise a reworded caption would silently go unchecked.
+    // Every phrase must appear in some run of the long test. Otherwise a reworded caption would silently go unchecked.
     let mut screen = opening;
     let (view, world) = (screen.view(), screen.player.lab.world());
     let phrases =
         NarrationOracle::default().claims(&FrameState { world, view: &view, flights: &[] }, "").into_iter().map(|(phrase, _)| phrase);
     let unsaid: Vec<_> = phrases.filter(|phrase| !compared.contains(phrase) && !RARE_PHRASES.contains(phrase)).collect();
-    assert!(unsaid.is_empty(), "no run says {unsaid:?}");
+    assert!(short_or_long(unsaid.len() < compared.len(), unsaid.is_empty()), "no run says {unsaid:?}");
 }
 
 #[test]

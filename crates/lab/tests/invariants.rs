@@ -2,6 +2,7 @@
 //!
 //! A user may break anything at any moment. A failure prints the scenario that replays it; `kafka-playground storm` runs longer storms.
 
+use crate::long::short_or_long;
 use kafka_lab::kafka::broker::replica::Replica;
 use kafka_lab::kafka::record::TopicPartition;
 use kafka_lab::lab::runner;
@@ -10,19 +11,17 @@ use kafka_lab::language::command::Command;
 use kafka_lab::sim::rng::Rng;
 use kafka_lab::world::World;
 
-/// The number of storms, chosen so that they total more than a million steps.
-const SEEDS: u64 = 40;
-
 #[test]
 fn storms_break_no_invariant_and_the_cluster_recovers() {
+    let (seeds, min_steps, min_promised) = short_or_long((12, 100_000, 300), (40, 1_000_000, 4_000));
     let (mut steps, mut promised) = (0, 0);
-    for seed in 0..SEEDS {
+    for seed in 0..seeds {
         let storm = storm::run(seed, storm::DEFAULT_FAULT_STEPS).unwrap_or_else(|why| panic!("{why}"));
         steps += storm.steps;
         promised += storm.promised;
     }
     println!("{steps} steps, {promised} acknowledged records that had to survive");
-    assert!(steps > 1_000_000 && promised > 100 * SEEDS as usize, "the storms did too little: {steps} steps, {promised} records");
+    assert!(steps > min_steps && promised > min_promised, "the storms did too little: {steps} steps, {promised} records");
 }
 
 // A failing storm prints its scenario. That scenario is only useful if it reproduces the same run.

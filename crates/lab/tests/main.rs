@@ -5,6 +5,7 @@ mod faults;
 mod follow;
 mod invariants;
 mod links;
+mod long;
 mod outside;
 mod quorum;
 mod races;

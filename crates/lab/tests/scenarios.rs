@@ -1,6 +1,7 @@
 //! Runs recorded scenarios and checks that the simulator gives the same output as real Kafka clusters. Set `SCENARIO_DIR` to read the
 //! scenarios from another folder.
 
+use crate::long::short_or_long;
 use kafka_lab::cluster::apply::{CommandId, Refusal};
 use kafka_lab::invariants::Checker;
 use kafka_lab::lab::runner::{self, Runner, ScenarioTarget};
@@ -126,7 +127,7 @@ fn quorum_scenarios_hold_whichever_controller_is_active() {
         if !text.contains(" controllers=3 ") {
             continue;
         }
-        for seed in 1..=8 {
+        for seed in 1..=short_or_long(3, 8) {
             let seeded = text.replacen("\ncluster ", &format!("\ncluster seed={seed} "), 1);
             assert_eq!(first_mismatch(&seeded), None, "{} with seed {seed}", file.display());
         }

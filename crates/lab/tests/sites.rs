@@ -2,6 +2,7 @@
 //!
 //! The recordings named `controllers-…` in `tests/kafka/ours` show what real Kafka does in the main cases.
 
+use crate::long::short_or_long;
 use kafka_lab::invariants::Checker;
 use kafka_lab::kafka::fact::Fact;
 use kafka_lab::kafka::record::{RecordId, TopicPartition};
@@ -150,9 +151,8 @@ impl DiskStorm {
 // invariant, and every acknowledged record that the final leader lacks must be reported as lost.
 #[test]
 fn no_loss_goes_unreported_when_controllers_lose_their_disks() {
-    let seeds = std::env::var("SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(200);
     let (mut with_loss, mut without_loss, mut wrong) = (0, 0, Vec::new());
-    for seed in 0..seeds {
+    for seed in 0..short_or_long(60, 200) {
         let mut rng = Rng::stream(seed, "disks");
         let mut storm = DiskStorm {
             world: World::new(),

@@ -2,6 +2,7 @@
 
 mod trace;
 
+use crate::long::short_or_long;
 use kafka_lab::cluster::apply::LoadWorldError;
 use kafka_lab::cluster::apply::Refusal;
 use kafka_lab::kafka::protocol::Request;
@@ -67,7 +68,7 @@ fn refused(text: &str) -> Refusal {
 // Why: a user who opens the last minutes of a run must see exactly what happened, including every fact and its cause.
 #[test]
 fn a_restored_world_continues_like_the_original() {
-    for seed in 0..12 {
+    for seed in 0..short_or_long(4, 12) {
         let mut storm = Storm::new(seed).unwrap_or_else(|why| panic!("{why}"));
         for steps in 1..4 {
             storm.inject_faults(steps * 1_500 + seed * 41).unwrap_or_else(|why| panic!("{why}"));
