@@ -40,7 +40,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
     if given.has("--failures") {
         return failures::check_exactly_once(100_000).and_then(|()| failures::check_acks_one_data_loss());
     } else if given.has("--verdicts") {
-        return if given.has("--all") { verdicts::run(10_000, 500) } else { verdicts::run(500, 0) };
+        return if given.has("--all") { verdicts::run(10_000, 500) } else { verdicts::run(100, 0) };
     } else if given.has("--page") {
         return page::run();
     } else if given.has("--security") {

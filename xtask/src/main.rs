@@ -30,9 +30,9 @@ cargo xtask serve [--port N] [--no-open] [--watch] [--release]   build the page 
 cargo xtask serve --kafka [-- ARGUMENT...]                       and a cluster for real clients behind it, as `kafka-playground serve ARGUMENT...`
 cargo xtask site [--release] [--out FOLDER]                      only build the page, in target/page for the browser tests
 cargo xtask dist [--page]                                        build the optimised static site in dist/, and a program that has it inside
-cargo xtask package [--quick] [--test]                           build the wheel, npm packages, jars and image in target/packages/
-cargo xtask test [--native]                                      run all tests; --native: only those that need no browser
-cargo xtask lint [--scripts]                                     check the format, lints and API documentation; --scripts: only Python and JavaScript
+cargo xtask package [--quick] [--test] [python | node | java]    build the wheel, npm packages, jars and image in target/packages/
+cargo xtask test [--native] [--long]                             run all tests; --native: those without a browser; --long: with every seed
+cargo xtask lint [--scripts] [--long]                            check the format and lints; --scripts: only Python and JavaScript; --long: also rustdoc
 cargo xtask install-test [--program FILE]                        install the last commit with `cargo install --git`, and use it in a browser
 cargo xtask clients [NAME... | --all]                            test stock clients' features, and run them through broker faults
 cargo xtask clients [NAME...] --kafka | --bootstrap HOST:PORT    test their features against a real broker, or yours
@@ -134,8 +134,8 @@ fn run(given: &[String]) -> Result<(), String> {
             }
             Ok(())
         }
-        "test" => test::run(Arguments::read(rest, &["--native"], &[])?.has("--native")),
-        "lint" => test::lint(Arguments::read(rest, &["--scripts"], &[])?.has("--scripts")),
+        "test" => test::run(&Arguments::read(rest, &["--native", "--long"], &[])?),
+        "lint" => test::lint(&Arguments::read(rest, &["--scripts", "--long"], &[])?),
         "install-test" => install::run(Arguments::read(rest, &[], &["--program"])?.value("--program")),
         "clients" => clients::run(rest),
         "examples" => clients::examples::run(rest),

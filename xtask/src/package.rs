@@ -37,6 +37,21 @@ const PLATFORMS: [Platform; 5] = [
     Platform { name: "windows-x64", rust: ("windows", "x86_64"), node: ("win32", "x64"), wheel: "win_amd64" },
 ];
 
+type Step = fn(&Packager) -> Result<(), String>;
+
+/// A language's package, and the example project that tests it.
+struct Ecosystem {
+    name: &'static str,
+    pack: Step,
+    try_out: Step,
+}
+
+const ECOSYSTEMS: [Ecosystem; 3] = [
+    Ecosystem { name: "python", pack: Packager::wheel, try_out: trial::try_python },
+    Ecosystem { name: "node", pack: Packager::npm, try_out: trial::try_node },
+    Ecosystem { name: "java", pack: Packager::maven, try_out: trial::try_java },
+];
+
 struct Packager {
     platform: &'static Platform,
     program: PathBuf,
@@ -48,7 +63,9 @@ struct Packager {
 }
 
 pub fn run(given: &[String]) -> Result<(), String> {
-    let given = Arguments::read(given, &["--quick", "--test"], &[])?;
+    let given = Arguments::read(given, &[&["--quick", "--test"][..], &ECOSYSTEMS.map(|it| it.name)].concat(), &[])?;
+    let is_any_named = ECOSYSTEMS.iter().any(|it| given.has(it.name));
+    let selected = || ECOSYSTEMS.iter().filter(|it| !is_any_named || given.has(it.name));
     let platform = PLATFORMS.iter().find(|platform| platform.rust == (OS, ARCH));
     let platform = platform.ok_or_else(|| format!("there are no packages for {OS} on {ARCH}"))?;
     let is_static = OS == "linux" && !given.has("--quick");
@@ -70,9 +87,11 @@ pub fn run(given: &[String]) -> Result<(), String> {
         _ = fs::remove_dir_all(folder);
         with_path(folder, fs::create_dir_all(folder))?;
     }
-    [Packager::archive, Packager::wheel, Packager::npm, Packager::maven, Packager::image].iter().try_for_each(|pack| pack(&packager))?;
+    packager.archive()?;
+    selected().try_for_each(|it| (it.pack)(&packager))?;
+    packager.image()?;
     println!("The packages are in {}", packager.out.display());
-    if given.has("--test") { trial::run(&packager) } else { Ok(()) }
+    if given.has("--test") { selected().try_for_each(|it| (it.try_out)(&packager)) } else { Ok(()) }
 }
 
 fn python() -> &'static str {

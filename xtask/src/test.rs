@@ -3,7 +3,7 @@
 
 use crate::build::{self, QUICK_PROFILE, WASM_TARGET, run_command as step};
 use crate::driver::{Browser, Options};
-use crate::script_lints;
+use crate::{Arguments, script_lints};
 use std::env;
 use std::io::{BufRead, BufReader};
 use std::panic::resume_unwind;
@@ -107,14 +107,15 @@ fn doctests() -> Check {
 /// Each test's duration in seconds, and its name.
 type Times = Mutex<Vec<(f64, String)>>;
 
-/// Runs tests, and notes how long each takes.
-fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
+/// Runs tests, and notes how long each takes. With `is_long`, the random tests use all their seeds.
+fn tests(what: &'static str, arguments: &[&str], is_long: bool, times: &Times) -> Check {
     // On stable Rust, tests report their times only if `RUSTC_BOOTSTRAP` is set. Set it only for the test programs, because setting it for
     // Cargo would trigger a full rebuild.
     const RUNNER: &str = r#"target."cfg(unix)".runner = ["env", "RUSTC_BOOTSTRAP=1"]"#;
     check(what, || {
         println!("· {what}");
         let mut cargo = build::cargo();
+        cargo.envs(is_long.then_some(("LONG_TESTS", "1")));
         cargo.args(["--config", RUNNER, "test", "--no-fail-fast"]).args(arguments).args(["--", "-Zunstable-options", "--report-time"]);
         let mut running = cargo.current_dir(build::root()).stdout(Stdio::piped()).spawn().map_err(|e| format!("cargo: {e}"))?;
         for line in running.stdout.take().into_iter().flat_map(|out| BufReader::new(out).lines().map_while(Result::ok)) {
@@ -133,21 +134,21 @@ fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
 }
 
 /// Builds the site and tests it. Native tests run meanwhile, because a browser mostly waits.
-fn page(times: &Times) -> Vec<Check> {
+fn page(is_long: bool, times: &Times) -> Vec<Check> {
     let site = check("the site", || {
         build::build_site(&build::quick_site_dir(), QUICK_PROFILE, build::TEST_PROFILE)?;
         build::build_binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE, None).map(|_| ())
     });
     // Skip the tests if the build failed, because they would check an old site.
-    let tests = site.result.is_ok().then(|| tests("the page in a headless browser", &["--test", "browser"], times));
+    let tests = site.result.is_ok().then(|| tests("the page in a headless browser", &["--test", "browser"], is_long, times));
     [site].into_iter().chain(tests).collect()
 }
 
-/// Lints Python and JavaScript. Unless `only_scripts`, also checks the formatting, Clippy's lints for the native and wasm targets, and the
-/// links in the API documentation.
-pub fn lint(only_scripts: bool) -> Result<(), String> {
+/// Lints Python and JavaScript. Without `--scripts`, also checks the formatting and Clippy's lints for the native and wasm targets.
+/// `--long` adds the links in the API documentation, for which every library is checked twice more.
+pub fn lint(given: &Arguments) -> Result<(), String> {
     let scripts = [check("ruff", script_lints::ruff), check("mypy", script_lints::mypy), check("ESLint", script_lints::eslint)];
-    if only_scripts {
+    if given.has("--scripts") {
         return summarize(&scripts);
     }
     build::ensure_target(build::WASM_TARGET)?;
@@ -158,21 +159,20 @@ pub fn lint(only_scripts: bool) -> Result<(), String> {
         cargo.args(arguments.split(' ')).env("CARGO_TARGET_DIR", build::target_dir().join("lint")).env("RUSTDOCFLAGS", "-D warnings");
         check(what, || step(what, &mut cargo))
     };
-    let for_the_pages = format!("clippy --quiet --bin app --bin front --target {WASM_TARGET} --profile {QUICK_PROFILE} -- -D warnings");
-    let checks = thread::scope(|scope| {
-        let pages = scope.spawn(|| lint("lints for the browser", &for_the_pages));
-        [
-            lint("format", "fmt --all --check"),
-            lint("native lints", "clippy --quiet --all-targets --test browser --all-features -- -D warnings"),
-            lint("API documentation", "doc --quiet --no-deps --lib"),
-            pages.join().unwrap_or_else(|panic| resume_unwind(panic)),
-        ]
-    });
-    summarize(&Vec::from_iter(scripts.into_iter().chain(checks)))
+    // With one profile for both targets, their build scripts and procedural macros are compiled only once.
+    let mut checks = Vec::from(scripts);
+    checks.extend([
+        lint("format", "fmt --all --check"),
+        lint("native lints", "clippy --quiet --all-targets --test browser --all-features -- -D warnings"),
+        lint("lints for the browser", &format!("clippy --quiet --bin app --bin front --target {WASM_TARGET} -- -D warnings")),
+    ]);
+    checks.extend(given.has("--long").then(|| lint("API documentation", "doc --quiet --no-deps --lib")));
+    summarize(&checks)
 }
 
-/// Runs all tests, even if some fail, and prints the results at the end. If `native` is true, skips the tests that need a browser.
-pub fn run(native: bool) -> Result<(), String> {
+/// Runs all tests, even if some fail, and prints the results at the end. `--native` skips the tests that need a browser.
+pub fn run(given: &Arguments) -> Result<(), String> {
+    let (native, is_long) = (given.has("--native"), given.has("--long"));
     if !native {
         ensure_browser()?;
         ensure_axe()?;
@@ -180,15 +180,15 @@ pub fn run(native: bool) -> Result<(), String> {
     let times = Times::default();
     // The page has its own build folders, so Cargo can build for both targets at once.
     let checks = thread::scope(|scope| {
-        let page = scope.spawn(|| if native { Vec::new() } else { page(&times) });
-        let mut checks = vec![tests("native tests", &["--tests"], &times), doctests()];
+        let page = scope.spawn(|| if native { Vec::new() } else { page(is_long, &times) });
+        let mut checks = vec![tests("native tests", &["--tests"], is_long, &times), doctests()];
         checks.extend(page.join().unwrap_or_else(|panic| resume_unwind(panic)));
         checks
     });
     let mut times = times.into_inner().unwrap_or_default();
     times.sort_by(|(a, _), (b, _)| b.total_cmp(a));
     println!("\nthe slowest tests");
-    for (seconds, test) in times.iter().take(10) {
+    for (seconds, test) in times.iter().take(20) {
         println!("{seconds:>8.1} s  {test}");
     }
     if native {

@@ -32,8 +32,7 @@ const fn python(name: &'static str, mistake: &'static str) -> Example {
     Example { name, mistake, clients: [LIBRDKAFKA; 2], options: &[] }
 }
 
-/// Without arguments, only this many examples run.
-const DEFAULT_COUNT: usize = 3;
+/// Without arguments, only the first example runs.
 const EXAMPLES: &[Example] = &[
     python("commit_first", "early-commit"),
     python("outbox", "ignored-send-result"),
@@ -63,7 +62,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
     let given = Arguments::read(&options, &["--all"], &["--passes"])?;
     let passes: usize = given.value("--passes").unwrap_or("1").parse().map_err(|_| "expected a number after --passes")?;
     let is_selected = |(at, example): &(usize, &Example)| match names.is_empty() {
-        true => given.has("--all") || *at < DEFAULT_COUNT,
+        true => given.has("--all") || *at == 0,
         false => names.iter().any(|name| name == example.name),
     };
     let program = build::build_binary(build::TEST_PROFILE)?;

@@ -11,7 +11,7 @@ pub(super) struct Client {
     pub(super) is_framework: bool,
     /// Whether the program's producer is idempotent during the faults, so that a retry must not store a record twice.
     pub(super) is_idempotent: bool,
-    /// Whether the client runs only with `--all`, or when it is named.
+    /// Whether the client runs only with `--all`, or when it is named. Every change is tested with one client of each language.
     pub(super) is_weekly: bool,
 }
 
@@ -34,15 +34,15 @@ const fn weekly(client: Client) -> Client {
 pub(super) const NEWEST_JAVA_CLIENT: &str = "org.apache.kafka:kafka-clients:4.4.0";
 
 pub(super) const CLIENTS: &[Client] = &[
-    library("kafka-tools", Java("org.apache.kafka:kafka-tools:4.4.0"), "KafkaTools"),
+    weekly(library("kafka-tools", Java("org.apache.kafka:kafka-tools:4.4.0"), "KafkaTools")),
     library("librdkafka", Python, "librdkafka.py"),
-    Client { is_idempotent: false, ..library("platformatic", Node, "platformatic.js") },
-    library("kafka-python", Python, "kafka_python.py"),
-    library("aiokafka", Python, "aio_kafka.py"),
+    weekly(Client { is_idempotent: false, ..library("platformatic", Node, "platformatic.js") }),
+    weekly(library("kafka-python", Python, "kafka_python.py")),
+    weekly(library("aiokafka", Python, "aio_kafka.py")),
     library("kafkajs", Node, "kafkajs.js"),
     library("franz-go", Go, "franz-go"),
-    library("sarama", Go, "sarama"),
-    Client { is_idempotent: false, ..library("kafka-go", Go, "kafka-go") },
+    weekly(library("sarama", Go, "sarama")),
+    weekly(Client { is_idempotent: false, ..library("kafka-go", Go, "kafka-go") }),
     java("java-4.4", NEWEST_JAVA_CLIENT),
     weekly(java("java-4.3", "org.apache.kafka:kafka-clients:4.3.2")),
     weekly(java("java-4.2", "org.apache.kafka:kafka-clients:4.2.2")),
@@ -51,7 +51,7 @@ pub(super) const CLIENTS: &[Client] = &[
     weekly(java("java-3.9", "org.apache.kafka:kafka-clients:3.9.2")),
     weekly(java("java-3.8", "org.apache.kafka:kafka-clients:3.8.1")),
     weekly(java("java-3.7", "org.apache.kafka:kafka-clients:3.7.2")),
-    java("java-3.6", "org.apache.kafka:kafka-clients:3.6.2"),
+    weekly(java("java-3.6", "org.apache.kafka:kafka-clients:3.6.2")),
     weekly(java("java-3.5", "org.apache.kafka:kafka-clients:3.5.2")),
     weekly(java("java-3.4", "org.apache.kafka:kafka-clients:3.4.1")),
     weekly(java("java-3.3", "org.apache.kafka:kafka-clients:3.3.2")),

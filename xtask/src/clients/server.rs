@@ -1,5 +1,6 @@
 //! Starts the clusters that clients are tested against: the simulated cluster, and others for comparison.
 
+use super::OUTPUT_TIMEOUT;
 use super::languages::{go_command, install_dir};
 use crate::{build, needs};
 use std::fs::{self, File};
@@ -51,7 +52,7 @@ impl Commands {
     pub(super) fn run(&self, command: &str) -> Result<String, String> {
         let post = || -> std::io::Result<String> {
             let (mut stream, mut response) = (TcpStream::connect(&self.address)?, String::new());
-            stream.set_read_timeout(Some(super::OUTPUT_TIMEOUT))?;
+            stream.set_read_timeout(Some(OUTPUT_TIMEOUT))?;
             let request = format!("POST /command HTTP/1.0\r\nHost: {}\r\nContent-Length: {}\r\n\r\n{command}", self.address, command.len());
             stream.write_all(request.as_bytes())?;
             stream.read_to_string(&mut response)?;
@@ -128,9 +129,9 @@ impl ClusterProcess {
 
     /// Skips the process's output up to `marker`, and returns the rest of that line.
     fn read_after(&self, marker: &str) -> Result<String, String> {
-        let mut lines = std::iter::from_fn(|| self.said.recv_timeout(Duration::from_secs(10)).ok());
+        let mut lines = std::iter::from_fn(|| self.said.recv_timeout(OUTPUT_TIMEOUT).ok());
         let rest = lines.find_map(|line| line.split_once(marker).map(|(_, rest)| rest.to_string()));
-        rest.ok_or_else(|| format!("{} did not print {marker:?} within 10 s", self.program.display()))
+        rest.ok_or_else(|| format!("{} did not print {marker:?} within {} s", self.program.display(), OUTPUT_TIMEOUT.as_secs()))
     }
 
     /// The handle that sends commands to the simulated cluster.

@@ -39,19 +39,7 @@ impl Project {
     }
 }
 
-pub(super) fn run(packager: &Packager) -> Result<(), String> {
-    let python = try_python(packager)?;
-    try_node(packager)?;
-    try_java(packager)?;
-    if packager.is_static {
-        let mut script = Command::new("bash");
-        build::run_command("isolating the program", script.arg("tests/isolated.sh").arg(&packager.program).arg(python))?;
-    }
-    Ok(())
-}
-
-/// Returns the interpreter of the virtual environment.
-fn try_python(packager: &Packager) -> Result<PathBuf, String> {
+pub(super) fn try_python(packager: &Packager) -> Result<(), String> {
     let project = Project::new(packager, "pytest")?;
     project.run("creating a virtual environment", Command::new(python()).args(["-m", "venv", "venv"]), 0, &[])?;
     let program = |name: &str| Command::new(project.0.join("venv/bin").join(name));
@@ -69,12 +57,17 @@ fn try_python(packager: &Packager) -> Result<PathBuf, String> {
     let mut plugin = program("pytest");
     plugin.arg(packager.staging.join("python/tests")).arg("-rP");
     // The budget of 10 s is for the optimised program.
-    let said = project.run("testing the pytest plugin", plugin.envs((!packager.is_static).then_some(("MAX_SECONDS", "60"))), 0, &[])?;
+    let said = project.run("testing the pytest plugin", plugin.envs((!packager.is_static).then_some(("MAX_SECONDS", "inf"))), 0, &[])?;
     said.lines().filter(|line| line.starts_with("100 tests")).for_each(|line| println!("  {line}"));
-    Ok(project.0.join("venv/bin/python"))
+    if packager.is_static {
+        let mut script = Command::new("bash");
+        script.arg("tests/isolated.sh").arg(&packager.program).arg(project.0.join("venv/bin/python"));
+        build::run_command("isolating the program", &mut script)?;
+    }
+    Ok(())
 }
 
-fn try_node(packager: &Packager) -> Result<(), String> {
+pub(super) fn try_node(packager: &Packager) -> Result<(), String> {
     let project = Project::new(packager, "node")?;
     let packages = build::files_in(&packager.out)?.into_iter().filter(|file| file.ends_with(".tgz")).map(|file| packager.out.join(file));
     let mut npm = tool("npm");
@@ -92,7 +85,7 @@ fn try_node(packager: &Packager) -> Result<(), String> {
     )
 }
 
-fn try_java(packager: &Packager) -> Result<(), String> {
+pub(super) fn try_java(packager: &Packager) -> Result<(), String> {
     let project = Project::new(packager, "spring-boot")?;
     // Maven would keep using the jars of an earlier build that has the same version.
     let cached = env::home_dir().unwrap_or_default().join(Path::new(".m2/repository/io/github/kafka-playground"));

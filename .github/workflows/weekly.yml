@@ -1,5 +1,5 @@
-# Tests every client, and the installation, once a week. `.ci/run` tests only a part of the clients, to stay fast.
-name: Clients
+# Runs the long form of each command of `.ci/run`, and tests the installation, once a week.
+name: Weekly
 on:
   schedule:
     - cron: "17 4 * * 1"
@@ -7,13 +7,20 @@ on:
 permissions:
   contents: read
 jobs:
-  clients:
+  long:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
-        task: ["clients --all", "clients --failures", "clients --verdicts --all", "examples --all"]
+        task:
+          - test --long
+          - lint --long
+          - clients --all
+          - clients --failures
+          - clients --verdicts --all
+          - examples --all
+          - package --quick --test
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-java@v5
@@ -24,6 +31,8 @@ jobs:
         with: { node-version: "20" }
       - uses: actions/setup-go@v6
         with: { go-version-file: tests/clients/go/go.mod, cache: false }
+      - run: sudo apt-get update && sudo apt-get install --yes fonts-noto-cjk
+        if: startsWith(matrix.task, 'test')
       - run: cargo xtask ${{ matrix.task }}
       - uses: actions/upload-artifact@v4
         if: failure()
