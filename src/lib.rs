@@ -10,4 +10,6 @@ pub mod scene;
 pub mod story;
 pub mod text;
 
-pub use kafka_lab::{cluster, incident, invariants, kafka, lab, language, ledger, paste, scenario, search, shell_scripts, sim, world};
+pub use kafka_lab::{
+    cluster, incident, invariants, judge, kafka, lab, language, ledger, paste, scenario, search, shell_scripts, sim, world,
+};

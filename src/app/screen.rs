@@ -146,7 +146,7 @@ impl Screen {
             return;
         };
         self.open.show_page(RailPage::Summary);
-        if let Some(at) = review.first_timed_violation().and_then(|verdict| verdict.worst_case_time()) {
+        if let Some(at) = review.first_timed_violation().and_then(|verdict| verdict.harmed_at()) {
             self.run.apply_time_act(TimeAct::At(at));
         }
     }

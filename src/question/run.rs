@@ -3,6 +3,7 @@
 use super::scenario::{Directive, Goal, Scenario, scenario_error};
 use super::{AxisChoice, Question, QuestionError, SceneObject};
 use crate::cluster::apply::Refusal;
+use crate::judge::{ClientReport, ReportedClient};
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::lab::change::Change;
 use crate::lab::runner::Runner;
@@ -12,7 +13,6 @@ use crate::scene::summary::ImpactTracker;
 use crate::sim::{MILLISECOND, Micros};
 use crate::text::{Lang, Word};
 use crate::world::World;
-use crate::world::account::{ClientReport, ReportedClient};
 use std::fmt::Write;
 
 /// Time allowed for a decision of a leader, controller or coordinator to reach all affected nodes.

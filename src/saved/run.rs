@@ -175,7 +175,7 @@ impl SavedRun {
         self.first = self.first_of(lab);
         if !self.is_live() {
             // A recording that is not whole must not become so by a reload.
-            let stamp = lab.gap().map(|_| lab.first_line()).unwrap_or_default();
+            let stamp = lab.flaw().map(|_| lab.first_line()).unwrap_or_default();
             self.scenario = stamp + &format_scenario(lab.commands(), lab.sequential_len());
         }
         (self.playhead, self.end) = SavedRun::playhead_and_end(lab, MAX_SAVED_STEPS);

@@ -1,10 +1,10 @@
 //! Summarizes how a run affected its clients between a given command and the playhead.
 
 use super::cursor::FactCursor;
+use crate::judge::{ClientImpactReport, Judgement, Recorder};
 use crate::lab::Lab;
 use crate::language::command::Command;
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{ClientAccounting, ClientImpactReport};
 use std::rc::Rc;
 
 /// Faults that are at most this far apart belong to the same outage.
@@ -14,35 +14,35 @@ const MAX_FAULT_INTERVAL: Micros = 120 * SECOND;
 #[derive(Clone, Debug, Default)]
 pub struct ImpactTracker {
     since: Option<Rc<Command>>,
-    account: ClientAccounting,
+    recorder: Recorder,
     cursor: FactCursor,
 }
 
 impl ImpactTracker {
     /// Reports the impact on clients. The report covers the period from just before command number `command` to the playhead.
     pub fn updated_report(&mut self, lab: &Lab, command: usize) -> Option<ClientImpactReport> {
-        self.updated_account(lab, command).map(|account| account.report(lab.world()))
+        self.updated_judgement(lab, command).map(|judgement| judgement.report())
     }
 
-    /// Updates and returns the client statistics. They cover the period from just before command number `command` to the playhead.
-    pub fn updated_account(&mut self, lab: &Lab, command: usize) -> Option<&ClientAccounting> {
+    /// Judges the period from just before command number `command` to the playhead.
+    pub fn updated_judgement<'a>(&'a mut self, lab: &'a Lab, command: usize) -> Option<Judgement<'a>> {
         let since = &lab.commands().get(command).filter(|_| command < lab.applied_count())?.command;
         let facts = lab.facts();
         let is_same = self.since.as_ref().is_some_and(|known| Rc::ptr_eq(known, since));
         if !is_same || self.cursor.is_stale(facts) {
             let before = lab.world_before(command)?;
-            let mut account = ClientAccounting::begin_after(&before, lab.earlier_run(&before));
+            let mut recorder = lab.begin_recorder(&before);
             let cursor = FactCursor::before(before.fact_count);
             let dropped = before.fact_count..facts.first_number();
             if !dropped.is_empty() {
-                lab.replay_dropped_facts(|number, entry| _ = dropped.contains(&number).then(|| account.on_fact(number, entry)));
+                lab.replay_dropped_facts(|number, entry| _ = dropped.contains(&number).then(|| recorder.on_fact(number, entry)));
             }
-            *self = ImpactTracker { since: Some(since.clone()), account, cursor };
+            *self = ImpactTracker { since: Some(since.clone()), recorder, cursor };
         }
         for (number, entry) in self.cursor.read(facts) {
-            self.account.on_fact(number, entry);
+            self.recorder.on_fact(number, entry);
         }
-        Some(&self.account)
+        Some(Judgement::new(&self.recorder, lab.world()))
     }
 }
 

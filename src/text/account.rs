@@ -1,11 +1,11 @@
 //! Describes a run's impact on its clients. The wording suits both a run that has happened and a "What if" prediction.
 
-use super::promise::describe_finding;
+use super::promise::describe_harm;
 use super::report::describe_note;
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names, format_duration_us, format_list};
+use crate::judge::{ClientImpactReport, ClientReport, ClientStats, ClientWait, Harm, ReportedClient};
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait, Finding, ReportedClient};
 
 /// The shortest client wait that is reported as a problem.
 pub const MIN_REPORTED_WAIT_DURATION: Micros = SECOND;
@@ -47,7 +47,6 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
         &missing,
     );
     add(tally.skipped > 0, true, "%0 record|s never read", "레코드 %0개를 끝내 읽지 않음", &[Arg::Text(&tally.skipped)]);
-    add(tally.unstarted > 0, true, "has not begun to read, although there are records", "레코드가 있는데도 읽기를 시작하지 못함", &[]);
     if let Some(wait) = significant_wait(tally.longest_ack_wait.as_ref()) {
         let (lasts, at) = (format_duration_us(lang, wait.duration()), partition_suffix(wait));
         let args = [Arg::Text(&lasts), Arg::Text(&at)];
@@ -166,20 +165,25 @@ pub fn wait_explanations(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
 
 /// Describes the harm that the lines of the clients do not show: that to transactions, and to the state of the coordinators.
 pub fn describe_shared_harm(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
-    let name = |node| {
-        let is_node = |of: &&ClientReport| of.client == ReportedClient::Producer(node) || of.client == ReportedClient::Consumer(node);
-        report.clients.iter().find(is_node).map(|of| of.name.clone()).unwrap_or_default()
-    };
-    let is_slow = report.findings.longest(Finding::CommitDelay) >= MIN_REPORTED_WAIT_DURATION;
-    let findings = is_slow.then_some(Finding::CommitDelay).into_iter().chain(Finding::TRANSACTION_HARMS);
+    let is_slow = report.longest(Harm::CommitDelay) >= MIN_REPORTED_WAIT_DURATION;
+    let to_transactions = [
+        Harm::TransactionFailed,
+        Harm::AbortedRead,
+        Harm::HalfCommitted,
+        Harm::AbortUndone,
+        Harm::CommitUndone,
+        Harm::EffectTwice,
+        Harm::NoEffect,
+    ];
+    let harms = is_slow.then_some(Harm::CommitDelay).into_iter().chain(to_transactions);
     let notes = report.notes.iter().filter(|note| note.is_about_coordinator()).map(|note| describe_note(lang, note));
-    findings.filter_map(|finding| describe_finding(lang, report, finding, name)).chain(notes).collect()
+    harms.filter_map(|harm| describe_harm(lang, report, harm)).chain(notes).collect()
 }
 
 /// The line that says whether acknowledged records were lost.
 pub fn loss_line(lang: Lang, report: &ClientImpactReport) -> ReportLine {
     let acknowledged: u64 = report.partitions.iter().map(|(_, tally)| tally.acknowledged).sum();
-    let missing = report.findings.count(Finding::MissingWithoutAck);
+    let missing = report.count(Harm::MissingWithoutAck);
     match report.lost_count() {
         0 if !report.offline.is_empty() => {
             let args = [Arg::Code(&format_list(&report.offline))];
@@ -195,7 +199,7 @@ pub fn loss_line(lang: Lang, report: &ClientImpactReport) -> ReportLine {
             );
             ReportLine { text: said, is_trouble: true }
         }
-        0 if report.maybe_lost_count() > 0 => {
+        0 if report.maybe_lost > 0 => {
             let said = say(lang, "Some acknowledged records may still be lost.", "ack를 받은 레코드 일부가 아직 유실될 수 있습니다.", &[]);
             ReportLine { text: said, is_trouble: true }
         }

@@ -4,12 +4,12 @@ use super::facts::format_offset_range;
 use super::say::{explain, say};
 use super::time::format_clock;
 use super::{Arg, Lang, Rich};
+use crate::judge::Reread;
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::lab::group_protocol::GroupProtocol;
 use crate::scene::inside::members::{MemberCategory, MemberTile, MembersInside};
 use crate::scene::memory::LAG_WINDOW_DURATION;
 use crate::sim::{EPOCH, NodeId, SECOND};
-use crate::world::account::Reread;
 use std::rc::Rc;
 
 /// The group's size: `members: 198 · partitions: 200 · topics: 3`.

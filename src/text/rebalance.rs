@@ -3,11 +3,11 @@
 use super::say::say;
 use super::twin::explain_twin_stop;
 use super::{Arg, Lang, Rich, format_duration_us, format_list};
+use crate::judge::ClientWait;
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::lab::group_protocol::GroupProtocol;
 use crate::lab::twin::TwinStopReason;
 use crate::scene::inside::rebalance::{MemberRow, Newcomer, ProtocolRebalance, RebalanceStats, SegmentKind, UnreadReason};
-use crate::world::account::ClientWait;
 use std::rc::Rc;
 
 /// The common name of a rebalance protocol.

@@ -2,18 +2,17 @@
 
 use super::account::significant_wait;
 use super::errors::describe_line_error;
-use super::promise::{describe_evidence, describe_promise};
+use super::promise::{describe_evidence, describe_harm, describe_promise};
 use super::say::say;
 use super::why::describe_cause_step;
 use super::{Arg, Lang, Rich, Word, format_clock, format_duration_us, format_list};
+use crate::judge::{ClientImpactReport, ClientWait, Flaw, Gap, Note, Outcome, ReportedClient, Verdict};
 use crate::lab::Mismatch;
 use crate::lab::review::RunReview;
 use crate::lab::why::CauseStep;
 use crate::scenario::error::LineError;
 use crate::sim::EPOCH;
 use crate::world::World;
-use crate::world::account::{ClientImpactReport, ClientWait, Note, ReportedClient};
-use crate::world::promise::{Outcome, PromiseVerdict};
 use std::fmt::Display;
 
 /// How many clients or partitions a line of the report names.
@@ -25,7 +24,9 @@ pub fn report_headline(lang: Lang, review: &RunReview) -> String {
     let (en, ko) = match (broken, untested, kept) {
         (1.., ..) => ("%0 of %2 promise|s broken", "조건 %2개 중 %0개 위반"),
         _ if !review.unapplied.is_empty() => ("Not tested: %3 command|s had no effect", "시험하지 못함: 명령 %3개가 적용되지 않음"),
-        (0, _, 0) if review.verdicts.iter().all(|verdict| verdict.finding.is_none()) => ("Nothing was tested", "시험한 조건 없음"),
+        (0, _, 0) if review.verdicts.iter().all(|verdict| verdict.gap == Some(Gap::NothingToCheck)) => {
+            ("Nothing was tested", "시험한 조건 없음")
+        }
         (0, 1.., _) => ("%1 of %2 promise|s not tested", "조건 %2개 중 %1개 시험하지 못함"),
         _ if !review.other_harm.is_empty() => ("The promises were kept, but there was other harm", "조건은 충족했지만 다른 피해가 있음"),
         _ => ("All promises kept", "모든 조건 충족"),
@@ -58,10 +59,9 @@ pub fn format_report(lang: Lang, review: &RunReview, world: &World, causes: &[Ca
         lines.extend((!items.is_empty()).then(|| format!("{}:", title.of(lang))));
         lines.extend(items.iter().map(|item| format!("  {item}")));
     };
-    let evidence = |verdict| describe_evidence(lang, verdict, |node| world.name(node)).text();
     let verdicts: Vec<String> = review.verdicts.iter().flat_map(|verdict| verdict_lines(lang, verdict, world)).collect();
     section(Word::Unapplied, review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref()).text()).collect());
-    section(Word::OtherHarmSeen, review.other_harm.iter().map(evidence).collect());
+    section(Word::OtherHarmSeen, describe_other_harm(lang, review).iter().map(Rich::text).collect());
     section(Word::EventsBefore, causes.iter().map(|step| format_cause_step(lang, world, step)).collect());
     section(Word::ErrorsSeen, describe_client_errors(lang, &review.report).iter().map(Rich::text).collect());
     let after_headline = 1 + usize::from(test_failure.is_some());
@@ -71,16 +71,20 @@ pub fn format_report(lang: Lang, review: &RunReview, world: &World, causes: &[Ca
     lines.join("\n") + "\n"
 }
 
+/// Describes the harm that no promise of the run covers.
+pub fn describe_other_harm(lang: Lang, review: &RunReview) -> Vec<Rich> {
+    review.other_harm.iter().filter_map(|harm| describe_harm(lang, &review.report, *harm)).collect()
+}
+
 /// Formats a verdict as one indented line if the promise was kept, and otherwise with the evidence below it.
-pub fn verdict_lines(lang: Lang, verdict: &PromiseVerdict, world: &World) -> Vec<String> {
+pub fn verdict_lines(lang: Lang, verdict: &Verdict, world: &World) -> Vec<String> {
     let (promised, proof) =
         (describe_promise(lang, &verdict.promise).text(), describe_evidence(lang, verdict, |node| world.name(node)).text());
     let word = outcome_word(verdict.outcome).of(lang);
     if verdict.outcome == Outcome::Kept {
         return vec![format!("  {word:10}  {promised}. {proof}").trim_end().to_owned()];
     }
-    let at = verdict.worst_case_time().filter(|_| verdict.outcome == Outcome::Broken);
-    let at = at.map(|at| format!(" ({})", format_clock(at - EPOCH))).unwrap_or_default();
+    let at = verdict.harmed_at().map(|at| format!(" ({})", format_clock(at - EPOCH))).unwrap_or_default();
     let first = format!("  {:10}  {promised}{at}", word.to_uppercase());
     std::iter::once(first).chain(proof.lines().map(|line| format!("{:14}{line}", ""))).collect()
 }
@@ -104,9 +108,8 @@ pub fn describe_unapplied(lang: Lang, line: &str, error: Option<&LineError>) -> 
 
 /// What the verdicts rest on, the notes, and what the cluster can't see.
 pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
-    let (acknowledged, read) = (report.coverage.acknowledged, report.coverage.read);
     let args =
-        [Arg::Text(&acknowledged), Arg::Text(&read), Arg::Text(&report.coverage.written_partitions), Arg::Text(&report.fault_count())];
+        [Arg::Text(&report.acknowledged), Arg::Text(&report.read), Arg::Text(&report.written_partitions), Arg::Text(&report.fault_count())];
     let mut sentences: Vec<Rich> = report.notes.iter().map(|note| describe_note(lang, note)).collect();
     sentences.push(say(
         lang,
@@ -114,7 +117,7 @@ pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich>
         "근거: ack를 받은 레코드 %0개, 읽은 레코드 %1개, 쓰기가 있었던 파티션 %2개, 일어난 장애 %3개.",
         &args,
     ));
-    if report.coverage.has_external_clients {
+    if report.has_external_clients {
         sentences.push(say(
             lang,
             "The cluster sees only requests: not whether a client gave up on a record, nor what it did with those that it fetched.",
@@ -122,7 +125,7 @@ pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich>
             &[],
         ));
     }
-    if report.coverage.has_merged_records {
+    if report.has_merged_records {
         sentences.push(say(
             lang,
             "Records with the same key and value were counted as duplicates of one record. If they are not, give each a unique value.",
@@ -136,6 +139,36 @@ pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich>
 /// Describes something that breaks no promise.
 pub fn describe_note(lang: Lang, note: &Note) -> Rich {
     match note {
+        Note::Partial(Flaw::BeginningDiscarded) => say(
+            lang,
+            "The beginning of this run was discarded. `serve --save FILE` records all of it.",
+            "이 실행의 앞부분은 삭제되었습니다. `serve --save FILE`로 저장하면 전체가 기록됩니다.",
+            &[],
+        ),
+        Note::Partial(Flaw::EndMissing) => say(
+            lang,
+            "The recording has no end. Its server was killed, is still running, or could not write the rest.",
+            "기록의 끝이 없습니다. 서버가 강제 종료되었거나, 아직 실행 중이거나, 나머지를 쓰지 못했습니다.",
+            &[],
+        ),
+        Note::Partial(Flaw::ReplayedDifferently) => say(
+            lang,
+            "The replay ends otherwise than the recorded run did. Open it with the release that saved it.",
+            "재생한 결과가 기록된 실행과 다릅니다. 저장할 때 쓴 버전으로 여세요.",
+            &[],
+        ),
+        Note::Partial(Flaw::StreamShortened) => say(
+            lang,
+            "`rate` left records out, because 20,000 were waiting in its producer. Use a lower rate.",
+            "프로듀서에 레코드 20,000개가 대기 중이어서 `rate`가 레코드 일부를 보내지 않았습니다. 전송 속도를 낮추세요.",
+            &[],
+        ),
+        Note::DeadLettersFailed(count) => say(
+            lang,
+            "A broker gave up writing %0 record|s to a dead-letter queue.",
+            "브로커가 레코드 %0개를 데드 레터 큐에 쓰는 것을 포기했습니다.",
+            &[Arg::Text(count)],
+        ),
         Note::OnlyDisconnected(client) => say(
             lang,
             "`kill` only closed the connections of %0. Its process kept running.",

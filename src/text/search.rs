@@ -10,6 +10,7 @@ use super::say::say;
 use super::time::format_exact_duration;
 use super::what_if::describe_controllers_elsewhere;
 use super::{Arg, Lang, Rich, Word, describe_line_error, format_clock, format_duration_us, format_list};
+use crate::judge::Note;
 use crate::kafka::record::TopicPartition;
 use crate::lab::review::RunReview;
 use crate::language::command::Promise;
@@ -24,7 +25,6 @@ use crate::search::schedule::{FaultStep, ReportedRun};
 use crate::search::trials::RemedyResult;
 use crate::sim::Micros;
 use crate::world::World;
-use crate::world::account::Note;
 
 /// How many topics the rollout of a remedy lists by name.
 const MAX_LISTED_TOPICS: usize = 10;

@@ -4,10 +4,10 @@ use super::account::{PartitionImpact, partition_line, partition_suffix, signific
 use super::report::describe_note;
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
+use crate::judge::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
-use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
 
 /// The label for the simulated time to which the "What if" table applies, such as "at 0:04.209".
 pub fn table_time_label(lang: Lang, clock: &str) -> String {
@@ -77,7 +77,7 @@ pub fn describe_loss_doubt(lang: Lang, outcome: &FailureImpact) -> Option<Rich> 
             "확인하지 못함: %1 등 레코드가 없는 파티션 %0개는 다른 곳에 동기화된 복제본이 없습니다.",
             &[Arg::Text(&outcome.untested.len()), Arg::Code(example)],
         ))
-    } else if outcome.report.maybe_lost_count() > 0 {
+    } else if outcome.report.maybe_lost > 0 {
         Some(say(
             lang,
             "It is not known whether some acknowledged records would survive.",

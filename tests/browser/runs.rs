@@ -228,8 +228,7 @@ fn a_finished_run_opens_with_its_broken_promises() -> TestResult {
         "cluster brokers=3 seed=5 broker.session.timeout.ms=3000\ntopic orders replicas=1,2,3\npromise stored-once\npromise nothing-lost
 producer p1 acks=1\nproduce p1 orders value=a\ncut 1 2\ncut 1 3\ncut 1 3001\nsend p1 orders value=b\nwait 10s\nheal\nwait 20s\n";
     let native = Player::open(scenario).map_err(|error| format!("{error}"))?.lab;
-    let worst =
-        native.review().first_timed_violation().and_then(|verdict| verdict.worst_case_time()).ok_or("every promise was kept")? - EPOCH;
+    let worst = native.review().first_timed_violation().and_then(|verdict| verdict.harmed_at()).ok_or("every promise was kept")? - EPOCH;
     let (browser, _site) = open_paused()?;
     open_file(&browser, "failed", scenario)?;
     browser.wait_for("return !!section('1 of 2 promises broken')")?;

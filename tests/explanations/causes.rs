@@ -224,7 +224,7 @@ fn a_loss_keeps_its_time_when_the_topic_is_deleted() {
     // Why: the verdict gave the end of the run as the time of the loss.
     let loss =
         "cluster brokers=2 · topic t replicas=1,2 · producer p acks=1 · produce p t · wait 1s · cut 1 2 · produce p t · kill 1 · wait 15s";
-    let time = |then| run(&format!("{loss} · {then} · promise nothing-lost")).review().verdicts[0].worst_case_time().expect("a loss");
+    let time = |then| run(&format!("{loss} · {then} · promise nothing-lost")).review().verdicts[0].harmed_at().expect("a loss");
     assert_eq!(time("delete t · wait 5s"), time("wait 5s"));
 }
 

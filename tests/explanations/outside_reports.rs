@@ -1,6 +1,7 @@
 //! Tests the reports and explanations of what happened to the records of stock clients.
 
 use crate::stock_clients::{TestServer, partition, produce};
+use kafka_playground::judge::{ClientReport, ClientWait, Judgement, Recorder};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{DEFAULT_STEP_BUDGET, Runner};
@@ -10,7 +11,6 @@ use kafka_playground::scenario::script::Script;
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::{self, Lang};
-use kafka_playground::world::account::{ClientAccounting, ClientReport, ClientWait};
 
 // Why: a user whose application loses records wants to know which ones, whether they were acknowledged, and why they were lost.
 #[test]
@@ -38,10 +38,10 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     let mut lab = runner.target;
     assert_eq!(lab.world().state_hash(), server.world.state_hash());
     lab.seek_command(3);
-    let (mut account, first) = (ClientAccounting::begin(lab.world()), lab.facts().next_number());
+    let (mut recorder, first) = (Recorder::begin(lab.world()), lab.facts().next_number());
     lab.seek(server.world.now);
-    lab.facts().since(first).for_each(|(number, entry)| account.on_fact(number, entry));
-    let report = account.report(lab.world());
+    lab.facts().since(first).for_each(|(number, entry)| recorder.on_fact(number, entry));
+    let report = Judgement::new(&recorder, lab.world()).report();
     let checkout = report.clients.iter().find(|client| &*client.name == "checkout").expect("a report");
     assert_eq!((checkout.tally.acknowledged, checkout.tally.lost), (6, 4));
 

@@ -96,7 +96,7 @@ fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
         at(|fact| matches!(fact, Fact::BecameLeader { leader_epoch: 2, .. })),
     ];
     assert!(deposed > next);
-    assert_eq!(lab.review().report.leaderless(), next - at(|fact| *fact == Fact::Killed));
+    assert_eq!(lab.review().report.longest(kafka_playground::judge::Harm::Offline), next - at(|fact| *fact == Fact::Killed));
 }
 
 /// Counts how often each fact occurs in a run. The key is the fact's text without times, batches and epochs. The value holds two counts:

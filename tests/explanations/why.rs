@@ -1,6 +1,7 @@
 //! Tests that "Why?" traces an event back to the commands that caused it. Users learn Kafka from these causal chains, so each must be
 //! complete.
 
+use kafka_playground::judge::{ReportedClient, Reread};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
 use kafka_playground::lab::Lab;
@@ -14,7 +15,6 @@ use kafka_playground::scene::summary::ImpactTracker;
 use kafka_playground::scene::view::OutcomeView;
 use kafka_playground::scene::waiting::{self, WaitReason};
 use kafka_playground::text::{self, Lang, PieceStyle, Rich};
-use kafka_playground::world::account::{ReportedClient, Reread};
 use std::collections::BTreeSet;
 
 fn chain(player: &Player, question: &WhyTarget) -> Vec<String> {

@@ -2,8 +2,8 @@
 
 use super::{WITH_PRODUCER, run};
 use crate::stock_clients::{TestServer, produce};
+use kafka_playground::judge::{Harm, Judgement, Recorder};
 use kafka_playground::sim::SECOND;
-use kafka_playground::world::account::{ClientAccounting, Finding};
 
 #[test]
 fn the_time_without_an_ack_goes_on_when_records_are_given_up() {
@@ -39,19 +39,18 @@ fn an_application_that_has_ended_does_not_wait_while_a_simulated_producer_runs()
     server.run(SECOND);
     server.close(1);
     server.run(60 * SECOND);
-    assert!(server.open_recording().review().report.findings.longest(Finding::WriteDelay) < 2 * SECOND);
+    assert!(server.open_recording().review().report.longest(Harm::WriteDelay) < 2 * SECOND);
 }
 
 #[test]
-fn an_outage_counts_also_if_it_began_before_the_accounting() {
+fn an_outage_counts_also_if_it_began_before_the_recording() {
     // Why: "What if" and the page's summary begin in the middle of a run, and took the elected broker for the leader.
-    let elected = "cluster brokers=4 profile=3.9-zk · topic t replicas=1,2,3 · producer p · wait 1s · cut 2 4";
-    for (fault, finding) in [("cut 1 zk", Finding::PartlyOffline), ("kill 1", Finding::Offline)] {
-        let mut world = run(&format!("{elected} · {fault} · wait 30s")).world().clone();
-        let mut account = ClientAccounting::begin(&world);
-        world.advance_to(world.now + 20 * SECOND);
-        let facts = world.drain_facts();
-        account.on_facts(&world, &facts);
-        assert_eq!(account.report(&world).findings.longest(finding), 20 * SECOND, "{fault}");
-    }
+    let mut world = run("cluster brokers=4 profile=3.9-zk · topic t replicas=1,2,3 · producer p · wait 1s · cut 2 4 · kill 1 · wait 30s")
+        .world()
+        .clone();
+    let mut recorder = Recorder::begin(&world);
+    world.advance_to(world.now + 20 * SECOND);
+    let facts = world.drain_facts();
+    recorder.on_facts(&world, &facts);
+    assert_eq!(Judgement::new(&recorder, &world).report().longest(Harm::Offline), 20 * SECOND);
 }

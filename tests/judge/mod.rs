@@ -19,6 +19,7 @@ mod simulation;
 mod stored_once;
 mod write_within;
 
+use kafka_playground::judge::Outcome;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
@@ -26,7 +27,6 @@ use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::format_report;
 use kafka_playground::world::World;
-use kafka_playground::world::promise::Outcome;
 use std::path::Path;
 use std::{env, fs};
 
@@ -56,7 +56,7 @@ pub(crate) fn assert_says(lab: &Lab, parts: &[&str]) {
 
 /// The verdict on a promise, as a case spells it.
 fn verdict(lab: &Lab, promise: &Promise) -> String {
-    let review = RunReview::new(std::slice::from_ref(promise), &lab.account_since(&World::new()), &lab.world_at_end());
+    let review = RunReview::new(std::slice::from_ref(promise), &lab.recorder_since(&World::new()), &lab.world_at_end());
     let verdict = &review.verdicts[0];
     match verdict.outcome {
         Outcome::Broken => format!("broken {}", verdict.records),

@@ -1,6 +1,7 @@
 //! Checks the inside views of groups and the Keys view by recomputing their numbers from the facts of the run.
 
 use crate::long::short_or_long;
+use kafka_playground::judge::{ClientStats, ClientWait, ReportedClient};
 use kafka_playground::kafka::clients::producer::partitioner::KeyHash;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::TopicPartition;
@@ -16,7 +17,6 @@ use kafka_playground::scene::inside::rebalance::{self, RebalanceInside};
 use kafka_playground::scene::summary::ImpactTracker;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::world::account::{ClientStats, ClientWait, ReportedClient};
 use std::collections::{BTreeMap, BTreeSet};
 
 fn run_scenario(scenario: &str) -> Lab {

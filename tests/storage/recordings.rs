@@ -1,13 +1,12 @@
 //! Tests what a stored run of real clients holds, and that it is whole or known not to be.
 
 use crate::stock_clients::{TestServer, batch, produce, produce_to, seal};
+use kafka_playground::judge::{Flaw, Gap, Outcome};
 use kafka_playground::kafka::record::RecordDigest;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::{Lab, Mismatch, link};
 use kafka_playground::scenario::stamp;
 use kafka_playground::sim::{MILLISECOND, SECOND};
-use kafka_playground::world::account::Finding;
-use kafka_playground::world::promise::Outcome;
 use std::fs;
 use std::path::Path;
 
@@ -43,10 +42,7 @@ fn a_recording_that_is_cut_anywhere_opens_and_keeps_no_promise() {
             // A copy of it is no more complete.
             for lab in [open(&lab.stored_scenario()), link::open(&link::encode_link(&lab, "", "")).expect("a link").player.lab, lab] {
                 let review = lab.review();
-                assert!(
-                    !review.has_passed() && review.verdicts.iter().all(|verdict| verdict.finding == Some(Finding::EndMissing)),
-                    "{cut}"
-                );
+                assert!(!review.has_passed() && review.verdicts.iter().all(|verdict| verdict.gap == Some(Gap::PartialRecording)), "{cut}");
             }
         }
     }
@@ -66,7 +62,7 @@ fn a_run_that_ends_otherwise_than_it_was_stored_says_so() {
     let astray = open(&spoil(&stored, "state=").replace('\n', "\r\n"));
     assert_eq!(astray.mismatch(), Some(Mismatch::End));
     assert_eq!((astray.review().count(Outcome::Kept), astray.review().has_passed()), (0, false));
-    assert_eq!(open(&astray.stored_scenario()).gap(), Some(Finding::ReplayedDifferently));
+    assert_eq!(open(&astray.stored_scenario()).flaw(), Some(Flaw::ReplayedDifferently));
     // Whoever edits a file expects another end.
     assert_eq!(open(&format!("{stored}lose-disk 1\nwait 20s\n")).mismatch(), None);
 }
@@ -121,7 +117,7 @@ fn no_verdict_needs_the_contents_of_records() {
     for file in files {
         let lab = open(&fs::read_to_string(&file).expect("a text"));
         let copy = open(&lab.stored_scenario());
-        assert_eq!((copy.gap(), copy.review().verdicts), (None, lab.review().verdicts), "{}", file.display());
+        assert_eq!((copy.flaw(), copy.review().verdicts), (None, lab.review().verdicts), "{}", file.display());
     }
 }
 

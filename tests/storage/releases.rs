@@ -1,5 +1,6 @@
 //! Opens the files and links in `tests/stored`, and compares them with what the release that wrote them has printed.
 
+use kafka_playground::judge::{Gap, Outcome};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::runner::{DEFAULT_STEP_BUDGET, Runner};
@@ -8,8 +9,6 @@ use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::question::{Question, QuestionFiles, lesson_from_link};
 use kafka_playground::scenario::script::Script;
 use kafka_playground::world::World;
-use kafka_playground::world::account::Finding;
-use kafka_playground::world::promise::Outcome;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -50,18 +49,17 @@ fn assert_same(lab: &Lab, expected: &Path) {
     runner.run(&questions).expect("answers");
     assert_eq!(runner.answers, questions.expected_answers(), "{}", expected.display());
 
-    let (account, end) = (lab.account_since(&World::new()), lab.world_at_end());
+    let (recorder, end) = (lab.recorder_since(&World::new()), lab.world_at_end());
     let outcomes = [("  BROKEN ", Outcome::Broken), ("  NOT TESTED ", Outcome::NotTested), ("  kept ", Outcome::Kept)];
     let is_from_05a76af = expected.parent().is_some_and(|release| release.ends_with("05a76af"));
     let mut compared = 0;
     for line in read(expected, "report").lines() {
         let Some((_, outcome)) = outcomes.iter().find(|(word, _)| line.starts_with(word)) else { continue };
         let (_, promise) = PROMISES.iter().find(|(words, _)| line.contains(words)).expect("a known promise");
-        let review = RunReview::new(std::slice::from_ref(promise), &account, &end);
+        let review = RunReview::new(std::slice::from_ref(promise), &recorder, &end);
         // 05a76af called a promise kept without having seen the beginning of the run, or the records in a large batch.
-        let doubts = [Some(Finding::BeginningDiscarded), Some(Finding::UnknownContents)];
         let verdict = &review.verdicts[0];
-        let is_doubted = is_from_05a76af && *outcome == Outcome::Kept && doubts.contains(&verdict.finding);
+        let is_doubted = is_from_05a76af && *outcome == Outcome::Kept && verdict.gap == Some(Gap::PartialRecording);
         assert!(verdict.outcome == *outcome || is_doubted, "{}: {line}: {verdict:?}", expected.display());
         compared += 1;
     }

@@ -1,6 +1,7 @@
 //! Reports which promises a run kept or broke: as text, as JUnit XML, and as a URL that opens the run at its worst violation.
 
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, link_file, run};
+use kafka_playground::judge::Outcome;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::{Lab, link};
@@ -8,7 +9,6 @@ use kafka_playground::scenario::script::Script;
 use kafka_playground::text::report::{describe_unapplied, format_report, outcome_word};
 use kafka_playground::text::{Lang, promise};
 use kafka_playground::world::World;
-use kafka_playground::world::promise::Outcome;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use std::fs;
 use std::io::{self, Write};
@@ -21,7 +21,7 @@ const MAX_REPLAY_SCENARIO_BYTES: usize = 3_000_000;
 
 /// Report which promises a run kept; exit with 1 if one is broken or was not tested
 ///
-/// Checks the promises in the scenario, or the default ones (nothing-lost, key-order, read-all, no-aborted-read, effect-once), and prints the
+/// Checks the promises in the scenario, or the default ones (nothing-lost, key-order, read-all, no-aborted-read, all-or-nothing, effect-once), and prints the
 /// worst result first. A fault that was refused or never struck also fails the run.
 /// `kafka-playground help promise` lists all promises.
 #[derive(clap::Args)]
@@ -70,7 +70,9 @@ pub(crate) fn print(
     let Some(lab) = lab else {
         return writeln!(out, "The run is too long to trace its causes here. Record it with --save, and use `kafka-playground report`.");
     };
-    review.first_timed_violation().and_then(|worst| worst.worst_case_time()).into_iter().for_each(|at| lab.seek(at));
+    let mut settled = review.settled_run(lab);
+    let lab = settled.as_mut().unwrap_or(lab);
+    review.first_timed_violation().and_then(|worst| worst.harmed_at()).into_iter().for_each(|at| lab.seek(at));
     print_link_hint("To replay it", lab, text, "", out)
 }
 

@@ -30,7 +30,7 @@ use kafka_playground::text::search::{
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
 use kafka_playground::world::World;
-use kafka_playground::world::account::{ClientAccounting, ClientImpactReport, Note, ReportedClient};
+use kafka_playground::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -332,7 +332,12 @@ fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out
         writeln!(out, "{unwritten}.")?;
     }
     let result = runner::run(scenario);
-    for note in result.account().report(&result.world).notes.iter().filter(|note| matches!(note, Note::NotSimulated(_))) {
+    for note in kafka_playground::judge::Judgement::new(&result.recorder(), &result.world)
+        .report()
+        .notes
+        .iter()
+        .filter(|note| matches!(note, kafka_playground::judge::Note::NotSimulated(_)))
+    {
         writeln!(out, "{}", describe_note(Lang::En, note).text())?;
     }
     // A waiting line may start or stop a stream, so only a run shows who writes.
@@ -571,7 +576,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
 
 /// Prints how the found run breaks the promise, and the events that led to it.
 fn print_harm(lab: &Lab, promise: &Promise, out: &mut impl Write) -> io::Result<()> {
-    let review = RunReview::new(std::slice::from_ref(promise), &lab.account_since(&World::new()), lab.world());
+    let review = RunReview::new(std::slice::from_ref(promise), &lab.recorder_since(&World::new()), lab.world());
     if *promise == Promise::NothingLost {
         return lost::print_lost_records(lab, &review, out);
     }

@@ -2,13 +2,13 @@
 //!
 //! Rewinding, shared URLs and reproducing a failure from its seed all depend on this.
 
+use kafka_lab::judge::{Judgement, Recorder};
 use kafka_lab::lab::player::{Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
 use kafka_lab::lab::{Lab, golden};
 use kafka_lab::language::command::Command;
 use kafka_lab::scenario::script::Script;
 use kafka_lab::sim::{EPOCH, MILLISECOND, Micros, SECOND};
-use kafka_lab::world::account::ClientAccounting;
 use kafka_lab::world::{World, canon};
 use std::collections::BTreeSet;
 
@@ -219,7 +219,7 @@ fn observing_changes_no_hash() {
         world.apply(&command(line)).expect("a read-only command");
         assert_eq!(world.state_hash(), before, "after `{line}`");
     }
-    ClientAccounting::begin(&world).report(&world);
+    Judgement::new(&Recorder::begin(&world), &world).report();
     canon::fingerprint(&world);
     world.drain_facts();
     assert_eq!(world.state_hash(), before);

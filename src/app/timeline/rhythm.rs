@@ -2,11 +2,11 @@
 
 use super::lanes::format_percent;
 use super::read::{Interval, X};
+use kafka_playground::judge::{ActivityTimeline, ClientImpactReport, ClientWait};
 use kafka_playground::scene::measure::{FontFace, estimate_text_width};
 use kafka_playground::scene::timeline::{TIMELINE_WIDTH, TimeAxis};
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::describe_stall;
-use kafka_playground::world::account::{ActivityTimeline, ClientImpactReport, ClientWait};
 use yew::prelude::*;
 
 /// The font size of the labels in the bars.

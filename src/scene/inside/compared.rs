@@ -1,13 +1,13 @@
 //! Compares a group in this run with the same group in twin runs that use other rebalance protocols.
 
 use super::ownership::{GROUP_SETTLE_DURATION, GroupFacts, OwnershipHistory};
+use crate::judge::{ClientStats, ReportedClient};
 use crate::lab::Lab;
 use crate::lab::change::Change;
 use crate::lab::group_protocol::{GroupProtocol, first_member_command_index};
 use crate::lab::twin::Twin;
 use crate::scene::summary::ImpactTracker;
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{ClientStats, ReportedClient};
 use std::rc::Rc;
 
 /// The history of a group in one run.
@@ -17,7 +17,7 @@ pub struct GroupHistory {
     pub ownership: OwnershipHistory,
     /// The impact on clients since the group's first member was created.
     summary: ImpactTracker,
-    /// Whether a client has waited more than a second, either for an ack or to read records that are available.
+    /// Whether a record has waited more than a second for a reader.
     is_behind: bool,
 }
 
@@ -26,8 +26,8 @@ impl GroupHistory {
     fn catch_up(&mut self, lab: &Lab, group: &Rc<str>) {
         self.group_facts.update(lab, group);
         self.ownership.update(&self.group_facts.facts, lab.now(), &|node| lab.world().name(node));
-        let account = first_member_command_index(lab, group).and_then(|first| self.summary.updated_account(lab, first));
-        self.is_behind = account.is_some_and(|account| account.has_waited_since(lab.now() - SECOND));
+        let judgement = first_member_command_index(lab, group).and_then(|first| self.summary.updated_judgement(lab, first));
+        self.is_behind = judgement.is_some_and(|judgement| judgement.has_reader_waited_since(lab.now() - SECOND));
     }
 
     fn tally(&mut self, lab: &Lab, group: &Rc<str>) -> Option<ClientStats> {

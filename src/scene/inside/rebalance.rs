@@ -3,6 +3,7 @@
 
 use super::compared::ProtocolComparison;
 use super::ownership::OwnershipHistory;
+use crate::judge::ClientStats;
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::kafka::group::assignor::ServerAssignor;
 use crate::kafka::record::TopicPartition;
@@ -11,7 +12,6 @@ use crate::lab::group_protocol::{GroupProtocol, is_member_of_client, members};
 use crate::lab::twin::TwinStopReason;
 use crate::lab::why::root_cause_time;
 use crate::sim::{Micros, NodeId};
-use crate::world::account::ClientStats;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 

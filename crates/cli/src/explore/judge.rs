@@ -5,19 +5,18 @@ use super::plan::{Plan, innermost, is_selected};
 use crate::serve::activity::Subject;
 use crate::serve::test::FinishedTest;
 use kafka_playground::cluster::trace::TraceEntry;
+use kafka_playground::judge::{self, Gap, Note, Outcome, ReportedClient};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::{Fact, FactKind, ShareChange};
 use kafka_playground::kafka::fault::RequestFault;
 use kafka_playground::kafka::protocol::Api;
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::language::command::Command;
+use kafka_playground::language::command::{Command, Promise};
 use kafka_playground::sim::{EPOCH, Micros, NodeId, SECOND};
 use kafka_playground::text::describe_fact;
-use kafka_playground::text::promise::{describe_evidence, describe_finding, describe_promise};
+use kafka_playground::text::promise::{describe_evidence, describe_harm, describe_promise};
 use kafka_playground::text::report::{describe_note, describe_unapplied, format_report};
 use kafka_playground::text::{Lang, format_clock};
-use kafka_playground::world::account::{Finding, Note, ReportedClient};
-use kafka_playground::world::promise::{Outcome, PromiseVerdict};
 use std::collections::BTreeSet;
 
 const MAX_TIMELINE_LINES: usize = 9;
@@ -107,8 +106,10 @@ impl Judge<'_> {
             return Verdict::NotStruck(describe_unapplied(Lang::En, line, error.as_ref()).text());
         }
         // Missing records with acks=0 break no promise, but such a run must not count as harmless.
-        let is_in_doubt =
-            |of: &&PromiseVerdict| (of.outcome == Outcome::NotTested && test.review.fails_run(of)) || of.missing_without_ack > 0;
+        let has_missing = test.review.report.count(judge::Harm::MissingWithoutAck) > 0;
+        let is_in_doubt = |it: &&judge::Verdict| {
+            (it.outcome == Outcome::NotTested && test.review.fails_run(it)) || (has_missing && it.promise == Promise::NothingLost)
+        };
         let doubt = test.review.verdicts.iter().find(is_in_doubt).map(|of| Doubt {
             reason: of.promise.to_string(),
             output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None)),
@@ -148,7 +149,7 @@ impl Judge<'_> {
             }
         }
         let (signs, name) = (self.signs(), |node| test.world.name(node));
-        let describe = |of: &&PromiseVerdict| {
+        let describe = |of: &&judge::Verdict| {
             format!("{}. {}", describe_promise(Lang::En, &of.promise).text(), describe_evidence(Lang::En, of, name).text())
         };
         let is_idle = |line: &&String| test.review.unapplied.iter().any(|(idle, _)| line.ends_with(idle));
@@ -156,15 +157,11 @@ impl Judge<'_> {
             failure: test.failure.clone(),
             broken: broken.iter().map(describe).collect(),
             doubt,
-            timeline: self.timeline(broken.iter().find_map(|verdict| Some(&verdict.worst.as_ref()?.partition))),
+            timeline: self.timeline(broken.iter().find_map(|verdict| verdict.witness.as_ref()?.partition.as_ref())),
             hints: self.hints(&signs, &broken),
             mistakes: diagnose(&signs, &self.plan.exposes),
             idle_lines: self.plan.lines.iter().filter(is_idle).cloned().collect(),
-            decisive_at: broken
-                .iter()
-                .find_map(|of| of.worst_case_time())
-                .or(facts.first().map(|first| first.at))
-                .unwrap_or(test.world.now),
+            decisive_at: broken.iter().find_map(|of| of.harmed_at()).or(facts.first().map(|first| first.at)).unwrap_or(test.world.now),
             recording: test.recording.clone(),
             output,
         }))
@@ -222,6 +219,11 @@ impl Judge<'_> {
         has_restarted && times.is_some_and(|(exit, startup)| exit.at - gone.at > 2 * startup + RESTART_MARGIN)
     }
 
+    /// What shows that a promise was not tested for this reason.
+    fn gap(&self, promise: &Promise, gap: Gap) -> Option<&judge::Witness> {
+        self.test.review.verdicts.iter().find(|verdict| verdict.promise == *promise && verdict.gap == Some(gap))?.witness.as_ref()
+    }
+
     fn is_spared(&self, client: &ReportedClient) -> bool {
         match client {
             ReportedClient::Producer(node) => !self.is_application(*node),
@@ -233,11 +235,11 @@ impl Judge<'_> {
         }
     }
 
-    fn harms_only_spared(&self, verdict: &PromiseVerdict) -> bool {
-        let harmed = self.test.review.report.clients.iter().filter(|of| match verdict.finding {
-            Some(Finding::Lost) => of.tally.lost > 0,
-            Some(Finding::OutOfOrder) => of.tally.out_of_order > 0,
-            Some(Finding::Skipped) => of.tally.skipped > 0,
+    fn harms_only_spared(&self, verdict: &judge::Verdict) -> bool {
+        let harmed = self.test.review.report.clients.iter().filter(|of| match verdict.harm {
+            Some(judge::Harm::Lost) => of.tally.lost > 0,
+            Some(judge::Harm::OutOfOrder) => of.tally.out_of_order > 0,
+            Some(judge::Harm::Skipped) => of.tally.skipped > 0,
             _ => false,
         });
         harmed.map(|of| self.is_spared(&of.client)).reduce(|all, one| all && one).unwrap_or(false)
@@ -248,7 +250,7 @@ impl Judge<'_> {
         let report = &self.test.review.report;
         let mut waiting = report.top_level_clients().filter(|of| of.tally.unread.as_ref().is_some_and(|wait| wait.is_ongoing));
         let is_application_behind = waiting.any(|of| matches!(of.client, ReportedClient::Group(_)) && !self.is_spared(&of.client));
-        let behind = report.findings.worst(Finding::Unread).and_then(|case| case.client.as_ref()).filter(|_| !is_application_behind);
+        let behind = self.gap(&Promise::ReadAll, Gap::Unfinished).and_then(|case| case.client.as_ref()).filter(|_| !is_application_behind);
         let is_stuck = |failed: &TraceEntry| {
             matches!(failed.fact, Fact::RequestFailed { request: Api::OffsetFetch | Api::ListOffsets, .. })
                 && !self.is_application(failed.node)
@@ -334,7 +336,7 @@ impl Judge<'_> {
 
     fn signs(&self) -> Signs {
         let (activity, report) = (&self.test.activity, &self.test.review.report);
-        let has = |finding| report.findings.count(finding) > 0;
+        let has = |harm| report.count(harm) > 0;
         let is_write_failure = |entry: &&TraceEntry| {
             matches!(
                 entry.fact,
@@ -347,19 +349,20 @@ impl Judge<'_> {
             self.own_facts().any(|of| matches!(of.fact, Fact::RequestFailed { error: Some(error), .. } if errors.contains(&error)))
         };
         let is_one_too_low = |((_, partition), offset): (&(_, _), &i64)| activity.read_to.get(partition) == Some(&(offset + 1));
+        let assumed_stored = self.facts().iter().any(|entry| matches!(entry.fact, Fact::BatchAssumedStored { .. }));
         Signs {
-            lost_with_weak_acks: has(Finding::MissingWithoutAck) || (has(Finding::Lost) && self.weakest_acks().is_some()),
-            lost_with_acks_all: has(Finding::Lost) && activity.weak_acks.is_empty(),
-            reused_sequence: has(Finding::Discarded),
-            assumed_stored: has(Finding::AssumedStored) || has(Finding::PossiblyAssumedStored),
-            reordered: has(Finding::OutOfOrder),
-            stored_twice: has(Finding::StoredTwice),
-            has_equal_records: has(Finding::EqualContents),
-            never_stored: has(Finding::NeverStored),
-            skipped: has(Finding::Skipped) && !has(Finding::Lost),
-            reread: [Finding::ReadTwice, Finding::RetryReadAgain, Finding::FetchedAgain].into_iter().any(has) || self.rereads().is_some(),
+            lost_with_weak_acks: has(judge::Harm::MissingWithoutAck) || (has(judge::Harm::Lost) && self.weakest_acks().is_some()),
+            lost_with_acks_all: has(judge::Harm::Lost) && activity.weak_acks.is_empty(),
+            reused_sequence: has(judge::Harm::Unstored) && !assumed_stored,
+            assumed_stored,
+            reordered: has(judge::Harm::OutOfOrder),
+            stored_twice: has(judge::Harm::StoredTwice),
+            has_equal_records: report.has_equal_records,
+            never_stored: has(judge::Harm::NeverStored),
+            skipped: has(judge::Harm::Skipped) && !has(judge::Harm::Lost),
+            reread: has(judge::Harm::ReadTwice) || report.has_refetched || self.rereads().is_some(),
             commits_one_too_low: !activity.committed.is_empty() && activity.committed.iter().all(is_one_too_low),
-            passed_aborted_input: has(Finding::NoEffect) || has(Finding::PossibleOmission) || has(Finding::SkippedInput),
+            passed_aborted_input: has(judge::Harm::NoEffect) || self.gap(&Promise::EffectOnce, Gap::InsideClient).is_some(),
             aborted: self.facts().iter().any(|entry| matches!(entry.fact, Fact::TransactionDecided { commit: false, .. })),
             was_restarted: self.own_facts().any(|entry| matches!(entry.fact, Fact::ProcessKilled | Fact::StopRequested)),
             has_finished: self.test.has_app_finished,
@@ -391,27 +394,13 @@ impl Judge<'_> {
     }
 
     /// What the cluster saw besides the broken promises.
-    fn hints(&self, signs: &Signs, broken: &[&PromiseVerdict]) -> Vec<String> {
+    fn hints(&self, signs: &Signs, broken: &[&judge::Verdict]) -> Vec<String> {
         let (world, report) = (&self.test.world, &self.test.review.report);
-        let kinds = [
-            Finding::NeverStored,
-            Finding::MissingWithoutAck,
-            Finding::StoredTwice,
-            Finding::Unread,
-            Finding::PossibleSkip,
-            Finding::PassedEqualRecord,
-            Finding::PossibleOmission,
-            Finding::PossiblyDroppedInput,
-            Finding::PassedOpenOutput,
-            Finding::PossibleRepeat,
-            Finding::SeparateCommit,
-            Finding::MissingFromCommit,
-            Finding::SilentAbort,
-            Finding::UncertainEffect,
-        ];
-        let unpromised = kinds.into_iter().filter(|kind| broken.iter().all(|verdict| verdict.finding != Some(*kind)));
-        let mut hints: Vec<String> =
-            unpromised.filter_map(|kind| Some(describe_finding(Lang::En, report, kind, |node| world.name(node))?.text())).collect();
+        let kinds = [judge::Harm::NeverStored, judge::Harm::MissingWithoutAck, judge::Harm::StoredTwice];
+        let unpromised = kinds.into_iter().filter(|kind| broken.iter().all(|verdict| verdict.harm != Some(*kind)));
+        let mut hints: Vec<String> = unpromised.filter_map(|kind| Some(describe_harm(Lang::En, report, kind)?.text())).collect();
+        let untested = self.test.review.verdicts.iter().filter(|verdict| verdict.gap.is_some_and(|gap| gap != Gap::NothingToCheck));
+        hints.extend(untested.map(|verdict| describe_evidence(Lang::En, verdict, |node| world.name(node)).text()));
         if let Some(Fact::RecordsRead { partition, first_offset, .. }) = self.rereads().map(|entry| &entry.fact) {
             hints
                 .push(format!("From {partition}@{first_offset} on, the application fetched records that it had fetched before the fault."));

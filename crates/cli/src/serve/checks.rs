@@ -1,29 +1,26 @@
 //! Checks the promises of a served cluster: for a test command, and for `GET /report`.
 
 use crate::report;
+use kafka_playground::judge::{Gap, Outcome, Recorder, Verdict};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::review::{RunReview, promises};
 use kafka_playground::language::command::{Command, Outside, Promise};
 use kafka_playground::scenario::error::LineError;
-use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
+use kafka_playground::sim::{MILLISECOND, Micros};
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::format_report;
 use kafka_playground::world::World;
-use kafka_playground::world::account::ClientAccounting;
-use kafka_playground::world::promise::{Outcome, PromiseVerdict};
 use std::fmt::Write;
 
-/// The time allowed for the cluster to notice closed connections, or to handle a late request.
-const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
-/// How long after the end of a test the cluster waits for requests that are still on their way.
-const MAX_ARRIVAL_DELAY: Micros = 300 * SECOND;
+/// The time allowed for the cluster to notice closed connections.
+pub(super) const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
 const REPLAY_HINT: &str = "To replay it, give the server the option --save FILE, and open that file in the lab.\n";
 
 #[derive(Clone)]
 pub(super) struct PromiseChecks {
     /// The promises that the scenario and later commands have declared.
     promises: Vec<Promise>,
-    pub(super) account: ClientAccounting,
+    pub(super) recorder: Recorder,
     /// The faults and unreadable lines that the test sent and the cluster refused. A test may ignore the HTTP status.
     refused: Vec<(String, Option<LineError>)>,
     /// Whether the test has told a simulated producer to write. It then needs no client of its own to use the cluster.
@@ -44,7 +41,7 @@ impl PromiseChecks {
     pub(super) fn new(lab: &Lab) -> PromiseChecks {
         PromiseChecks {
             promises: promises(lab.commands()),
-            account: lab.account_since(&World::new()),
+            recorder: lab.recorder_since(&World::new()),
             refused: Vec::new(),
             has_test_written: false,
         }
@@ -67,49 +64,15 @@ impl PromiseChecks {
         self.refused.push((line.to_owned(), Some(error.clone())));
     }
 
-    /// The promises that the report will check.
-    fn checked_promises(&self) -> &[Promise] {
-        if self.promises.is_empty() { &Promise::DEFAULTS } else { &self.promises }
-    }
-
-    /// The latest time at which the verdicts are due, for a test that has ended at `ended_at`.
-    pub(super) fn deadline(&self, ended_at: Micros, world: &World) -> Micros {
-        let waits = self.checked_promises().iter().map(Promise::required_wait).filter(|_| !self.is_settled(world));
-        let arrival = (self.account.last_arrival(world) + DISCONNECT_DELAY).min(ended_at + MAX_ARRIVAL_DELAY);
-        arrival.max(ended_at + waits.fold(DISCONNECT_DELAY, Micros::max))
-    }
-
-    /// Whether every promise's verdict is final, so that running longer cannot change it.
-    fn is_settled(&self, world: &World) -> bool {
-        let has_arrived = self.account.last_arrival(world) + DISCONNECT_DELAY <= world.now;
-        has_arrived
-            && self.checked_promises().iter().all(|promise| match promise {
-                Promise::ReadWithin(_) => self.account.waiting_readers().next().is_none(),
-                Promise::WriteWithin(_) => !self.account.has_unacknowledged(),
-                Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.awaits_election(world),
-                Promise::Answer { .. } => false,
-                _ => true,
-            })
-    }
-
-    /// Runs a cluster without connections ahead of real time, until the verdicts are final or the deadline is reached.
-    pub(super) fn settle(&mut self, world: &mut World, deadline: Micros) {
-        while !self.is_settled(world) && world.now < deadline {
-            match world.next_at().filter(|next| *next <= deadline) {
-                Some(_) => _ = world.step(),
-                None => world.idle_to(deadline),
-            }
-            self.take_facts(world);
-        }
-    }
-
-    fn take_facts(&mut self, world: &mut World) {
+    /// Lets the cluster notice that the test's connections are closed.
+    pub(super) fn finish(&mut self, world: &mut World) {
+        world.advance_to(world.now + DISCONNECT_DELAY);
         let facts = world.drain_facts();
-        self.account.on_facts(world, &facts);
+        self.recorder.on_facts(world, &facts);
     }
 
     pub(super) fn review(&self, world: &World) -> RunReview {
-        let mut review = RunReview::new(&self.promises, &self.account, world);
+        let mut review = RunReview::new(&self.promises, &self.recorder, world);
         review.unapplied.extend(self.refused.iter().cloned());
         review
     }
@@ -123,16 +86,12 @@ impl PromiseChecks {
             _ = writeln!(recording, "{} {}", world.when(), world.for_recording(&command));
             _ = world.apply(&command);
         }
-        let ended_at = world.now;
-        world.advance_to(ended_at + DISCONNECT_DELAY);
-        self.take_facts(&mut world);
-        let deadline = self.deadline(ended_at, &world);
-        self.settle(&mut world, deadline);
+        self.finish(&mut world);
         _ = writeln!(recording, "{}", world.when());
 
         let review = self.review(&world);
-        let is_unused = !review.report.coverage.has_external_clients && !self.has_test_written;
-        let is_idle = |verdict: &PromiseVerdict| verdict.outcome == Outcome::NotTested && verdict.finding.is_none();
+        let is_unused = !review.report.has_external_clients && !self.has_test_written;
+        let is_idle = |verdict: &Verdict| verdict.gap == Some(Gap::NothingToCheck);
         let outcome = match review.has_passed() {
             true if is_unused => RunOutcome::Unused,
             true => RunOutcome::Passed,

@@ -1,7 +1,7 @@
 //! The simulation thread: owns the `World` and runs it in real time. Clients, the page and standard input reach it through a channel.
 
 use super::api;
-use super::checks::{PromiseChecks, RunOutcome};
+use super::checks::{DISCONNECT_DELAY, PromiseChecks, RunOutcome};
 use super::connection::{ConnectionInfo, OutgoingResponse, RequestPermit};
 use super::context::RequestContext;
 use super::memory;
@@ -319,7 +319,7 @@ impl LiveCluster {
                     ServerInput::Records { topic, answer } => _ = answer.send(records::list(&self.world, &topic)),
                     ServerInput::SnapshotEncoded { start, world } => self.recording.add_snapshot(start, &world),
                     ServerInput::TestExited(status) => {
-                        let has_offline = self.checks.as_ref().is_some_and(|checks| checks.account.has_offline(self.world.now));
+                        let has_offline = self.checks.as_ref().is_some_and(|checks| checks.recorder.has_offline_partition());
                         self.test.iter_mut().for_each(|test| test.on_exit(status, &self.world, has_offline));
                         // A fault that strikes after the test has ended tests nothing.
                         if self.world.unapplied_commands().next().is_some() {
@@ -351,7 +351,7 @@ impl LiveCluster {
         {
             eprintln!("{error}");
         }
-        self.checks.iter_mut().for_each(|checks| checks.account.on_facts(&self.world, &facts));
+        self.checks.iter_mut().for_each(|checks| checks.recorder.on_facts(&self.world, &facts));
         if let Some(test) = &mut self.test {
             facts.iter().for_each(|entry| test.activity.on_fact(&self.world, entry));
             test.stop_if_overdue();
@@ -375,14 +375,13 @@ impl LiveCluster {
         Ok(Duration::from_micros(self.world.next_at().map_or(SECOND, |next| next - now).max(0) as u64).min(FLUSH_INTERVAL))
     }
 
-    /// Whether the test command has exited and its result is final. May fast-forward the simulation to settle the promises.
+    /// Whether the test command has exited, and its connections are closed or have had the time to close.
     fn finish_test_if_done(&mut self) -> bool {
         let Some((ended_at, checks)) = self.test.as_ref().and_then(|test| test.ended_at).zip(self.checks.as_mut()) else { return false };
-        let deadline = checks.deadline(ended_at, &self.world);
         if self.connections.is_empty() {
-            checks.settle(&mut self.world, deadline);
+            checks.finish(&mut self.world);
         }
-        self.connections.is_empty() || self.world.now >= deadline
+        self.connections.is_empty() || self.world.now >= ended_at + DISCONNECT_DELAY
     }
 
     /// Returns the simulation time that corresponds to the wall clock. The cluster catches up after the machine has slept, and pauses only

@@ -36,7 +36,7 @@ impl RecordingFile {
     /// Begins the file with the run in `lab`. It is written in place, so a link, a pipe or a device at its path stays what it is.
     pub(super) fn create(options: &SaveOptions, lab: &Lab) -> io::Result<RecordingFile> {
         let file = File::create(&options.path).map(BufWriter::new).map_err(|error| options.explain(&error))?;
-        let (is_whole, flushed_at) = (lab.gap().is_none(), Instant::now());
+        let (is_whole, flushed_at) = (lab.flaw().is_none(), Instant::now());
         let mut saved = RecordingFile { options: options.clone(), file: Ok(file), checksum: 0, is_whole, flushed_at };
         let copy = if options.with_records { without_passwords } else { RecordedCommand::without_contents };
         let scenario = format_scenario(&Vec::from_iter(lab.commands().iter().map(copy)), lab.setup_len());

@@ -132,7 +132,7 @@ impl FinishedTest {
     pub(super) fn print_report(&self, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
         let FinishedTest { program, failure, review, world, recording, .. } = self;
         // The scenario's own clients can keep every promise while the tests talk to another cluster.
-        let is_unused = !review.report.coverage.has_external_clients;
+        let is_unused = !review.report.has_external_clients;
         let failure = failure.as_deref().or(is_unused.then_some("The command never connected to the cluster"));
         let has_failed = failure.is_some() || !review.has_passed();
         report::print(review, world, has_failed.then(|| report::replay(recording)).flatten().as_mut(), recording, failure, out)?;

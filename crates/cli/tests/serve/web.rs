@@ -1,9 +1,9 @@
 //! Tests the HTTP endpoints that the page uses, and that other origins cannot access them.
 
 use crate::cluster::ServerProcess;
+use kafka_playground::judge::Gap;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
-use kafka_playground::world::account::Finding;
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -190,8 +190,8 @@ fn history_older_than_the_retention_period_is_discarded() {
     assert_eq!(player.lab.world().ledger.acknowledged_count(&TopicPartition::new(&"orders".into(), 0)), 2);
     // The promise is still there, but the rest of a run can't show that it was kept.
     let review = player.lab.review();
-    let verdicts = Vec::from_iter(review.verdicts.iter().map(|verdict| (verdict.promise.to_string(), verdict.finding)));
-    assert_eq!(verdicts, [("promise stored-once".to_owned(), Some(Finding::BeginningDiscarded))]);
+    let verdicts = Vec::from_iter(review.verdicts.iter().map(|verdict| (verdict.promise.to_string(), verdict.gap)));
+    assert_eq!(verdicts, [("promise stored-once".to_owned(), Some(Gap::PartialRecording))]);
     assert!(!review.has_passed());
 
     cluster.interrupt();

@@ -44,6 +44,7 @@ impl Judgement<'_> {
             match (promise, evidence.gap) {
                 (Promise::NothingLost, gap) => (report.acknowledged, report.maybe_lost) = (evidence.checked, gap.map_or(0, |gap| gap.1)),
                 (Promise::NothingReadLost, _) => report.read = evidence.checked,
+                (Promise::ReadOnce, Some((Gap::InsideClient, ..))) => report.has_refetched = true,
                 (Promise::ReadAll, Some((Gap::Unfinished, count, _))) => report.unread = count,
                 _ => {}
             }
@@ -107,6 +108,7 @@ impl Judgement<'_> {
             expired: remarks.expired.clone(),
             has_silent_failure: remarks.has_silent_failure,
             has_external_clients: !self.recorder.external.is_empty(),
+            has_equal_records: index.records.iter().any(|record| record.has_double),
             has_merged_records: index.records.iter().any(|record| record.is_repeated),
             written_partitions: index
                 .logs

@@ -32,6 +32,12 @@ use crate::world::{World, describe};
 use index::Index;
 use readings::Reading;
 
+impl Promise {
+    /// The promises that are checked if a run declares none. Every correct at-least-once or exactly-once application keeps them.
+    pub const DEFAULTS: [Promise; 6] =
+        [Promise::NothingLost, Promise::KeyOrder, Promise::ReadAll, Promise::NoAbortedRead, Promise::AllOrNothing, Promise::EffectOnce];
+}
+
 /// The verdicts and statistics of a run as it stands. Those of a [`Settled`] run are final.
 pub struct Judgement<'a> {
     recorder: &'a Recorder,
@@ -45,6 +51,11 @@ impl<'a> Judgement<'a> {
     pub fn new(recorder: &'a Recorder, world: &'a World) -> Judgement<'a> {
         let index = Index::new(&recorder.history, &logs::read(&recorder.history, world), world.now);
         Judgement { recorder, world, readings: readings::collect(&index), index }
+    }
+
+    /// Takes the notes of the report and the output of `describe` from the world in which the run had ended before it settled.
+    pub fn ended_in(self, world: &'a World) -> Judgement<'a> {
+        Judgement { world, ..self }
     }
 
     /// Checks a promise.

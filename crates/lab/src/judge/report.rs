@@ -135,6 +135,10 @@ pub struct ClientImpactReport {
     pub has_external_clients: bool,
     /// Whether records of real clients were counted as one record because their keys and values are equal.
     pub has_merged_records: bool,
+    /// Whether others were counted as distinct although they are equal.
+    pub has_equal_records: bool,
+    /// Whether a real client has fetched records again that it may have dropped.
+    pub has_refetched: bool,
     /// The acknowledged records that a log has dropped, including those of topics that were deleted afterwards.
     pub lost: Vec<(TopicPartition, OffsetAndEpoch)>,
     /// The time and the number of the first fact of each fault that struck.
@@ -204,6 +208,12 @@ impl ClientImpactReport {
 
     pub fn client(&self, client: &ReportedClient) -> Option<&ClientStats> {
         self.clients.iter().find(|report| report.client == *client).map(|report| &report.tally)
+    }
+
+    /// The name of a producer or consumer of the report.
+    pub fn name(&self, node: NodeId) -> Rc<str> {
+        let is_node = |it: &&ClientReport| [ReportedClient::Producer(node), ReportedClient::Consumer(node)].contains(&it.client);
+        self.clients.iter().find(is_node).map(|client| client.name.clone()).unwrap_or_default()
     }
 
     pub fn partition(&self, partition: &TopicPartition) -> Option<&ClientStats> {

@@ -54,6 +54,27 @@ pub enum Harm {
     NeverStored,
 }
 
+impl Harm {
+    /// The harms that a report names even if no promise covers them. Rereads, waits and failures are part of at-least-once delivery.
+    pub const TO_RECORDS: [Harm; 15] = [
+        Harm::Lost,
+        Harm::Unstored,
+        Harm::LostInCompaction,
+        Harm::LostAfterRead,
+        Harm::StoredTwice,
+        Harm::MissingInBetween,
+        Harm::OutOfOrder,
+        Harm::EffectTwice,
+        Harm::NoEffect,
+        Harm::Skipped,
+        Harm::AbortedRead,
+        Harm::HalfCommitted,
+        Harm::AbortUndone,
+        Harm::CommitUndone,
+        Harm::MissingWithoutAck,
+    ];
+}
+
 /// Why a promise was not tested. This list is closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Gap {

@@ -6,11 +6,10 @@ use super::change::Change;
 use super::review::RunReview;
 use super::twin::Twin;
 use super::why::{CauseKind, CauseStep, WhyTarget, cause_chain, combined_cause_chain};
+use crate::judge::{Outcome, Verdict, Witness, settle};
 use crate::language::command::Command;
 use crate::sim::Micros;
 use crate::world::World;
-use crate::world::account::WorstCase;
-use crate::world::promise::{Outcome, PromiseVerdict};
 use std::rc::Rc;
 
 /// How many of the faults before a harm are examined.
@@ -26,13 +25,15 @@ impl RunReview {
     /// makes no difference is left out, even if a message leads from there to the harm.
     pub fn causes(&self, lab: &Lab) -> Vec<CauseStep> {
         let Some(verdict) = self.first_timed_violation() else { return Vec::new() };
-        let mut targets = Vec::from_iter(self.why_target(&verdict.promise, [&World::new(), lab.world()]));
+        let settled = self.settled_run(lab);
+        let (run, lab) = (lab, settled.as_ref().unwrap_or(lab));
+        let mut targets = Vec::from_iter(self.why_target(&verdict.promise));
         let (traced, mut unexamined, mut harmless) = (combined_cause_chain(lab, &targets), Vec::new(), Vec::new());
-        let earlier = self.report.faults.iter().rev().filter(|fault| Some(fault.at) <= verdict.worst_case_time());
-        for fault in earlier.take(MAX_PRECEDING_FAULTS).map(|fault| WhyTarget::Fact(fault.fact)) {
+        let earlier = self.report.faults.iter().rev().filter(|(at, _)| Some(*at) <= verdict.harmed_at());
+        for fault in earlier.take(MAX_PRECEDING_FAULTS).map(|(_, fact)| WhyTarget::Fact(*fact)) {
             match cause_chain(lab, &fault).iter().rfind(|step| fault_command(step).is_some()) {
                 Some(step) if traced.contains(step) => {}
-                step => match step.and_then(|step| contributes(lab, step, verdict)) {
+                step => match step.and_then(|step| contributes(run, step, verdict)) {
                     Some(true) => targets.push(fault),
                     Some(false) => harmless.extend(step.and_then(fault_command).cloned()),
                     None => unexamined.push(fault),
@@ -66,7 +67,7 @@ fn fault_command(step: &CauseStep) -> Option<&Rc<Command>> {
 
 /// Whether the harm of `verdict` is smaller without the fault of `step`. Returns `None` if the run can't be repeated without it, for example
 /// because external clients took part.
-fn contributes(lab: &Lab, step: &CauseStep, verdict: &PromiseVerdict) -> Option<bool> {
+fn contributes(lab: &Lab, step: &CauseStep, verdict: &Verdict) -> Option<bool> {
     let fault = fault_command(step)?;
     // A twin omits the latest of several equal commands.
     let is_latest = lab.commands().iter().rfind(|recorded| recorded.command == *fault)?.when.at <= step.at;
@@ -74,19 +75,23 @@ fn contributes(lab: &Lab, step: &CauseStep, verdict: &PromiseVerdict) -> Option<
         return None;
     }
     let mut twin = Twin::simulate_to_playhead(lab, Change::Without(fault.clone())).filter(|twin| twin.stopped.is_none())?.lab;
-    let evaluate = |twin: &Lab, before: &World| verdict.promise.evaluate(&twin.account_since(before).report(twin.world()), twin.world());
-    let wait = |verdict: &PromiseVerdict| verdict.worst.as_ref().map_or(0, WorstCase::duration);
-    let is_as_long = |without: &PromiseVerdict| wait(without) >= wait(verdict) / 100 * SAME_WAIT_PERCENT;
+    let evaluate = |twin: &Lab, before: &World| {
+        let settled = settle(twin.world().clone(), twin.recorder_since(before), std::slice::from_ref(&verdict.promise));
+        settled.judgement().verdict(&verdict.promise)
+    };
+    let wait = |verdict: &Verdict| verdict.witness.as_ref().map_or(0, Witness::duration);
+    let is_as_long = |without: &Verdict| wait(without) >= wait(verdict) / 100 * SAME_WAIT_PERCENT;
     let without = evaluate(&twin, &World::new());
-    if without.outcome != Outcome::Broken || without.finding != verdict.finding || !is_as_long(&without) {
+    if without.outcome != Outcome::Broken || without.harm != verdict.harm || !is_as_long(&without) {
         return Some(true);
     }
     // Another outage of the run can be as long as this one. What counts then is the wait at the time of this one.
-    match verdict.worst.as_ref().zip(without.worst.as_ref()) {
+    match verdict.witness.as_ref().zip(without.witness.as_ref()) {
         Some((own, other)) if own.duration() > 0 && (other.to <= own.from || own.to <= other.from) => {
             twin.seek(own.from - 1);
             let before = twin.world().clone();
             twin.seek(own.to);
+            twin.branch();
             Some(!is_as_long(&evaluate(&twin, &before)))
         }
         _ => Some(without.records < verdict.records),

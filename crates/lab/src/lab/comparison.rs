@@ -8,12 +8,11 @@ use super::review::promises;
 use super::why::is_informative;
 use crate::cluster::trace::{TraceCause, TraceEntry};
 use crate::cluster::{Cluster, FIRST_CLIENT};
+use crate::judge::{Harm, Judgement, Note, Outcome, Recorder};
 use crate::kafka::fact::{Fact, FactKind, FactSubject};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::language::command::Promise;
 use crate::sim::{Micros, NodeId, Origin, SECOND};
-use crate::world::account::{ClientAccounting, ClientImpactReport, Finding, Note};
-use crate::world::promise::Outcome;
 use crate::world::{World, canon};
 use records::RecordIndex;
 pub use records::ResentRecord;
@@ -42,8 +41,7 @@ impl Side {
 pub struct RunMetrics {
     /// The promises that the run declares and breaks. The other metrics show what breaks a default promise.
     pub broken_promises: Vec<Promise>,
-    /// The declared promises that are not tested. If the run declares none, these are the default promises with a doubt that suggests
-    /// harm, except the doubts that `maybe_lost` counts.
+    /// The declared promises that are not tested.
     pub untested_promises: Vec<Promise>,
     /// As in the report, the records of a transaction count once it is committed.
     pub acknowledged: u64,
@@ -68,7 +66,7 @@ pub struct RunMetrics {
     pub read_twice: u64,
     /// Uncommitted records that a `read_committed` consumer read.
     pub aborted_reads: u64,
-    /// Input records of a pipeline that took effect twice or not at all.
+    /// Input records of a pipeline that took effect twice or not at all, and transactions with a wrong outcome.
     pub wrong_effects: u64,
     /// The faults that have not struck, and the commands that Kafka refused.
     pub unapplied: u64,
@@ -81,39 +79,33 @@ pub struct RunMetrics {
 }
 
 impl RunMetrics {
-    fn new(report: &ClientImpactReport, world: &World, promises: &[Promise]) -> RunMetrics {
-        let with_outcome = |outcome| promises.iter().filter(move |promise| promise.evaluate(report, world).outcome == outcome).cloned();
-        let is_in_doubt = |promise: &&Promise| {
-            promises.is_empty() && promise.doubts(report).any(|doubt| doubt.suggests_harm() && !Finding::LOSS_DOUBTS.contains(&doubt))
-        };
+    fn new(judgement: &Judgement, world: &World, promises: &[Promise]) -> RunMetrics {
+        let (report, verdicts) = (judgement.report(), Vec::from_iter(promises.iter().map(|promise| judgement.verdict(promise))));
+        let with_outcome = |outcome| verdicts.iter().filter(|verdict| verdict.outcome == outcome).map(|it| it.promise.clone()).collect();
+        let count = |harms: &[Harm]| harms.iter().map(|harm| report.count(*harm)).sum::<u64>();
         let coordinator_losses = |note: &Note| if let Note::CoordinatorStateLost(partitions) = note { partitions.len() as u64 } else { 0 };
+        let dead_letters = |note: &Note| if let Note::DeadLettersFailed(count) = note { *count } else { 0 };
         RunMetrics {
-            broken_promises: with_outcome(Outcome::Broken).collect(),
-            untested_promises: with_outcome(Outcome::NotTested).chain(Promise::DEFAULTS.iter().filter(is_in_doubt).cloned()).collect(),
-            failed: [Finding::WriteFailed, Finding::TransactionFailed, Finding::DeadLetterFailed]
-                .map(|of| report.findings.count(of))
-                .iter()
-                .sum(),
+            broken_promises: with_outcome(Outcome::Broken),
+            untested_promises: with_outcome(Outcome::NotTested),
+            failed: count(&[Harm::WriteFailed, Harm::TransactionFailed]) + report.notes.iter().map(dead_letters).sum::<u64>(),
             coordinator_losses: report.notes.iter().map(coordinator_losses).sum(),
             unapplied: world.unapplied_commands().count() as u64,
-            acknowledged: report.coverage.acknowledged,
+            acknowledged: report.acknowledged,
             read: report.total(|tally| tally.read),
             lost: report.lost_count(),
-            maybe_lost: report.maybe_lost_count(),
-            aborted_reads: report.findings.count(Finding::AbortedRead),
-            wrong_effects: [Finding::EffectTwice, Finding::NoEffect, Finding::AbortedOutputCommitted]
-                .map(|of| report.findings.count(of))
-                .iter()
-                .sum(),
-            slowest_read: Some(report.findings.longest(Finding::ReadDelay)).filter(|delay| *delay >= SECOND).unwrap_or(0),
-            missing_without_ack: report.findings.count(Finding::MissingWithoutAck),
-            skipped: report.findings.count(Finding::Skipped) + report.findings.count(Finding::SkippedWithoutGroup),
-            unread: report.findings.count(Finding::Unread),
-            stored_twice: report.findings.count(Finding::StoredTwice),
-            out_of_order: report.findings.count(Finding::OutOfOrder),
-            read_twice: report.findings.count(Finding::ReadTwice) + report.findings.count(Finding::RetryReadAgain),
-            leaderless: report.leaderless(),
-            slowest_ack: report.findings.longest(Finding::WriteDelay).max(report.findings.longest(Finding::CommitDelay)),
+            maybe_lost: report.maybe_lost,
+            aborted_reads: report.count(Harm::AbortedRead),
+            wrong_effects: count(&[Harm::EffectTwice, Harm::NoEffect, Harm::HalfCommitted, Harm::AbortUndone]),
+            slowest_read: Some(report.longest(Harm::ReadDelay)).filter(|delay| *delay >= SECOND).unwrap_or(0),
+            missing_without_ack: report.count(Harm::MissingWithoutAck),
+            skipped: report.count(Harm::Skipped),
+            unread: report.unread,
+            stored_twice: report.count(Harm::StoredTwice),
+            out_of_order: report.count(Harm::OutOfOrder),
+            read_twice: report.count(Harm::ReadTwice),
+            leaderless: report.longest(Harm::Offline),
+            slowest_ack: report.longest(Harm::WriteDelay).max(report.longest(Harm::CommitDelay)),
         }
     }
 
@@ -250,7 +242,7 @@ pub struct RunDigest {
     metrics: RunMetrics,
     /// The promises that the metrics count.
     promises: Vec<Promise>,
-    account: ClientAccounting,
+    recorder: Recorder,
     /// The configurations that the simulation ignores.
     unsimulated: Vec<String>,
     /// The occurrences of each fact, keyed by the fact's text without times and counters.
@@ -288,10 +280,10 @@ impl RunDigest {
         if self.next < facts.next_number() {
             return true;
         }
-        self.unsimulated = self.account.unsimulated_configs(world);
+        self.unsimulated = self.recorder.unsimulated_configs(world);
         let promises = promises(&run.commands()[..run.applied_count()]);
         if self.until != world.now || self.promises != promises {
-            self.metrics = RunMetrics::new(&self.account.report(world), world, &promises);
+            self.metrics = RunMetrics::new(&Judgement::new(&self.recorder, world), world, &promises);
             (self.until, self.promises) = (world.now, promises);
             self.records.update_lost(world);
         }
@@ -300,7 +292,7 @@ impl RunDigest {
 
     fn on_fact(&mut self, world: &World, number: u64, entry: &Rc<TraceEntry>) {
         self.next = number + 1;
-        self.account.on_fact(number, entry);
+        self.recorder.on_fact(number, entry);
         self.records.on_fact(world, number, entry);
         if let Fact::BatchAcknowledged { acks, .. } = entry.fact {
             let first = Occurrence { number, entry: entry.clone(), offsets: 0..1, kind: DifferenceKind::Acks(acks) };

@@ -225,6 +225,12 @@ impl World {
 
 impl ScenarioResult {
     /// The client accounting of the whole scenario.
+    pub fn recorder(&self) -> crate::judge::Recorder {
+        let mut recorder = crate::judge::Recorder::default();
+        recorder.on_facts(&self.world, &self.facts);
+        recorder
+    }
+
     pub fn account(&self) -> ClientAccounting {
         let mut account = ClientAccounting::begin(&World::new());
         account.on_facts(&self.world, &self.facts);

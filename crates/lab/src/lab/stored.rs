@@ -2,9 +2,9 @@
 
 use super::review::RunReview;
 use super::{Lab, RecordedCommand, format_scenario, with_title};
+use crate::judge::Flaw;
 use crate::language::command::Command;
 use crate::scenario::stamp::{self, RELEASE, Stamp, Wholeness};
-use crate::world::account::Finding;
 use crate::world::{World, canon, store};
 use std::rc::Rc;
 
@@ -47,11 +47,11 @@ impl Lab {
     }
 
     /// Why the run is not what happened to its real clients, if it is not.
-    pub fn gap(&self) -> Option<Finding> {
+    pub fn flaw(&self) -> Option<Flaw> {
         match self.wholeness() {
             Wholeness::Whole => None,
-            Wholeness::Cut => Some(Finding::EndMissing),
-            Wholeness::Diverged => Some(Finding::ReplayedDifferently),
+            Wholeness::Cut => Some(Flaw::EndMissing),
+            Wholeness::Diverged => Some(Flaw::ReplayedDifferently),
         }
     }
 

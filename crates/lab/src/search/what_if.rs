@@ -6,13 +6,14 @@ use super::evidence::{RefusedLine, refused_line, risky_writes};
 use super::run::causes_election_race;
 use super::traffic::{after, has_stream, stream_commands, streaming_producers};
 use super::trouble::{GROUP_RECOVERY_DURATION, Trouble};
+use crate::judge::{ClientImpactReport, Harm, Judgement, Recorder};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{OFFSETS_TOPIC, TopicPartition, is_internal};
 use crate::lab::Lab;
 use crate::language::command::{Command, NodeName};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport, EarlierRun, Finding};
+use crate::world::account::{ClientAccounting, EarlierRun};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::rc::Rc;
@@ -202,6 +203,7 @@ pub struct WhatIfTable {
 pub struct Fork {
     pub(crate) world: World,
     account: ClientAccounting,
+    recorder: Recorder,
     /// The time by which every timeout that began during the failure has expired, or `None` if the failure is permanent. Until then, a
     /// client can be waiting for a host that has forgotten its request, although the cluster looks healthy.
     settles_at: Option<Micros>,
@@ -314,6 +316,7 @@ impl Fork {
             metadata_risk: find_metadata_risk(base, failure, nodes),
             world,
             account,
+            recorder: Recorder::begin(base),
             settles_at,
             ends_at,
             awaits_members: false,
@@ -334,6 +337,7 @@ impl Fork {
     fn collect_facts(&mut self) {
         let facts = self.world.drain_facts();
         self.account.on_facts(&self.world, &facts);
+        self.recorder.on_facts(&self.world, &facts);
         for entry in facts {
             if matches!(entry.fact, Fact::ConsumerStarted { .. } | Fact::Subscribed { .. }) && self.unpositioned.is_none() {
                 self.unpositioned = self.account.partition_without_position(&self.world);
@@ -370,9 +374,9 @@ impl Fork {
                 let healed = self.is_settled();
                 if healed || look_at == self.ends_at {
                     let is_unfinished = !healed && (self.settles_at.is_some() || self.has_removed_members());
-                    let report = self.account.report(&self.world);
+                    let report = Judgement::new(&self.recorder, &self.world).report();
                     return Some(FailureImpact {
-                        long_unwritable: self.unwritable_longer_than((2 * report.findings.longest(Finding::WriteDelay)).max(SECOND)),
+                        long_unwritable: self.unwritable_longer_than((2 * report.longest(Harm::WriteDelay)).max(SECOND)),
                         report,
                         refused: refused_line(&self.world),
                         healed,
@@ -462,7 +466,7 @@ impl WhatIfTable {
 
     /// An empty table for the playhead of a run. If no producer sends continuously, they start to, and the failures begin two seconds later.
     pub fn with_traffic(lab: &Lab, failure: BrokerFailure) -> WhatIfTable {
-        let (world, mut earlier_run) = (lab.world(), lab.earlier_run(lab.world()));
+        let (world, mut earlier_run) = (lab.world(), None::<EarlierRun>);
         let is_online = |replicas: &[i32]| replicas.iter().any(|id| world.is_up(NodeId(*id)));
         let mut assumed = if has_stream(world) {
             Vec::new()

@@ -63,10 +63,6 @@ impl PromiseVerdict {
 }
 
 impl Promise {
-    /// The promises that are checked if a run declares none. Every correct at-least-once or exactly-once application keeps them.
-    pub const DEFAULTS: [Promise; 6] =
-        [Promise::NothingLost, Promise::KeyOrder, Promise::ReadAll, Promise::NoAbortedRead, Promise::AllOrNothing, Promise::EffectOnce];
-
     /// Evaluates the promise against a run's report and its final world.
     pub(crate) fn evaluate(&self, report: &ClientImpactReport, world: &World) -> PromiseVerdict {
         let (findings, checked) = (&report.findings, self.checked_count(report));

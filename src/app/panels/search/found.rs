@@ -33,7 +33,7 @@ impl FoundRun {
         // Ignore records that were lost before the search began.
         let (lab, before) = (&player.lab, player.lab.world_before(first)?);
         let review = lab.review_since(&before);
-        let question = review.why_target(promise, [&before, lab.world()]);
+        let question = review.why_target(promise);
         let mut moments: Vec<CauseStep> =
             question.into_iter().flat_map(|question| cause_chain(lab, &question)).map(without_delay).collect();
         // Add any commands from the search that are missing from the chain of causes. The chain may be empty, or may omit a fault that only

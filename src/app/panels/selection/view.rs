@@ -18,6 +18,7 @@ use crate::app::stage::side_by_side::side::SideView;
 use crate::app::stage::why::{ChainLine, render_chain};
 use crate::app::ui::still::{matches_or_contains, use_frozen};
 use crate::app::ui::{Ui, rich, rich_with_tooltips};
+use kafka_playground::judge::ReportedClient;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::summary::ImpactTracker;
@@ -25,7 +26,6 @@ use kafka_playground::scene::view::{ClusterView, ConsumerView, GroupView, Produc
 use kafka_playground::scene::waiting::{self, WaitReason};
 use kafka_playground::text::twin::side_letter;
 use kafka_playground::text::{self, Lang, Rich, Word};
-use kafka_playground::world::account::ReportedClient;
 use std::rc::Rc;
 use web_sys::Element;
 use yew::prelude::*;

@@ -2,14 +2,15 @@
 
 use crate::app::act::{Act, RunAct, ShareFormat, TimeAct};
 use crate::app::ui::{Ui, format_run_time, icon, rich};
+use kafka_playground::judge::{ClientWait, Harm, Outcome, Verdict};
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::promise::{describe_evidence, describe_promise};
-use kafka_playground::text::report::{describe_background, describe_client_errors, describe_unapplied, outcome_word, report_headline};
+use kafka_playground::text::report::{
+    describe_background, describe_client_errors, describe_other_harm, describe_unapplied, outcome_word, report_headline,
+};
 use kafka_playground::text::{Lang, MIN_REPORTED_WAIT_DURATION, Rich, Word, format_duration_us};
 use kafka_playground::world::World;
-use kafka_playground::world::account::{ClientWait, Finding};
-use kafka_playground::world::promise::{Outcome, PromiseVerdict};
 use yew::prelude::*;
 
 #[derive(Clone, PartialEq)]
@@ -36,16 +37,15 @@ struct PromiseRow {
 
 pub(super) fn build_view(lang: Lang, review: &RunReview, world: &World, name: &str) -> ReportView {
     let report = &review.report;
-    let promised = |verdict: &PromiseVerdict| PromiseRow {
+    let promised = |verdict: &Verdict| PromiseRow {
         promise: describe_promise(lang, &verdict.promise),
         proof: describe_evidence(lang, verdict, |node| world.name(node)),
         outcome: verdict.outcome,
-        worst: verdict.worst_case_time().filter(|_| verdict.outcome == Outcome::Broken),
+        worst: verdict.harmed_at(),
     };
     let count = |count: u64, name: Word, is_trouble: bool| (count.to_string().into(), name, is_trouble && count > 0);
     let still = report.acks.stalls.iter().chain(&report.reads.stalls).map(ClientWait::duration).max().unwrap_or(0);
-    let still =
-        still.max(Some(report.findings.longest(Finding::CommitDelay)).filter(|wait| *wait >= MIN_REPORTED_WAIT_DURATION).unwrap_or(0));
+    let still = still.max(Some(report.longest(Harm::CommitDelay)).filter(|wait| *wait >= MIN_REPORTED_WAIT_DURATION).unwrap_or(0));
     ReportView {
         title: report_headline(lang, review).into(),
         about: format!("{name} · {}", format_duration_us(lang, report.until - report.since)).into(),
@@ -58,7 +58,7 @@ pub(super) fn build_view(lang: Lang, review: &RunReview, world: &World, name: &s
         promises: review.verdicts.iter().map(promised).collect(),
         sections: [
             (Word::Unapplied, true, review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref())).collect()),
-            (Word::OtherHarmSeen, true, review.other_harm.iter().map(|verdict| promised(verdict).proof).collect()),
+            (Word::OtherHarmSeen, true, describe_other_harm(lang, review)),
             (Word::ErrorsSeen, false, describe_client_errors(lang, report)),
         ],
         background: describe_background(lang, report),

@@ -4,13 +4,13 @@
 use crate::app::act::{self, Act};
 use crate::app::panels::summary::client_impacts;
 use crate::app::ui::{Ui, ViewProps, aria_bool, icon, rich};
+use kafka_playground::judge::{ClientStats, ClientWait, Harm};
 use kafka_playground::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{
     MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_controllers_elsewhere, describe_loss_doubt, describe_measured_duration,
     failing_brokers_label, failure_duration_label, format_duration_us, inject_failure_label, rows_measured_label, table_time_label,
 };
-use kafka_playground::world::account::{ClientStats, ClientWait, Finding};
 use std::ops::Range;
 use yew::prelude::*;
 
@@ -193,7 +193,7 @@ fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
     let harmed = |tally: &ClientStats| tally.given_up + tally.skipped + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
     let has_more = outcome.report.top_level_clients().any(|client| harmed(&client.tally))
-        || Finding::TRANSACTION_HARMS.into_iter().chain([Finding::MissingWithoutAck]).any(|harm| outcome.report.findings.count(harm) > 0);
+        || Harm::TO_RECORDS.into_iter().any(|harm| outcome.report.count(harm) > 0);
     let lost = outcome.report.lost_count();
     html! {
         <td class="num">
