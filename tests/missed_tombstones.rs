@@ -3,7 +3,7 @@
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::odds::{OddsPlan, OddsSampler};
 use kafka_playground::search::report::Shard;
-use kafka_playground::search::what_if::{BrokerFailure, WhatIfTable};
+use kafka_playground::what_if::{Failure, WhatIfTable};
 
 /// Key `gone` is deleted and its tombstone expires. If `is_missed`, broker 2 is down meanwhile.
 fn scenario(is_missed: bool) -> String {
@@ -21,9 +21,9 @@ fn what_if_counts_a_tombstone_from_before_the_failure() {
     // Why: a row knew only the records of its own fork, and said that no acknowledged record would be lost.
     for (is_missed, expected) in [(true, [1, 0]), (false, [0, 0])] {
         let lab = Player::open(&scenario(is_missed)).expect("a scenario").lab;
-        let mut table = WhatIfTable::with_traffic(&lab, BrokerFailure::default());
-        while table.advance(0..2, 100_000) {}
-        assert_eq!([0, 1].map(|row| table.rows[row].outcome.as_ref().expect("an outcome").report.lost_count()), expected);
+        let mut table = WhatIfTable::new(lab.world(), Failure::default());
+        while table.advance(100_000) {}
+        assert_eq!([0, 1].map(|row| table.rows[row].impact.as_ref().expect("an impact").report.lost_count()), expected);
     }
 }
 

@@ -1,5 +1,6 @@
 //! The user's actions: `Act` is the single enum that every control sends up to the root component.
 
+use kafka_playground::diagnosis::Remedy;
 use kafka_playground::incident::InputFile;
 use kafka_playground::kafka::record::{Topic, TopicPartition};
 use kafka_playground::lab::change::Change;
@@ -17,9 +18,9 @@ use kafka_playground::scene::refusal::InputRefusal;
 use kafka_playground::search::fault::{FaultKind, NodeClass};
 use kafka_playground::search::job::JobProgress;
 use kafka_playground::search::odds::{Disruption, OddsPlan};
-use kafka_playground::search::what_if::BrokerFailure;
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::Lang;
+use kafka_playground::what_if::Failure;
 use std::rc::Rc;
 use yew::Callback;
 
@@ -155,17 +156,16 @@ pub(crate) enum SummaryRange {
     Run,
 }
 
-/// An action in the "What if" table.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// An action in the "What if" panel.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum WhatIfAct {
-    /// Sets how brokers fail, and for how long.
-    Fail(BrokerFailure),
+    Ask(Failure),
     /// Expands the row with this index and illustrates its failure in the scene. Collapses the row if it is already expanded.
-    Select(Option<usize>),
-    /// Sets whether pairs of brokers are shown too.
-    Pairs(bool),
-    /// Applies a row's failure to the run.
-    Do(usize),
+    Select(usize),
+    /// Plays the failure of the row with this index.
+    Watch(usize),
+    /// Changes the cluster, and asks again.
+    Remedy(Remedy),
 }
 
 /// The values of the search form.

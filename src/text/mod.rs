@@ -3,6 +3,7 @@
 mod account;
 mod caption;
 mod configs;
+pub mod diagnosis;
 mod errors;
 mod facts;
 mod help;
@@ -31,7 +32,7 @@ mod terms;
 mod time;
 pub mod twin;
 mod waiting;
-mod what_if;
+pub mod what_if;
 mod why;
 mod words;
 
@@ -67,11 +68,6 @@ pub use time::{
     format_time_of_day, format_time_of_day_short,
 };
 pub use waiting::describe_wait_reason;
-pub use what_if::{
-    describe_assumed_traffic, describe_controllers_elsewhere, describe_loss_doubt, describe_measured_duration, describe_stopped_brokers,
-    describe_untested_transactions, failing_brokers_label, failure_duration_label, inject_failure_label, partition_impact,
-    rows_measured_label, table_time_label, what_if_caption,
-};
 pub use why::describe_cause_step;
 pub use words::Word;
 

@@ -92,6 +92,12 @@ words! {
     InFlight "In flight" "전송 중",
     // ---- What if
     WhatIf "What if" "장애 영향",
+    NoWrites "No writes" "쓰기 중단",
+    NoReads "No reads" "읽기 중단",
+    LostRecords "Lost" "유실",
+    WatchFailure "Watch it" "재생하기",
+    NoTopicToHurt "This cluster has no topic. Add one, or paste your own cluster under Tools." "이 클러스터에는 토픽이 없습니다. 토픽을 추가하거나 도구에서 내 클러스터를 붙여 넣으세요.",
+    TooFewBrokers "Too few brokers are running for this question." "이 질문에 답하기에는 실행 중인 브로커가 부족합니다.",
     WhatIfTag "what if" "가정",
     WhatIfOutside "External clients don't run in these copies, so their waits are not measured." "외부 클라이언트는 이 복사본에서 동작하지 않으므로 대기 시간을 측정하지 않습니다.",
     WhatIfHint "Each row is measured on a copy of this run, until the cluster recovers or a few minutes have passed. At another instant, waits and duplicates can differ. “No read” counts only while stored records wait. Click a broker for details, or ▶ to make it happen." "각 행은 이 실행의 복사본에서 클러스터가 복구될 때까지(최대 몇 분) 측정한 값입니다. 시점이 다르면 대기 시간과 중복도 달라질 수 있습니다. ‘읽기 멈춤’은 저장된 레코드가 기다리는 동안만 셉니다. 브로커를 누르면 자세히 볼 수 있고, ▶를 누르면 실제로 장애를 일으킵니다.",

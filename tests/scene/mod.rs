@@ -2,6 +2,7 @@
 
 mod elements;
 pub(crate) mod health;
+mod impact;
 mod inside;
 mod inside_groups;
 mod large_application;

@@ -35,6 +35,7 @@
 #![forbid(unsafe_code)]
 
 pub mod cluster;
+pub mod diagnosis;
 pub mod incident;
 pub mod invariants;
 pub mod judge;
@@ -45,6 +46,7 @@ pub mod paste;
 pub mod scenario;
 pub mod search;
 pub mod shell_scripts;
+pub mod what_if;
 pub mod world;
 
 pub use kafka_sim as kafka;

@@ -122,11 +122,12 @@ impl Page {
             Act::EarlierFacts => panels.facts.show_earlier(screen),
             Act::Metrics => panels.metrics.toggle(&mut screen.open),
             Act::Metric(metric) => panels.metrics.toggle_metric(metric),
-            Act::WhatIf(WhatIfAct::Do(row)) => {
-                panels.what_if.apply_row(row, screen);
-                panels.summary.set_range(SummaryRange::Outage);
+            Act::WhatIf(act) => {
+                if let WhatIfAct::Watch(_) = act {
+                    panels.summary.set_range(SummaryRange::Outage);
+                }
+                panels.what_if.handle_action(act, screen);
             }
-            Act::WhatIf(act) => panels.what_if.handle_action(&act),
             Act::Search(act) => panels.search.handle_action(&act, screen),
             Act::Odds(act) => panels.odds.handle_action(&act, screen),
             Act::Summary(of) => panels.summary.set_range(of),

@@ -2,18 +2,18 @@
 
 use crate::app::ui::Ui;
 use kafka_playground::scene::layout::{Layout, LayoutMode, Zoom};
-use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_to_width};
+use kafka_playground::scene::measure::{FontFace, truncate_to_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::ClusterView;
-use kafka_playground::text::{PartitionImpact, Word};
+use kafka_playground::text::Word;
 use yew::prelude::*;
 
 /// The brokers that would fail, and the impact on each partition.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct WhatIfOverlay {
     pub(crate) brokers: Vec<i32>,
-    /// The impact on each partition, in the order of the scene's columns.
-    pub(crate) impacts: Vec<PartitionImpact>,
+    /// The label of each partition that is hurt, in the order of the scene's columns.
+    pub(crate) impacts: Vec<String>,
 }
 
 pub(crate) fn what_if_overlay(ui: &Ui, view: &ClusterView, layout: &Layout, supposed: &WhatIfOverlay) -> Html {
@@ -24,10 +24,9 @@ pub(crate) fn what_if_overlay(ui: &Ui, view: &ClusterView, layout: &Layout, supp
     let y = svg_number(layout.rack.bottom() + 13.0);
     let fates = layout.columns.iter().zip(&supposed.impacts).map(|(column, impact)| {
         let (lane, room) = (column.lane, column.lane.w - 4.0);
-        let label = if estimate_text_width(&impact.label, FontFace::Strong, 11.0) <= room { &impact.label } else { &impact.short };
         html! {
-            <text class={classes!("text-11", impact.is_trouble.then_some("bad"))} x={svg_number(lane.x + 4.0)} y={y.clone()}>
-                { truncate_to_width(label, FontFace::Strong, 11.0, room) }
+            <text class="text-11 bad" x={svg_number(lane.x + 4.0)} y={y.clone()}>
+                { truncate_to_width(impact, FontFace::Strong, 11.0, room) }
             </text>
         }
     });

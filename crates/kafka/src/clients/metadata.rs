@@ -168,6 +168,11 @@ impl ClientMetadata {
         self.topics.values().map(|view| view.partitions.len()).sum()
     }
 
+    /// The topics that the client asks for, whether they exist or not.
+    pub fn tracked_topics(&self) -> impl Iterator<Item = &Topic> {
+        self.tracked_topics.iter()
+    }
+
     pub(crate) fn has_broker(&self, broker: NodeId) -> bool {
         self.brokers.contains(&broker)
     }

@@ -181,6 +181,11 @@ impl Judgement<'_> {
             }
             if harm == Harm::Offline {
                 report.offline.extend(partition.filter(|_| waits.iter().any(|wait| to(wait) > end)).cloned());
+                for wait in &waits {
+                    let (from, is_ongoing) = (wait.from.max(index.history.began_at), to(wait) > end);
+                    let outage = ClientWait { partition: partition.cloned(), from, to: to(wait).min(end), is_ongoing };
+                    tallies.count(None, partition, |tally| outage.keep_if_longest(&mut tally.longest_outage));
+                }
                 continue;
             }
             let served = BTreeSet::from_iter(waits.iter().filter(|wait| matches!(wait.end, End::Served(_))).map(|wait| to(wait)));

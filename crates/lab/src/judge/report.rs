@@ -79,6 +79,8 @@ pub struct ClientStats {
     pub longest_commit_wait: Option<ClientWait>,
     /// The longest time in which nothing was read although records were available.
     pub unread: Option<ClientWait>,
+    /// For a partition, the longest time in which clients could not reach a leader.
+    pub longest_outage: Option<ClientWait>,
     /// Acknowledged records, without those of aborted transactions.
     pub acknowledged: u64,
     /// Records that were sent with acks=0.

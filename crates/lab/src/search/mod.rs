@@ -39,7 +39,7 @@ pub mod trials;
 mod trouble;
 mod unclean_race;
 mod variants;
-pub mod what_if;
+use crate::what_if;
 
 use crate::lab::runner;
 use crate::language::command::{Command, Promise};

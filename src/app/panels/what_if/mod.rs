@@ -1,169 +1,137 @@
-//! The "What if" panel's state: measures how the failure of a broker, a rack or a pair of brokers would affect each client, by simulating
-//! forks of the run over many frames.
+//! The state of the "What if" panel: its question, and the table that is measured over many frames.
 
-pub(crate) mod view;
+mod view;
 
 use crate::app::act::{RailPage, TimeAct, WhatIfAct};
 use crate::app::browser::frames::run_within_budget;
 use crate::app::screen::Screen;
 use crate::app::stage::supposed::WhatIfOverlay;
-use crate::app::ui::{Ui, format_run_time, set_if_changed};
-use kafka_playground::cluster::ClientNode;
-use kafka_playground::lab::player::{PlaybackRate, Player, REAL_TIME};
-use kafka_playground::language::command::Command;
+use crate::app::ui::{Ui, set_if_changed};
+use kafka_playground::lab::Lab;
+use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
-use kafka_playground::search::traffic::{has_something_to_lose, transactional_producers};
-use kafka_playground::search::what_if::{ASSUMED_RECORDS_PER_SECOND, BrokerFailure, WhatIfRow, WhatIfTable};
-use kafka_playground::text::{self, Lang, Rich};
+use kafka_playground::text::what_if::partition_impact_label;
+use kafka_playground::what_if::{Failure, FailureScope, WhatIfRow, WhatIfTable};
 use std::rc::Rc;
 use view::WhatIfView;
 use yew::{Html, html};
 
-/// How many steps the forks simulate between two checks of the frame's time budget.
-const STEPS_PER_SLICE: usize = 500;
-/// The playback speed after the user applies a failure.
+/// How many steps a fork simulates between two checks of the frame's time budget.
+const STEPS_PER_SLICE: u64 = 300;
+/// An outage lasts minutes, so it is played at a fixed speed instead of record by record.
 const OUTAGE_SPEED: PlaybackRate = 10 * REAL_TIME;
 
 #[derive(Default)]
 pub(crate) struct WhatIfState {
-    failure: BrokerFailure,
+    failure: Failure,
     table: Option<WhatIfTable>,
-    /// The rows of the previous table, shown until they are recomputed.
-    previous_rows: Vec<WhatIfRow>,
-    cluster_state: ReplicationState,
-    /// How many commands had been applied at the last refresh. A new one may have changed a setting.
-    applied_count: usize,
+    basis: Basis,
     /// The expanded row, which the scene also illustrates.
     selected: Option<usize>,
-    has_pairs: bool,
     view: Rc<WhatIfView>,
 }
 
-/// The cluster state that the results depend on: each broker's status, and each partition's leader and ISR.
-type ReplicationState = (Vec<BrokerStatus>, Vec<(Option<i32>, Vec<i32>)>);
+/// What the table depends on: the number of commands, each broker's status, and each partition's leader and ISR.
+type Basis = (usize, Vec<BrokerStatus>, Vec<(Option<i32>, Vec<i32>)>);
+
+fn basis(lab: &Lab, cluster: &ClusterView) -> Basis {
+    // The requests of real clients are commands too, and would restart the table all the time.
+    let commands = if lab.is_remote() { 0 } else { lab.applied_count() };
+    let partitions = cluster.partitions().map(|partition| (partition.leader, partition.isr.clone()));
+    (commands, cluster.brokers.iter().map(|broker| broker.state).collect(), partitions.collect())
+}
 
 impl WhatIfState {
-    pub(crate) fn handle_action(&mut self, act: &WhatIfAct) {
+    pub(crate) fn handle_action(&mut self, act: WhatIfAct, screen: &mut Screen) {
         match act {
-            WhatIfAct::Fail(failure) => {
-                self.failure = *failure;
-                self.table = None;
-                self.previous_rows.clear();
+            WhatIfAct::Ask(failure) => (self.failure, self.table, self.selected) = (failure, None, None),
+            WhatIfAct::Select(row) => self.selected = Some(row).filter(|row| self.selected != Some(*row)),
+            WhatIfAct::Watch(row) => self.watch(row, screen),
+            WhatIfAct::Remedy(remedy) => {
+                let Some(table) = self.table.take() else { return };
+                change_run(screen, &table, |lab| remedy.apply(lab));
+                screen.run.session.borrow_mut().player.playing = false;
             }
-            WhatIfAct::Select(row) => self.selected = row.filter(|row| self.selected != Some(*row)),
-            WhatIfAct::Pairs(has_pairs) => self.has_pairs = *has_pairs,
-            WhatIfAct::Do(_) => {}
         }
     }
 
-    /// Applies a row's failure to the real run, at the instant for which the table was computed. Then opens the summary, so that the user
-    /// can watch the effect on clients.
-    pub(crate) fn apply_row(&self, row: usize, screen: &mut Screen) {
-        let Some(table) = &self.table else { return };
-        screen.notice = None;
+    /// Repeats the fork of a row in a branch of the run, and plays it from the instant of the failure.
+    fn watch(&self, row: usize, screen: &mut Screen) {
+        let Some((table, impact)) = self.table.as_ref().and_then(|table| Some((table, table.rows.get(row)?.impact.as_ref()?))) else {
+            return;
+        };
+        screen.run.outage = Some(change_run(screen, table, |lab| impact.replay(lab)));
         screen.open.show_page(RailPage::Summary);
-        let run = &mut screen.run;
-        run.session.borrow_mut().branch_at(table.start_time());
-        let first = run.session.borrow().player.lab.commands().len();
-        run.outage = Some(first);
-        for command in &table.commands(row) {
-            _ = run.apply(command);
-        }
-        run.session.borrow_mut().player.lab.group_for_undo(first);
-        // An outage lasts minutes, so play it at a fixed speed instead of record by record.
-        run.apply_time_act(TimeAct::Fixed(OUTAGE_SPEED));
-        run.on_seek();
+        screen.run.apply_time_act(TimeAct::Fixed(OUTAGE_SPEED));
     }
 
-    /// Discards the outdated table. Its rows stay visible until they are recomputed.
-    fn invalidate(&mut self) {
-        if let Some(table) = self.table.take() {
-            self.previous_rows = table.rows;
-        }
-    }
-
-    /// Simulates forks for one frame's time budget. Returns true if there was work left.
+    /// Simulates for one frame's time budget. Returns true if there was work left.
     pub(crate) fn advance(&mut self, screen: &Screen) -> bool {
         if screen.open.page != RailPage::WhatIf {
             return false;
         }
         let player = &screen.run.session.borrow().player;
         let world = player.lab.world();
-        // During playback, keep the existing table. Recompute it for the new playhead position only when paused.
-        if self.table.as_ref().is_some_and(|table| !player.playing && table.start_time() != world.now) {
-            self.invalidate();
+        // During playback, the table stays. It is measured for the new instant when the run is paused.
+        self.table.take_if(|table| !player.playing && table.world.now != world.now);
+        if self.failure.scope == FailureScope::Rack && world.racks().is_empty() {
+            self.failure.scope = FailureScope::Broker;
         }
-        let table = self.table.get_or_insert_with(|| WhatIfTable::with_traffic(&player.lab, self.failure));
-        let shown = if self.has_pairs { table.rows.len() } else { table.rows.iter().take_while(|row| !row.is_pair()).count() };
-        let wanted = || self.selected.into_iter().chain(0..shown);
-        run_within_budget(|| table.advance(wanted(), STEPS_PER_SLICE))
+        let is_new = self.table.is_none();
+        let table = self.table.get_or_insert_with(|| WhatIfTable::new(world, self.failure));
+        run_within_budget(|| table.advance(STEPS_PER_SLICE)) || is_new
     }
 
     pub(crate) fn refresh(&mut self, screen: &mut Screen) {
-        if screen.run.has_moved {
-            self.invalidate();
-        }
+        let run = &mut screen.run;
+        run.overlay.supposed = None;
         if screen.open.page != RailPage::WhatIf {
             (self.table, self.selected) = (None, None);
+            return;
         }
-        let run = &mut screen.run;
-        let shown = self.read(screen.ui.lang, &run.session.borrow().player, &run.scene.view);
-        let (supposed, said) = shown.unzip();
-        run.overlay.supposed = supposed.map(Rc::new);
-        if let Some((headline, because)) = said.flatten() {
-            run.narration.set_caption(headline, because);
+        let lab = &run.session.borrow().player.lab;
+        let basis = basis(lab, &run.scene.view);
+        if run.has_moved || self.basis != basis {
+            (self.basis, self.table) = (basis, None);
         }
-    }
-
-    /// Rebuilds the table's view. Returns the scene overlay for the expanded row, and its caption.
-    fn read(&mut self, lang: Lang, player: &Player, cluster: &ClusterView) -> Option<(WhatIfOverlay, Option<(Rich, Rich)>)> {
-        let standing: ReplicationState =
-            (cluster.brokers.iter().map(|b| b.state).collect(), cluster.partitions().map(|p| (p.leader, p.isr.clone())).collect());
-        if self.cluster_state != standing || self.applied_count != player.lab.applied_count() {
-            (self.cluster_state, self.applied_count) = (standing, player.lab.applied_count());
-            self.invalidate();
-        }
-        let table = self.table.as_ref()?;
-        let mut rows = table.rows.clone();
-        for row in &mut rows {
-            let before = || self.previous_rows.iter().find(|before| before.brokers == row.brokers && before.rack == row.rack);
-            row.outcome = row.outcome.take().or_else(|| before()?.outcome.clone());
-        }
-        let rack_of = |id: &i32| cluster.broker(*id).and_then(|b| b.rack.as_deref()).unwrap_or_default();
-        let note = |row: &WhatIfRow| match row.rack {
-            Some(_) => text::format_list(row.nodes()),
-            None => row.brokers.iter().map(rack_of).collect(),
-        };
-        let senders = table.assumed.iter().filter_map(|stream| match stream {
-            Command::Rate { producer, send, .. } => Some(format!("{producer} ({})", send.topic)),
-            _ => None,
-        });
-        let transactional = transactional_producers(player.lab.world());
+        // An empty table is cheap, and shows its rows at once.
+        let table = self.table.get_or_insert_with(|| WhatIfTable::new(lab.world(), self.failure));
+        let world = &table.world;
+        let remedy = |row: &WhatIfRow| row.impact.as_ref()?.causes().into_iter().find_map(|cause| cause.remedy(world));
         let view = WhatIfView {
-            at: format_run_time(table.start_time()).into(),
             failure: self.failure,
-            notes: rows.iter().map(|row| note(row).into()).collect(),
-            rows,
+            remedies: table.rows.iter().map(remedy).collect(),
+            rows: table.rows.clone(),
             selected: self.selected,
-            has_pairs: self.has_pairs,
-            assumed: (!table.assumed.is_empty())
-                .then(|| text::describe_assumed_traffic(lang, &text::format_list(senders), ASSUMED_RECORDS_PER_SECOND)),
-            stopped: text::describe_stopped_brokers(lang, &table.stopped_brokers()),
-            untested: (!transactional.is_empty()).then(|| text::describe_untested_transactions(lang, &text::format_list(transactional))),
-            is_empty: !has_something_to_lose(player.lab.world()),
-            has_outside: player.lab.world().clients.values().any(|client| matches!(client, ClientNode::Outside(_))),
-            is_counting: table.rows.iter().any(|row| row.outcome.is_none() && !row.is_pair()),
-            is_stale: table.start_time() != player.lab.now(),
+            has_topics: world.user_topics().next().is_some(),
+            has_racks: !world.racks().is_empty(),
+            has_controllers_without_rack: world.has_controllers_without_rack(),
+            has_outside_clients: world.outside_clients().next().is_some(),
         };
         set_if_changed(&mut self.view, view);
-        let row = self.view.rows.get(self.selected?)?;
-        let outcome = row.outcome.as_ref()?;
-        let impacts = cluster.columns().map(|column| text::partition_impact(lang, &outcome.report, &column.partition)).collect();
-        Some((WhatIfOverlay { brokers: row.brokers.clone(), impacts }, text::what_if_caption(lang, self.failure, row)))
+        run.overlay.supposed = self.selected.and_then(|row| table.rows.get(row)).map(|row| {
+            let stats = |partition| row.impact.as_ref()?.report.partition(partition);
+            let label = |partition| stats(partition).map(|stats| partition_impact_label(screen.ui.lang, stats)).unwrap_or_default();
+            let impacts = run.scene.view.columns().map(|column| label(&column.partition)).collect();
+            Rc::new(WhatIfOverlay { brokers: row.nodes.clone(), impacts })
+        });
     }
 
-    /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
         html! { <view::WhatIf {ui} view={&self.view} /> }
     }
+}
+
+/// Starts a branch of the run at the instant of the table, and changes it. One Undo reverts the whole change.
+fn change_run<T>(screen: &mut Screen, table: &WhatIfTable, change: impl FnOnce(&mut Lab) -> T) -> T {
+    (screen.notice, screen.paused_by_panel) = (None, None);
+    let mut session = screen.run.session.borrow_mut();
+    session.branch_at(table.world.now);
+    let lab = &mut session.player.lab;
+    let first = lab.commands().len();
+    let result = change(lab);
+    lab.group_for_undo(first);
+    drop(session);
+    screen.run.on_seek();
+    result
 }

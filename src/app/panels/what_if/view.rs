@@ -1,209 +1,177 @@
-//! Renders the "What if" panel. The user chooses a kind of failure and its duration. A table shows the effect on clients if each broker,
-//! rack or pair of brokers failed, and the user can apply any row to the run.
+//! Renders the "What if" panel: the question as a sentence, and a table of what each failure costs and why.
 
-use crate::app::act::{self, Act};
-use crate::app::panels::summary::client_impacts;
-use crate::app::ui::{Ui, ViewProps, aria_bool, icon, rich};
-use kafka_playground::judge::{ClientStats, ClientWait, Harm};
-use kafka_playground::search::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
+use crate::app::act::{Act, RailPage, WhatIfAct};
+use crate::app::ui::{Ui, ViewProps, aria_bool, rich, selected_value};
+use kafka_playground::diagnosis::{Cause, Remedy};
 use kafka_playground::sim::{Micros, SECOND};
-use kafka_playground::text::{
-    MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_controllers_elsewhere, describe_loss_doubt, describe_measured_duration,
-    failing_brokers_label, failure_duration_label, format_duration_us, inject_failure_label, rows_measured_label, table_time_label,
+use kafka_playground::text::diagnosis::{describe_cause, remedy_label};
+use kafka_playground::text::what_if::{
+    describe_controllers_elsewhere, describe_coverage, describe_unwritable, failing_nodes_label, failure_duration_label,
+    failure_mode_label, failure_scope_label, outage_label, rows_measured_label,
 };
-use std::ops::Range;
+use kafka_playground::text::{Lang, Rich, Word, format_duration_us};
+use kafka_playground::what_if::{Failure, FailureImpact, FailureMode, FailureScope, Finding, WhatIfRow};
 use yew::prelude::*;
 
-/// The choices for a failure's duration. `None` means permanent.
-const FAILURE_DURATIONS: [Option<Micros>; 3] = [Some(10 * SECOND), Some(120 * SECOND), None];
+const SCOPES: [FailureScope; 3] = [FailureScope::Broker, FailureScope::Rack, FailureScope::TwoBrokers];
+const MODES: [FailureMode; 4] = [FailureMode::Crash, FailureMode::PowerLoss, FailureMode::DiskLoss, FailureMode::CutOff];
+const DURATIONS: [Option<Micros>; 3] = [Some(10 * SECOND), Some(120 * SECOND), None];
 
-/// The panel's data, including the results computed so far.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct WhatIfView {
-    /// The instant at which the failures are simulated.
-    pub(crate) at: AttrValue,
-    pub(crate) failure: BrokerFailure,
-    /// The table's rows: single brokers first, then whole racks, then pairs of brokers.
+    pub(crate) failure: Failure,
     pub(crate) rows: Vec<WhatIfRow>,
-    /// A note for each row. For failing brokers, the note lists their racks. For a failing rack, it lists the rack's nodes.
-    pub(crate) notes: Vec<AttrValue>,
+    /// The remedy for each row.
+    pub(crate) remedies: Vec<Option<Remedy>>,
     /// The expanded row.
     pub(crate) selected: Option<usize>,
-    /// Whether pairs of brokers are shown and simulated.
-    pub(crate) has_pairs: bool,
-    /// A sentence about the assumed traffic, if the run has no traffic of its own.
-    pub(crate) assumed: Option<Rich>,
-    /// A sentence about the transactional producers, if there are any.
-    pub(crate) untested: Option<Rich>,
-    /// The note on the brokers that are already down.
-    pub(crate) stopped: Option<Rich>,
-    /// Whether external applications have connected. The "What if" simulations can't include them.
-    pub(crate) has_outside: bool,
-    /// Whether there is nothing to lose: no client writes, and no records exist.
-    pub(crate) is_empty: bool,
-    pub(crate) is_counting: bool,
-    /// Whether the playhead has moved since the table was computed.
-    pub(crate) is_stale: bool,
+    pub(crate) has_topics: bool,
+    pub(crate) has_racks: bool,
+    pub(crate) has_controllers_without_rack: bool,
+    /// Real clients can't be forked, so the table says that it leaves them out.
+    pub(crate) has_outside_clients: bool,
 }
 
 #[function_component]
 pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
-    let singles = view.rows.iter().take_while(|row| row.rack.is_none() && row.brokers.len() == 1).count();
-    let pairs = singles + view.rows.iter().filter(|row| row.rack.is_some()).count();
-    let choice = |failure: BrokerFailure, words: String| {
-        let onclick = ui.callback(Act::WhatIf(act::WhatIfAct::Fail(failure)));
-        html! { <button type="button" aria-pressed={aria_bool(view.failure == failure)} {onclick}>{ words }</button> }
-    };
-    let mode = |mode: FailureMode, word: Word| choice(BrokerFailure { mode, ..view.failure }, ui.translate(word).to_owned());
-    let lasts = |lasts: Option<Micros>| choice(BrokerFailure { duration: lasts, ..view.failure }, failure_duration_label(ui.lang, lasts));
+    let impacts = Vec::from_iter(view.rows.iter().filter_map(|row| row.impact.as_deref()));
+    let is_busy = impacts.len() < view.rows.len();
+    let coverage = impacts.iter().map(|impact| &impact.coverage).min_by_key(|coverage| coverage.probed);
+    // Most rows have this cause, so it is said once.
+    let failover = impacts.iter().flat_map(|impact| impact.causes()).find(|cause| is_routine(cause));
+    let has_assumed_quorum = view.failure.scope == FailureScope::Rack && view.has_controllers_without_rack;
+    let notes = coverage.and_then(|coverage| describe_unwritable(ui.lang, coverage)).into_iter();
+    let notes = notes.chain(has_assumed_quorum.then(|| describe_controllers_elsewhere(ui.lang)));
     html! {
-        <section class="panel what-if">
-            { ui.panel_header(Word::WhatIf, html! { <span class="kicker">{ table_time_label(ui.lang, &view.at) }</span> }) }
-            <div class="segmented" role="group" aria-label={ui.translate(Word::HowTheyFail)}>
-                { mode(FailureMode::Crash, Word::Crash) }
-                { mode(FailureMode::PowerLoss, Word::PowerLoss) }
-                { mode(FailureMode::DiskLoss, Word::DiskLost) }
-                { mode(FailureMode::CutOff, Word::CutOff) }
-            </div>
-            <div class="segmented" role="group" aria-label={ui.translate(Word::HowLong)}>
-                <span>{ ui.translate(Word::HowLong) }</span>
-                { for FAILURE_DURATIONS.into_iter().map(lasts) }
-            </div>
-            if let Some(assumed) = &view.assumed {
-                <p class="dim">{ rich(assumed) }</p>
+        <section class="panel what-if" aria-label={ui.translate(Word::WhatIf)}>
+            <header>{ question(ui, view) }{ ui.icon_button("x", Word::Close, Act::Open(RailPage::None)) }</header>
+            if view.rows.is_empty() {
+                <p class="note">{ ui.translate(if view.has_topics { Word::TooFewBrokers } else { Word::NoTopicToHurt }) }</p>
+            } else {
+                <table aria-busy={aria_bool(is_busy)}>
+                    <thead>
+                        <tr>
+                            <th scope="col"><span class="visually-hidden">{ ui.translate(Word::Fails) }</span></th>
+                            for word in [Word::NoWrites, Word::NoReads, Word::LostRecords] {
+                                <th scope="col" class="num">{ ui.translate(word) }</th>
+                            }
+                        </tr>
+                    </thead>
+                    { for view.rows.iter().enumerate().map(|(at, it)| row(ui, view, at, it)) }
+                </table>
             }
-            for note in view.stopped.iter().chain(&view.untested) {
-                <p class="note">{ rich(note) }</p>
+            if is_busy {
+                <p class="dim">{ rows_measured_label(ui.lang, impacts.len(), view.rows.len()) }</p>
+            } else if let Some(coverage) = coverage {
+                <p class="dim">
+                    { rich(&Rich::join_sentences([describe_coverage(ui.lang, coverage)].into_iter().chain(failover.map(|it| describe_cause(ui.lang, it, &[]))))) }
+                </p>
             }
-            if view.has_outside {
+            for note in notes {
+                <p class="note">{ rich(&note) }</p>
+            }
+            if view.has_outside_clients {
                 <p class="note">{ ui.translate(Word::WhatIfOutside) }</p>
-            } else if view.is_empty {
-                <p class="note">{ ui.translate(Word::NothingToLose) }</p>
             }
-            <table class={view.is_stale.then_some("is-old")} aria-busy={aria_bool(view.is_counting)}>
-                <thead>
-                    <tr>
-                        <th scope="col">{ ui.translate(Word::Fails) }</th>
-                        <th scope="col" class="num">{ ui.translate(Word::NoAck) }</th>
-                        <th scope="col" class="num">{ ui.translate(Word::NoRead) }</th>
-                        <th scope="col" class="num">{ ui.translate(Word::Lost) }</th>
-                        <td />
-                    </tr>
-                </thead>
-                { group(ui, view, Word::OneBroker, 0..singles) }
-                { group(ui, view, Word::WholeRack, singles..pairs) }
-                if view.has_pairs {
-                    { group(ui, view, Word::TwoBrokers, pairs..view.rows.len()) }
-                }
-            </table>
-            if view.rows.iter().any(|row| row.quorum == QuorumImpact::AssumedElsewhere) {
-                <p class="note">{ rich(&describe_controllers_elsewhere(ui.lang)) }</p>
-            }
-            if pairs < view.rows.len() && !view.has_pairs {
-                <button type="button" onclick={ui.callback(Act::WhatIf(act::WhatIfAct::Pairs(true)))}>{ ui.translate(Word::ShowPairs) }</button>
-            }
-            <p class="dim">{ ui.translate(Word::WhatIfHint) }</p>
         </section>
     }
 }
 
-fn group(ui: &Ui, view: &WhatIfView, word: Word, range: Range<usize>) -> Html {
-    if range.is_empty() {
-        return Html::default();
+/// Whether even a well-configured cluster has this cause.
+fn is_routine(cause: &Cause) -> bool {
+    matches!(cause, Cause::Failover { .. })
+}
+
+fn question(ui: &Ui, view: &WhatIfView) -> Html {
+    let (asked, lang) = (view.failure, ui.lang);
+    let scopes = SCOPES.into_iter().filter(|scope| view.has_racks || *scope != FailureScope::Rack);
+    let scope = choice(ui, Word::Fails, asked, scopes.map(|scope| Failure { scope, ..asked }).collect(), &|it| {
+        failure_scope_label(lang, it.scope).into()
+    });
+    let mode =
+        choice(ui, Word::HowTheyFail, asked, MODES.map(|mode| Failure { mode, ..asked }).into(), &|it| failure_mode_label(lang, it).into());
+    let durations = DURATIONS.map(|duration| Failure { duration, ..asked }).into();
+    let duration = choice(ui, Word::HowLong, asked, durations, &|it| failure_duration_label(lang, it.duration));
+    match lang {
+        Lang::En => html! { <h2>{ "What if " }{ scope }{ " " }{ mode }{ " for " }<span class="nowrap">{ duration }{ "?" }</span></h2> },
+        Lang::Ko => html! { <h2>{ scope }{ " " }{ duration }{ " " }<span class="nowrap">{ mode }{ "?" }</span></h2> },
     }
-    let counted = view.rows[range.clone()].iter().filter(|row| row.outcome.is_some()).count();
+}
+
+/// Words of the question that can be changed. An invisible `select` lies over them, because a visible one is as wide as its longest option.
+fn choice(ui: &Ui, name: Word, asked: Failure, options: Vec<Failure>, label: &dyn Fn(Failure) -> String) -> Html {
+    let items = Vec::from_iter(options.iter().enumerate().map(|(at, option)| {
+        html! { <option value={at.to_string()} selected={*option == asked}>{ label(*option) }</option> }
+    }));
+    let onchange = ui.filter_callback(move |event: Event| {
+        Some(Act::WhatIf(WhatIfAct::Ask(*options.get(selected_value(&event)?.parse::<usize>().ok()?)?)))
+    });
     html! {
-        <tbody>
-            <tr class="what-if-group">
-                <th scope="rowgroup" colspan="5">
-                    { ui.translate(word) }
-                    if counted < range.len() {
-                        <span class="dim">{ " · " }{ rows_measured_label(ui.lang, counted, range.len()) }</span>
-                    }
-                </th>
-            </tr>
-            { for range.map(|at| row(ui, view, at, &view.rows[at])) }
-        </tbody>
+        <span class="what-if-choice">
+            <span aria-hidden="true">{ label(asked) }</span>
+            <select aria-label={ui.translate(name)} {onchange}>{ items }</select>
+        </span>
     }
 }
 
 fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
     let is_open = view.selected == Some(at);
-    let outcome = row.outcome.as_deref();
-    let note = view.notes.get(at).filter(|note| !note.is_empty());
+    let onclick = ui.callback(Act::WhatIf(WhatIfAct::Select(at)));
     html! {
-        <>
-            <tr class={is_open.then_some("is-selected")}>
+        <tbody class={is_open.then_some("is-selected")}>
+            <tr>
                 <th scope="row">
-                    <button
-                        type="button"
-                        class="what-if-who"
-                        aria-expanded={aria_bool(is_open)}
-                        onclick={ui.callback(Act::WhatIf(act::WhatIfAct::Select(Some(at))))}
-                    >
-                        { failing_brokers_label(ui.lang, row) }
-                        if let Some(note) = note {
-                            <span class="dim">{ " " }{ note }</span>
-                        }
-                    </button>
+                    <button type="button" aria-expanded={aria_bool(is_open)} {onclick}>{ failing_nodes_label(ui.lang, row) }</button>
                 </th>
-                { waits(ui, outcome, |tally| tally.longest_ack_wait.as_ref()) }
-                { waits(ui, outcome, |tally| tally.unread.as_ref()) }
-                { lost(ui, outcome) }
-                <td>
-                    <button
-                        type="button"
-                        class="icon-button"
-                        aria-label={inject_failure_label(ui.lang, row)}
-                        title={inject_failure_label(ui.lang, row)}
-                        onclick={ui.callback(Act::WhatIf(act::WhatIfAct::Do(at)))}
-                    >
-                        { icon("play") }
-                    </button>
+                if let Some(impact) = &row.impact {
+                    { wait(ui, &impact.no_writes) }
+                    { wait(ui, &impact.no_reads) }
+                    <td class={classes!("num", (impact.lost.amount > 0).then_some("bad"))}>{ impact.lost.amount }</td>
+                } else {
+                    for _ in 0..3 {
+                        <td class="num dim">{ "·" }</td>
+                    }
+                }
+            </tr>
+            { row.impact.as_ref().and_then(|impact| explanation(ui, view, at, row, impact)) }
+        </tbody>
+    }
+}
+
+fn wait(ui: &Ui, wait: &Finding) -> Html {
+    let is_bad = wait.is_ongoing || wait.cause.as_ref().is_some_and(|cause| !is_routine(cause));
+    let title = format_duration_us(ui.lang, wait.amount);
+    html! { <td class={classes!("num", is_bad.then_some("bad"))} {title}>{ outage_label(ui.lang, wait) }</td> }
+}
+
+/// The causes of a row that is bad or expanded, and its buttons.
+fn explanation(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow, impact: &FailureImpact) -> Option<Html> {
+    let is_open = view.selected == Some(at);
+    let causes = impact.causes().into_iter().filter(|cause| is_open || !is_routine(cause));
+    let mut sentences = Vec::from_iter(causes.map(|cause| describe_cause(ui.lang, cause, &row.nodes)));
+    // The sentence for a loss can begin with that for the outage.
+    let first = sentences.first().map(Rich::text).unwrap_or_default();
+    sentences.retain(|sentence| first == sentence.text() || !first.starts_with(&sentence.text()));
+    sentences.dedup();
+    // One button is enough for the rows that share a remedy.
+    let remedy = view.remedies.get(at)?.as_ref().filter(|remedy| is_open || !view.remedies[..at].iter().flatten().any(|it| it == *remedy));
+    (is_open || !sentences.is_empty() || impact.lost.amount > 0).then(|| {
+        html! {
+            <tr class="what-if-cause">
+                <td colspan="4">
+                    <p>
+                        { rich(&Rich::join_sentences(sentences)) }{ " " }
+                        <button type="button" class="link-button" onclick={ui.callback(Act::WhatIf(WhatIfAct::Watch(at)))}>
+                            { ui.translate(Word::WatchFailure) }<span class="visually-hidden">{ ": " }{ failing_nodes_label(ui.lang, row) }</span>
+                        </button>
+                    </p>
+                    if let Some(remedy) = remedy {
+                        <button type="button" class="button" onclick={ui.callback(Act::WhatIf(WhatIfAct::Remedy(remedy.clone())))}>
+                            { remedy_label(ui.lang, remedy) }
+                        </button>
+                    }
                 </td>
             </tr>
-            if let Some(outcome) = outcome.filter(|_| is_open) {
-                <tr class="is-selected">
-                    <td colspan="5">
-                        { client_impacts(ui, &outcome.report, describe_loss_doubt(ui.lang, outcome)) }
-                        <p class="dim">{ rich(&describe_measured_duration(ui.lang, outcome)) }</p>
-                    </td>
-                </tr>
-            }
-        </>
-    }
-}
-
-/// Renders the longest wait of any client, or a dot while the row has no result yet. `>` marks a wait that never ended.
-fn waits(ui: &Ui, outcome: Option<&FailureImpact>, of: fn(&ClientStats) -> Option<&ClientWait>) -> Html {
-    let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
-    let longest = outcome.report.top_level_clients().filter_map(|client| of(&client.tally)).max_by_key(|wait| wait.duration());
-    let is_long = longest.is_some_and(|wait| wait.duration() >= MIN_REPORTED_WAIT_DURATION);
-    let text = match longest {
-        Some(wait) if is_long && wait.is_ongoing => format!("> {}", format_duration_us(ui.lang, wait.duration())),
-        Some(wait) => format_duration_us(ui.lang, wait.duration()),
-        None => "–".to_owned(),
-    };
-    html! { <td class="num"><span class={if is_long { "bad" } else { "dim" }}>{ text }</span></td> }
-}
-
-/// Renders the number of acknowledged records that were lost. Appends `+` if a record or a transaction failed, or if records were
-/// skipped, duplicated, reordered, or lost with acks=0. Appends `?` if the number may be too low.
-fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
-    let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
-    let harmed = |tally: &ClientStats| tally.given_up + tally.skipped + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
-    let has_more = outcome.report.top_level_clients().any(|client| harmed(&client.tally))
-        || Harm::TO_RECORDS.into_iter().any(|harm| outcome.report.count(harm) > 0);
-    let lost = outcome.report.lost_count();
-    html! {
-        <td class="num">
-            <span class={if lost > 0 { "what-if-lost" } else { "dim" }}>{ lost }</span>
-            if describe_loss_doubt(ui.lang, outcome).is_some() {
-                <span class="bad" title={ui.translate(Word::LossNotTested)} role="img" aria-label={ui.translate(Word::LossNotTested)}>{ " ?" }</span>
-            }
-            if has_more {
-                <span class="bad" title={ui.translate(Word::OtherHarm)} role="img" aria-label={ui.translate(Word::OtherHarm)}>{ " +" }</span>
-            }
-        </td>
-    }
+        }
+    })
 }
