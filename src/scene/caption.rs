@@ -6,6 +6,7 @@ use super::journey::{self, Journey, JourneyStep};
 use super::view::{AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, GroupView, HealthCounter, OutsideView, PartitionView};
 use super::waiting::{self, WaitReason};
 use crate::cluster::trace::TraceEntry;
+use crate::diagnosis::Cause;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::RequestFault;
@@ -81,8 +82,8 @@ pub enum Caption {
     Unnoticed { broker: i32, left: Micros, leads: Vec<TopicPartition>, client: Option<(NodeId, Rc<str>)> },
     /// Brokers are down and fenced. `internal` of the under-replicated partitions belong to internal topics.
     Down { brokers: Vec<i32>, under_replicated: usize, internal: usize },
-    /// Partitions of internal topics have no leader.
-    InternalOffline { partitions: usize },
+    /// Partitions of internal topics have no leader. `cause` says why a group has no coordinator, if one has none.
+    InternalOffline { partitions: usize, cause: Option<Cause> },
     /// A reassignment waits for the replicas in `adding`.
     Reassigning { partition: TopicPartition, adding: Vec<i32> },
     /// A broker is paused.
@@ -431,7 +432,9 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     }
     let partitions = count_internal(HealthCounter::Offline);
     if partitions > 0 {
-        found.push(Caption::InternalOffline { partitions });
+        let cause = view.groups.iter().find_map(|group| Cause::of_group(world, &group.name));
+        // A group that has stopped matters more than the broker that is down.
+        found.insert(if cause.is_some() { 0 } else { found.len() }, Caption::InternalOffline { partitions, cause });
     }
     if !found.is_empty() {
         return found;

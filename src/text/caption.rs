@@ -485,7 +485,11 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             );
             (headline, Rich::join_sentences([internal_share(lang, *internal), because]))
         }
-        Caption::InternalOffline { partitions } => told(
+        Caption::InternalOffline { cause: Some(cause), .. } => (
+            say(lang, "A group has no coordinator.", "코디네이터가 없는 그룹이 있습니다.", &[]),
+            super::diagnosis::describe_cause(lang, cause, &[]),
+        ),
+        Caption::InternalOffline { partitions, .. } => told(
             ["Kafka's internal topics have %0 offline partition|s.", "The groups and transactions stored there have no coordinator."],
             ["Kafka 내부 토픽의 파티션 %0개가 오프라인입니다.", "여기에 저장되는 그룹과 트랜잭션에는 코디네이터가 없습니다."],
             &[Text(partitions)],

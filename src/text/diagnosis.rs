@@ -86,7 +86,7 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
             "%0|과 %1 사이의 네트워크에서 패킷이 유실되거나 지연됩니다.",
             &[Name(client), Broker(*broker)],
         ),
-        Cause::SilentBroker { broker, .. } => say(
+        Cause::SilentBroker { broker } => say(
             "%0 does not close its connections, so a client waits for it until `request.timeout.ms` expires, and sometimes twice.",
             "%0|이 연결을 닫지 않아, 클라이언트는 `request.timeout.ms`가 지날 때까지 기다립니다. 두 번 기다리기도 합니다.",
             &[Broker(*broker)],
@@ -159,7 +159,10 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
 /// What it means for clients that a partition has no leader. Empty unless the partition is one of an internal topic.
 fn without_coordinator(lang: Lang, partition: &TopicPartition) -> Rich {
     let (en, ko) = match &*partition.topic {
-        OFFSETS_TOPIC => ("So its groups have no coordinator.", "그래서 이 파티션의 그룹에는 코디네이터가 없습니다."),
+        OFFSETS_TOPIC => (
+            "So its groups have no coordinator, and can neither commit nor rebalance.",
+            "그래서 이 파티션의 그룹은 코디네이터가 없어 커밋도 리밸런스도 할 수 없습니다.",
+        ),
         TRANSACTION_TOPIC => ("So its transactions have no coordinator.", "그래서 이 파티션의 트랜잭션에는 코디네이터가 없습니다."),
         _ => return Rich::default(),
     };

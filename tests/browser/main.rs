@@ -23,6 +23,7 @@ mod server;
 mod space_time;
 mod storage;
 mod story;
+mod what_if;
 
 use driver::{Browser, Options, Site, key};
 use kafka_playground::kafka::record::TopicPartition;
@@ -214,30 +215,6 @@ fn a_cluster_command_in_the_console_starts_a_new_run() -> TestResult {
     submit("cluster brokers=3 profile=3.9-zk")?;
     browser.wait_for("return /ZooKeeper|zk/.test(one('group', 'Cluster').textContent)")?;
     ensure(browser.js("return playground.state().topics.orders === undefined")? == json!(true), || "the new run is not empty".into())
-}
-
-#[test]
-fn what_if_measures_each_failure_and_applies_the_chosen_one() -> TestResult {
-    // Why: users want to know what happens to their clients if these brokers die now. The table shows that, and a click applies exactly
-    // that row's failure.
-    let (browser, _site) = open_paused()?;
-    keep_sending(&browser)?;
-    browser.click("one('button', 'What if')")?;
-    browser.wait_for("return one('table', '', section('What if'))?.ariaBusy === 'false'")?;
-    let cells = "return all('row', 'broker-', section('What if')).map((tr) => [...tr.cells].slice(1, 4).map((td) => td.textContent))";
-    let rows = browser.js(cells)?;
-    ensure(rows.as_array().map(Vec::len) == Some(3), || format!("three brokers, not {rows}"))?;
-    // A dead broker is in the ISR until its session ends, so writes with acks=all wait for nine seconds, and nothing is lost.
-    let is_outage = |row: &Value| row[0].as_str().is_some_and(|wait| wait.ends_with(" s")) && row[2] == json!("0");
-    ensure(rows.as_array().into_iter().flatten().all(is_outage), || format!("each broker holds up writes: {rows}"))?;
-    let before = time(&browser)?;
-    browser.click("one('button', 'broker-2', section('What if'))")?;
-    browser.wait_for("return one('group', 'Cluster').textContent.includes('what if')")?;
-    ensure(time(&browser)? == before, || "time passed while the table was computed".into())?;
-    browser.click("one('button', 'Make it happen: broker-2')")?;
-    browser.wait_for("const b = playground.state().brokers; return b[1].running && !b[2].running && b[3].running")?;
-    browser.wait_for("return !one('group', 'Cluster').textContent.includes('what if')")?;
-    browser.wait_for("return section('Impact on clients')?.textContent.includes('p1')").map(|_| ())
 }
 
 /// The commands that the user issues in the failover test, with the time of each.

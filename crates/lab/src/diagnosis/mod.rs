@@ -80,7 +80,6 @@ pub enum Cause {
     },
     /// The client waits for a broker that has failed without closing its connections.
     SilentBroker {
-        client: Rc<str>,
         broker: i32,
     },
     // ---- a client and its group
@@ -143,6 +142,11 @@ pub struct Waiter<'a> {
 }
 
 impl Cause {
+    /// Whether even a well-configured cluster has this cause.
+    pub fn is_routine(&self) -> bool {
+        matches!(self, Cause::Failover { .. })
+    }
+
     /// What held a client longest. `worlds` are evenly spaced instants of its wait.
     pub fn of_long_wait(waiter: Waiter, worlds: impl Iterator<Item = impl Borrow<World>>) -> Option<Cause> {
         let causes = Vec::from_iter(worlds.filter_map(|world| Cause::of_wait(world.borrow(), waiter)));

@@ -121,7 +121,7 @@ fn application(consumer: &ConsumerNode) -> Option<Cause> {
 fn way_to_coordinator(world: &World, node: NodeId, consumer: &ConsumerNode) -> Option<Cause> {
     let former = consumer.client.membership()?.coordinator.filter(|broker| !is_available(world, broker.0));
     bad_link(world, node, world.coordinator(consumer.group.as_ref()?)?)
-        .or_else(|| Some(Cause::SilentBroker { client: consumer.name.clone(), broker: former?.0 }))
+        .or_else(|| Some(Cause::SilentBroker { broker: former?.0 }))
         .or_else(|| connection(world, node, Some(consumer.client.metadata()), None))
 }
 
@@ -138,7 +138,7 @@ fn connection(world: &World, node: NodeId, metadata: Option<&ClientMetadata>, pa
     let leader = partition.and_then(|partition| world.leader(partition));
     leader
         .and_then(|leader| bad_link(world, node, leader).or_else(|| slow_disk(world, leader)))
-        .or_else(|| Some(Cause::SilentBroker { client: world.name(node), broker: silent? }))
+        .or_else(|| Some(Cause::SilentBroker { broker: silent? }))
 }
 
 fn bad_link(world: &World, node: NodeId, broker: i32) -> Option<Cause> {

@@ -17,9 +17,8 @@ const MAX_JOIN_DURATION: Micros = 30 * SECOND;
 /// How long the traffic runs before the failure, at least and at most, so that there are records to lose.
 const MIN_WARM_UP_DURATION: Micros = SECOND;
 const MAX_WARM_UP_DURATION: Micros = 8 * SECOND;
-/// How long the burst of writes lasts in which the failure strikes, in addition to two times `linger.ms`.
-const BURST_DURATION: Micros = 60 * MILLISECOND;
-const MAX_LINGER: Micros = SECOND;
+/// How long the burst of writes lasts in which the failure strikes, unless it finds a record to lose earlier.
+const MAX_BURST_DURATION: Micros = 40 * MILLISECOND;
 /// The time in which the messages of a failed broker arrive.
 const ARRIVAL_DURATION: Micros = 20 * MILLISECOND;
 /// How long a permanent failure is watched. Producers give up after two minutes.
@@ -51,6 +50,8 @@ pub struct FailureImpact {
     pub no_reads: Finding,
     /// The records that were acknowledged, or sent with `acks=0`, and that are gone.
     pub lost: Finding,
+    /// What kept the coordinator of a group from working for most of the failure. Its members may go on reading, but can't commit.
+    pub no_commits: Option<Cause>,
     pub coverage: Coverage,
     pub report: ClientImpactReport,
     /// The commands of the fork up to the failure, each with its time.
@@ -60,7 +61,7 @@ pub struct FailureImpact {
 impl FailureImpact {
     /// The different causes, those of losses first.
     pub fn causes(&self) -> Vec<&Cause> {
-        let all = Vec::from_iter([&self.lost, &self.no_writes, &self.no_reads].into_iter().filter_map(|finding| finding.cause.as_ref()));
+        let all = Vec::from_iter([&self.lost.cause, &self.no_writes.cause, &self.no_reads.cause, &self.no_commits].into_iter().flatten());
         all.iter().enumerate().filter(|(at, cause)| !all[..*at].contains(cause)).map(|(_, cause)| *cause).collect()
     }
 
@@ -182,7 +183,7 @@ impl Fork {
                 self.recorder = Some(Recorder::begin(&self.world));
                 self.enter(Phase::Bursting, self.probes.streams(true));
             }
-            Phase::Bursting if elapsed >= self.burst_duration() || self.would_lose_early_ack() => {
+            Phase::Bursting if elapsed >= MAX_BURST_DURATION || self.would_lose_early_ack() => {
                 self.enter(Phase::Failing, [self.failure.commands(&self.world, &self.nodes), self.probes.streams(false)].concat());
             }
             Phase::Failing if elapsed >= watched && downtime.is_none() => return Some(self.finish()),
@@ -222,10 +223,6 @@ impl Fork {
                 is_known && is_assigned(consumer.group.clone()) && consumer.client.positions().all(|(_, it)| it.valid_offset().is_some())
             })
             && members.all(|(_, member)| member.topics.iter().flat_map(|it| world.partitions(it)).any(|it| is_loaded(&member.group, &it)))
-    }
-
-    fn burst_duration(&self) -> Micros {
-        BURST_DURATION + 2 * self.world.producers().map(|(_, producer)| producer.client.config().linger.min(MAX_LINGER)).max().unwrap_or(0)
     }
 
     /// Whether a failure at this instant would leave an acknowledged record on the failed brokers alone, although it has other replicas.
@@ -303,6 +300,19 @@ impl Fork {
         let cause = report.lost.iter().find_map(|(partition, position)| Cause::of_loss(end, self.facts.iter(), partition, *position));
         let cause = cause.or((missing > 0).then_some(Cause::NoAck));
         let lost = Finding { amount: (report.lost_count() + missing) as i64, is_ongoing: false, cause };
-        FailureImpact { no_writes, no_reads, lost, coverage: self.probes.coverage.clone(), report, commands: self.commands.clone() }
+        let mut groups = self.world.consumers().filter(|(node, _)| self.world.is_up(**node)).filter_map(|(_, it)| it.group.as_ref());
+        let no_commits = groups.find_map(|group| {
+            let causes = Vec::from_iter(self.samples.iter().filter_map(|world| Cause::of_group(world, group)));
+            causes.get(causes.len() / 2).filter(|_| causes.len() as i64 > SAMPLES_PER_FAILURE / 2).cloned()
+        });
+        FailureImpact {
+            no_writes,
+            no_reads,
+            lost,
+            no_commits,
+            coverage: self.probes.coverage.clone(),
+            report,
+            commands: self.commands.clone(),
+        }
     }
 }

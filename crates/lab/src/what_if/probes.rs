@@ -139,10 +139,11 @@ impl Probes {
                 probes.add_writer(world, first, Configs::new(), Some(coordinator));
             }
         }
-        if let (true, [partition]) = (consumers.is_empty(), first) {
+        if consumers.is_empty() && !chosen.is_empty() {
+            let topics = BTreeSet::from_iter(chosen.iter().map(|partition| &partition.topic));
             for coordinator in affected_coordinators(world, nodes, OFFSETS_TOPIC) {
                 let group = coordinated_by(world, &coordinator, NAME_PREFIX);
-                probes.add_reader(world, SubscriptionSpec::Topics(vec![partition.topic.clone()]), Some(group));
+                probes.add_reader(world, SubscriptionSpec::Topics(topics.iter().copied().cloned().collect()), Some(group));
             }
         }
         chosen.retain(|partition| !consumers.iter().any(|(_, client)| is_read_by(client, partition)));
@@ -160,7 +161,10 @@ impl Probes {
     /// With a `coordinator`, the producer writes in transactions whose state is in that partition.
     fn add_writer(&mut self, world: &World, partitions: &[TopicPartition], mut configs: Configs, coordinator: Option<TopicPartition>) {
         let (name, topic) = (self.free_name(world), partitions[0].topic.clone());
-        configs.retain(|(name, _)| &**name != "transactional.id" && !name.starts_with("partitioner."));
+        let replaced = ["transactional.id", "linger.ms", "max.in.flight.requests.per.connection"];
+        configs.retain(|(name, _)| !replaced.contains(&&**name) && !name.starts_with("partitioner."));
+        // A real leader gets requests from many producers, also while its followers are busy with an earlier one.
+        configs.push(("linger.ms".into(), "0".into()));
         // The user's own id would fence the user's producer.
         configs.extend(coordinator.as_ref().map(|it| ("transactional.id".into(), coordinated_by(world, it, &name))));
         let count = world.partitions(&topic).len() as u32;

@@ -19,11 +19,13 @@ use crate::app::stage::why::{ChainLine, render_chain};
 use crate::app::ui::still::{matches_or_contains, use_frozen};
 use crate::app::ui::{Ui, rich, rich_with_tooltips};
 use kafka_playground::judge::ReportedClient;
+use kafka_playground::diagnosis::{Cause, Waiter};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::summary::ImpactTracker;
 use kafka_playground::scene::view::{ClusterView, ConsumerView, GroupView, ProducerView, TopicColumnsView};
 use kafka_playground::scene::waiting::{self, WaitReason};
+use kafka_playground::text::diagnosis::describe_cause;
 use kafka_playground::text::twin::side_letter;
 use kafka_playground::text::{self, Lang, Rich, Word};
 use std::rc::Rc;
@@ -61,6 +63,8 @@ pub(crate) struct SelectionView {
     configs: Option<Rc<ConfigView>>,
     /// Sentences that say what the selected item is waiting for.
     waits: Vec<Rich>,
+    /// Why the selected record is lost.
+    loss_cause: Option<Rich>,
     /// A sentence about records that a group processed twice, and the number of the fact that reported the reprocessing.
     reprocessed: Option<(Rich, u64)>,
     /// The messages in flight that involve the selected item, listed so that they can be reached by keyboard.
@@ -111,7 +115,9 @@ pub(crate) fn read(
     };
     // A partition's panel already has a note about the missing leader, with an action.
     let is_told = |one: &&WaitReason| matches!(panel, SelectionPanel::Partition(_)) && matches!(one, WaitReason::Leader { .. });
-    let waits = waits.iter().filter(|one| !is_told(one)).map(|one| text::describe_wait_reason(lang, one)).collect();
+    let waits = waits.iter().filter(|one| !is_told(one)).map(|one| text::describe_wait_reason(lang, one));
+    let cause = selected.and_then(|selected| cause_of(lab, selected)).map(|cause| describe_cause(lang, &cause, &[]));
+    let waits = cause.into_iter().chain(waits).collect();
     let reader = match &panel {
         SelectionPanel::Consumer(consumer, Some(_), _) => Some(ReportedClient::Consumer(consumer.node)),
         SelectionPanel::Group(group) => Some(ReportedClient::Group(group.name.clone())),
@@ -125,9 +131,14 @@ pub(crate) fn read(
         Some(Selected::Why(question)) => Some(question.clone().resolve_send_to_record(world)),
         _ => None,
     };
-    let is_lost = matches!(question, Some(WhyTarget::Record(partition, position)) if world.fate(&partition, position).lost);
+    let lost = match &question {
+        Some(WhyTarget::Record(partition, position)) if world.fate(partition, *position).lost => Some((partition, *position)),
+        _ => None,
+    };
+    let loss = lost.and_then(|(partition, position)| Cause::of_loss(world, lab.facts().since(0).map(|(_, it)| &**it), partition, position));
     SelectionView {
-        offers_comparison: is_lost && !cluster.has_outside_clients(),
+        loss_cause: loss.map(|cause| describe_cause(lang, &cause, &[])),
+        offers_comparison: lost.is_some() && !cluster.has_outside_clients(),
         selected: selected.cloned(),
         panel,
         openable: opens,
@@ -245,6 +256,25 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
     }
 }
 
+/// What keeps the selected group, client or partition from working, where its wait reasons do not say so.
+fn cause_of(lab: &Lab, selected: &Selected) -> Option<Cause> {
+    let world = lab.world();
+    let cause = match selected {
+        Selected::Group(group) | Selected::Why(WhyTarget::Group(group)) => Cause::of_group(world, group),
+        Selected::Producer(node) => {
+            Cause::of_wait(world, Waiter { client: Some(&ReportedClient::Producer(*node)), partition: None })
+        }
+        Selected::Consumer(node) | Selected::Outside(node) | Selected::Why(WhyTarget::Node(node)) => {
+            Cause::of_group(world, world.clients.get(node)?.group()?)
+        }
+        Selected::Partition(partition) | Selected::Why(WhyTarget::Partition(partition)) => {
+            Cause::of_wait(world, Waiter { client: None, partition: Some(partition) })
+        }
+        _ => None,
+    };
+    cause.filter(|cause| !cause.is_routine())
+}
+
 /// Renders notes on records that were processed twice and on what the selected item is waiting for.
 fn notes(ui: &Ui, view: &SelectionView) -> Html {
     html! {
@@ -257,6 +287,9 @@ fn notes(ui: &Ui, view: &SelectionView) -> Html {
                         { ui.translate(Word::SeeHow) }
                     </button>
                 </div>
+            }
+            if let Some(cause) = &view.loss_cause {
+                <p class="note">{ rich_with_tooltips(cause) }</p>
             }
             if !view.waits.is_empty() {
                 <div class="note">

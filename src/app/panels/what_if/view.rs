@@ -2,7 +2,7 @@
 
 use crate::app::act::{Act, RailPage, WhatIfAct};
 use crate::app::ui::{Ui, ViewProps, aria_bool, rich, selected_value};
-use kafka_playground::diagnosis::{Cause, Remedy};
+use kafka_playground::diagnosis::Remedy;
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::diagnosis::{describe_cause, remedy_label};
 use kafka_playground::text::what_if::{
@@ -38,7 +38,7 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
     let is_busy = impacts.len() < view.rows.len();
     let coverage = impacts.iter().map(|impact| &impact.coverage).min_by_key(|coverage| coverage.probed);
     // Most rows have this cause, so it is said once.
-    let failover = impacts.iter().flat_map(|impact| impact.causes()).find(|cause| is_routine(cause));
+    let failover = impacts.iter().flat_map(|impact| impact.causes()).find(|cause| cause.is_routine());
     let has_assumed_quorum = view.failure.scope == FailureScope::Rack && view.has_controllers_without_rack;
     let notes = coverage.and_then(|coverage| describe_unwritable(ui.lang, coverage)).into_iter();
     let notes = notes.chain(has_assumed_quorum.then(|| describe_controllers_elsewhere(ui.lang)));
@@ -75,11 +75,6 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             }
         </section>
     }
-}
-
-/// Whether even a well-configured cluster has this cause.
-fn is_routine(cause: &Cause) -> bool {
-    matches!(cause, Cause::Failover { .. })
 }
 
 fn question(ui: &Ui, view: &WhatIfView) -> Html {
@@ -139,7 +134,7 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
 }
 
 fn wait(ui: &Ui, wait: &Finding) -> Html {
-    let is_bad = wait.is_ongoing || wait.cause.as_ref().is_some_and(|cause| !is_routine(cause));
+    let is_bad = wait.is_ongoing || wait.cause.as_ref().is_some_and(|cause| !cause.is_routine());
     let title = format_duration_us(ui.lang, wait.amount);
     html! { <td class={classes!("num", is_bad.then_some("bad"))} {title}>{ outage_label(ui.lang, wait) }</td> }
 }
@@ -147,7 +142,7 @@ fn wait(ui: &Ui, wait: &Finding) -> Html {
 /// The causes of a row that is bad or expanded, and its buttons.
 fn explanation(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow, impact: &FailureImpact) -> Option<Html> {
     let is_open = view.selected == Some(at);
-    let causes = impact.causes().into_iter().filter(|cause| is_open || !is_routine(cause));
+    let causes = impact.causes().into_iter().filter(|cause| is_open || !cause.is_routine());
     let mut sentences = Vec::from_iter(causes.map(|cause| describe_cause(ui.lang, cause, &row.nodes)));
     // The sentence for a loss can begin with that for the outage.
     let first = sentences.first().map(Rich::text).unwrap_or_default();
