@@ -3,7 +3,7 @@
 use super::promise::describe_harm;
 use super::report::describe_note;
 use super::say::say;
-use super::{Arg, Lang, Rich, broker_names, format_duration_us, format_list};
+use super::{Arg, Lang, Rich, format_duration_us, format_list};
 use crate::judge::{ClientImpactReport, ClientReport, ClientStats, ClientWait, Harm, ReportedClient};
 use crate::sim::{Micros, SECOND};
 
@@ -103,64 +103,8 @@ fn undisturbed(lang: Lang, client: &ReportedClient, tally: &ClientStats) -> Rich
 }
 
 /// Formats the partition that a client waited for as a suffix: ` (orders-1)`.
-pub(super) fn partition_suffix(wait: &ClientWait) -> String {
+fn partition_suffix(wait: &ClientWait) -> String {
     wait.partition.as_ref().map(|partition| format!(" ({partition})")).unwrap_or_default()
-}
-
-/// The impact on a partition: a full label, a short one for narrow lanes, and whether it is a problem.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PartitionImpact {
-    pub label: String,
-    pub short: String,
-    pub is_trouble: bool,
-}
-
-/// The impact on a partition; empty if no client used it.
-pub(super) fn partition_line(lang: Lang, tally: &ClientStats, is_offline: bool) -> PartitionImpact {
-    let waits = [significant_wait(tally.longest_ack_wait.as_ref()), significant_wait(tally.unread.as_ref())]
-        .map(|wait| wait.map(|wait| format_duration_us(lang, wait.duration())));
-    let impact = |en, ko, value: &str, is_trouble| {
-        let label = say(lang, en, ko, &[Arg::Text(&value)]).text();
-        // A lane can be so narrow that only the number fits.
-        let figure: String = value.chars().take_while(|letter| letter.is_ascii_digit() || *letter == '.').collect();
-        PartitionImpact { short: if figure.is_empty() { label.clone() } else { figure }, label, is_trouble }
-    };
-    match (tally.lost + tally.missing_without_ack, waits) {
-        (lost @ 1.., _) => impact("%0 lost", "%0개 유실", &lost.to_string(), true),
-        (0, _) if is_offline => impact("offline", "오프라인", "", true),
-        (0, _) if tally.skipped > 0 => impact("%0 skipped", "%0개 건너뜀", &tally.skipped.to_string(), true),
-        (0, [Some(lasts), _]) => impact("no ack %0", "ack 없음 %0", &lasts, true),
-        (0, [None, Some(lasts)]) => impact("no read %0", "읽기 멈춤 %0", &lasts, true),
-        _ if tally.acknowledged + tally.read == 0 => PartitionImpact::default(),
-        _ => PartitionImpact { short: "✓".into(), ..impact("OK", "정상", "", false) },
-    }
-}
-
-/// Explains why clients had to wait. Clients of healthy brokers are included, so that users don't look for a fault in those brokers.
-pub fn wait_explanations(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
-    let longest =
-        report.clients.iter().filter_map(|client| significant_wait(client.tally.longest_ack_wait.as_ref())).map(ClientWait::duration).max();
-    let mut expired = report.expired.clone();
-    expired.sort();
-    expired.dedup();
-    let mut why = Vec::new();
-    if longest.is_some() && !expired.is_empty() {
-        why.push(say(
-            lang,
-            "Until the controller fences an unresponsive broker (here %0), no other broker takes over as leader, and writes with `acks=all` wait for its replicas.",
-            "컨트롤러가 응답 없는 브로커(여기서는 %0)를 차단하기 전에는 다른 브로커가 리더를 이어받지 못하고, `acks=all` 쓰기는 그 브로커의 복제본을 기다립니다.",
-            &[Arg::Name(&broker_names(lang, &expired))],
-        ));
-    }
-    if report.has_silent_failure && longest > Some(20 * SECOND) {
-        why.push(say(
-            lang,
-            "A host that is paused, or loses power or network, does not close its connections, so requests to it wait until `request.timeout.ms` expires. A Java producer can take as long again to notice that.",
-            "일시 정지되거나 전원·네트워크가 끊긴 호스트는 연결을 닫지 않습니다. 그래서 이미 보낸 요청은 `request.timeout.ms`가 지날 때까지 기다립니다. Java 프로듀서는 타임아웃을 알아차리기까지 그만큼 더 걸릴 수 있습니다.",
-            &[],
-        ));
-    }
-    why
 }
 
 /// Describes the harm that the lines of the clients do not show: that to transactions, and to the state of the coordinators.

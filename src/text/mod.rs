@@ -36,9 +36,7 @@ pub mod what_if;
 mod why;
 mod words;
 
-pub use account::{
-    MIN_REPORTED_WAIT_DURATION, PartitionImpact, ReportLine, client_lines, describe_shared_harm, loss_line, since_label, wait_explanations,
-};
+pub use account::{MIN_REPORTED_WAIT_DURATION, ReportLine, client_lines, describe_shared_harm, loss_line, since_label};
 pub use caption::{caption_reading_time, describe_caption, pace_reason_label, reading_time};
 pub use configs::{ConfigEffect, describe_config_effect};
 pub use errors::{describe_line_error, describe_link_error};
@@ -50,6 +48,7 @@ pub use live::{
     describe_live_time, divergence_headline, download_hint, fault_injection_hint, last_received_note, live_unaffected_note,
     no_clients_caption, reload_hint, time_ago_label, unreachable_headline,
 };
+pub use odds::describe_untested_transactions;
 pub use questions::{
     answered_count_label, describe_command, describe_election, leader_hint, next_leader_question, question_number_label,
     queued_command_caption, result_announcement, variant_name,

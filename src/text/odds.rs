@@ -179,3 +179,13 @@ pub fn describe_loss_in_compaction(lang: Lang) -> Rich {
         &[],
     )
 }
+
+/// Says that the table does not run the transactions of these producers.
+pub fn describe_untested_transactions(lang: Lang, producers: &str) -> Rich {
+    say(
+        lang,
+        "Not tested: the transactions of %0. None is begun or committed here. The search for data loss runs them.",
+        "확인하지 못함: %0의 트랜잭션. 여기서는 트랜잭션을 시작하거나 커밋하지 않습니다. 유실 탐색은 트랜잭션을 실행합니다.",
+        &[Arg::Name(&producers)],
+    )
+}

@@ -1,15 +1,17 @@
 //! The report on a run: its verdicts, the cause of the harm, what the verdicts rest on, and what the cluster can't see.
 
 use super::account::significant_wait;
+use super::diagnosis::describe_cause;
 use super::errors::describe_line_error;
 use super::promise::{describe_evidence, describe_harm, describe_promise};
 use super::say::say;
 use super::why::describe_cause_step;
 use super::{Arg, Lang, Rich, Word, format_clock, format_duration_us, format_list};
+use crate::diagnosis::Cause;
 use crate::judge::{ClientImpactReport, ClientWait, Flaw, Gap, Note, Outcome, ReportedClient, Verdict};
-use crate::lab::Mismatch;
 use crate::lab::review::RunReview;
 use crate::lab::why::CauseStep;
+use crate::lab::{Lab, Mismatch};
 use crate::scenario::error::LineError;
 use crate::sim::EPOCH;
 use crate::world::World;
@@ -44,9 +46,9 @@ pub fn outcome_word(outcome: Outcome) -> Word {
     }
 }
 
-/// Formats the whole report as text. `causes` explains the first broken promise. `test_failure` says how the user's test command failed, if
+/// Formats the whole report as text. It names causes if `lab` has the run. `test_failure` says how the user's test command failed, if
 /// it did. Repeating a test changes only the times in its report.
-pub fn format_report(lang: Lang, review: &RunReview, world: &World, causes: &[CauseStep], test_failure: Option<&str>) -> String {
+pub fn format_report(lang: Lang, review: &RunReview, world: &World, lab: Option<&Lab>, test_failure: Option<&str>) -> String {
     let mut lines = Vec::from_iter(test_failure.map(|failure| format!("{failure}.")));
     if test_failure.is_some() && review.has_passed() && review.other_harm.is_empty() {
         lines.push(
@@ -59,14 +61,24 @@ pub fn format_report(lang: Lang, review: &RunReview, world: &World, causes: &[Ca
         lines.extend((!items.is_empty()).then(|| format!("{}:", title.of(lang))));
         lines.extend(items.iter().map(|item| format!("  {item}")));
     };
-    let verdicts: Vec<String> = review.verdicts.iter().flat_map(|verdict| verdict_lines(lang, verdict, world)).collect();
+    let cause_line =
+        |cause: Cause, indent| format!("{:indent$}{}: {}", "", lang.pick("Cause", "원인"), describe_cause(lang, &cause, &[]).text());
+    let with_cause = |verdict| {
+        let cause = lab.and_then(|lab| review.cause_of(verdict, lab));
+        verdict_lines(lang, verdict, world).into_iter().chain(cause.map(|cause| cause_line(cause, 14)))
+    };
+    let verdicts: Vec<String> = review.verdicts.iter().flat_map(with_cause).collect();
+    let causes = lab.map(|lab| review.causes(lab)).unwrap_or_default();
     section(Word::Unapplied, review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref()).text()).collect());
     section(Word::OtherHarmSeen, describe_other_harm(lang, review).iter().map(Rich::text).collect());
     section(Word::EventsBefore, causes.iter().map(|step| format_cause_step(lang, world, step)).collect());
     section(Word::ErrorsSeen, describe_client_errors(lang, &review.report).iter().map(Rich::text).collect());
     let after_headline = 1 + usize::from(test_failure.is_some());
     lines.splice(after_headline..after_headline, verdicts);
-    lines.extend([true, false].into_iter().filter_map(|is_ack| Some(longest(lang, review, is_ack)?.text())));
+    for (sentence, client, wait) in [true, false].into_iter().filter_map(|is_ack| longest(lang, review, is_ack)) {
+        lines.push(sentence.text());
+        lines.extend(lab.and_then(|lab| lab.cause_of_stall(client, wait)).map(|cause| cause_line(cause, 2)));
+    }
     lines.extend(describe_background(lang, &review.report).iter().map(Rich::text));
     lines.join("\n") + "\n"
 }
@@ -235,7 +247,7 @@ pub fn describe_stall(lang: Lang, wait: &ClientWait, is_ack: bool) -> String {
 
 /// Describes the longest wait of any client, or returns `None` if it is too short to report. `is_ack` selects waits for an ack instead of
 /// waits to read available records.
-fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<Rich> {
+fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<(Rich, &ReportedClient, &ClientWait)> {
     let waits = review.report.top_level_clients().filter_map(|client| {
         let is_producer = matches!(client.client, ReportedClient::Producer(_));
         let wait = significant_wait(if is_ack { client.tally.longest_ack_wait.as_ref() } else { client.tally.unread.as_ref() });
@@ -244,7 +256,7 @@ fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<Rich> {
     let (client, wait) = waits.max_by_key(|(_, wait)| wait.duration())?;
     let place = wait.partition.as_ref().map(|partition| format!(", {partition}")).unwrap_or_default();
     let args = [Arg::Text(&format_duration_us(lang, wait.duration())), Arg::Name(&client.name), Arg::Text(&place)];
-    Some(match is_ack {
+    let sentence = match is_ack {
         true => say(lang, "Longest time without an ack: %0 (%1%2)", "ack를 받지 못한 가장 긴 시간: %0 (%1%2)", &args),
         false => say(
             lang,
@@ -252,7 +264,8 @@ fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<Rich> {
             "로그에 읽지 않은 레코드가 있는데도 읽지 못한 가장 긴 시간: %0 (%1%2)",
             &args,
         ),
-    })
+    };
+    Some((sentence, &client.client, wait))
 }
 
 /// Says how a run that was opened differs from the one that was stored.

@@ -43,7 +43,7 @@ pub(crate) fn run(scenario: &str) -> Lab {
 
 pub(crate) fn report(lab: &Lab) -> String {
     let review = lab.review();
-    format_report(Lang::En, &review, lab.world(), &review.causes(lab), None)
+    format_report(Lang::En, &review, lab.world(), Some(lab), None)
 }
 
 #[track_caller]

@@ -2,9 +2,9 @@
 
 use super::{WITH_GROUP, WITH_PRODUCER, assert_says, report, run};
 use crate::stock_clients::{API_VERSIONS_REQUEST, TestServer, batch, fetch, produce, produce_to, seal};
+use kafka_playground::diagnosis::Cause;
 use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
 use kafka_playground::sim::{MILLISECOND, SECOND};
-use kafka_playground::text::{Lang, wait_explanations};
 
 #[test]
 fn a_report_of_an_idle_cluster_says_that_nothing_was_tested() {
@@ -247,8 +247,8 @@ fn a_wait_is_blamed_on_open_connections_only_if_a_broker_stops_answering_clients
     // Why: the page gave that explanation after any pause or cut, also of a controller, to which no producer connects.
     for (fault, is_blamed) in [("pause 1", true), ("isolate 1", true), ("pause 3001 · kill 1", false), ("cut 1 2", false)] {
         let lab = run(&format!("cluster brokers=2 · topic t replicas=1,2 · producer p · rate p t 1/s · wait 2s · {fault} · wait 70s"));
-        let explanations = wait_explanations(Lang::En, &lab.review().report);
-        assert_eq!(explanations.iter().any(|why| why.text().contains("does not close its connections")), is_blamed, "{fault}");
+        let causes = lab.causes_in(&lab.review().report);
+        assert_eq!(causes.iter().any(|cause| matches!(cause, Cause::SilentBroker { .. })), is_blamed, "{fault}: {causes:?}");
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tests the summary of a run's impact on its clients.
 
+use kafka_playground::judge::{ClientImpactReport, ClientStats, ClientWait, Harm};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
@@ -7,7 +8,6 @@ use kafka_playground::language::command::Command;
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::{NodeId, SECOND};
 use kafka_playground::text::{Lang, describe_shared_harm};
-use kafka_playground::world::account::{ClientImpactReport, ClientStats, ClientWait};
 use std::collections::BTreeSet;
 
 fn run_scenario(scenario: &str) -> Lab {
@@ -126,5 +126,5 @@ fn records_that_a_consumer_without_a_group_skips_are_reported() {
     );
     let review = lab.review();
     assert_eq!(tally_of(&review.report, "c").skipped, 3);
-    assert_eq!(Vec::from_iter(review.other_harm.iter().map(|harm| harm.records)), [3]);
+    assert_eq!(review.other_harm, [Harm::Skipped]);
 }

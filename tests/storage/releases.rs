@@ -106,7 +106,8 @@ fn a_trimmed_recording_invents_no_outage() {
     // Why: the clients of a stored world were taken for brokers, so their acks never ended their waits.
     for release in releases() {
         let lab = open(&release.join("long-run"));
-        let report = kafka_playground::text::report::format_report(kafka_playground::text::Lang::En, &lab.review(), lab.world(), &[], None);
+        let report =
+            kafka_playground::text::report::format_report(kafka_playground::text::Lang::En, &lab.review(), lab.world(), None, None);
         assert!(!report.contains("Longest time without an ack"), "{report}");
     }
 }

@@ -62,8 +62,7 @@ pub(crate) fn print(
     test_failure: Option<&str>,
     out: &mut impl Write,
 ) -> io::Result<()> {
-    let causes = lab.as_ref().map(|lab| review.causes(lab)).unwrap_or_default();
-    out.write_all(format_report(Lang::En, review, world, &causes, test_failure).as_bytes())?;
+    out.write_all(format_report(Lang::En, review, world, lab.as_deref(), test_failure).as_bytes())?;
     if review.count(Outcome::Broken) == 0 && test_failure.is_none() {
         return Ok(());
     }

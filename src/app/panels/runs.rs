@@ -114,7 +114,7 @@ pub(crate) fn text_to_share(session: &Session, what: ShareFormat, lang: Lang) ->
         ShareFormat::Report => {
             let lab = &session.player.lab;
             let review = lab.review();
-            report::format_report(lang, &review, lab.world(), &review.causes(lab), None)
+            report::format_report(lang, &review, lab.world(), Some(lab), None)
         }
         ShareFormat::Link => address(&link()?),
         ShareFormat::EmbedHtml => format!("<iframe width=\"1280\" height=\"720\" src=\"{}?embed#{}\"></iframe>", page(), link()?),

@@ -6,9 +6,12 @@ use crate::app::act::{Act, RailPage, SummaryRange as Of};
 use crate::app::screen::Screen;
 use crate::app::timeline::rhythm;
 use crate::app::ui::{Ui, aria_bool, bold_name, format_run_time, rich, set_if_changed};
+use kafka_playground::diagnosis::Cause;
 use kafka_playground::judge::{ClientImpactReport, ReportedClient};
 use kafka_playground::scene::summary::{ImpactTracker, describe_faults_at, latest_outage_start};
-use kafka_playground::text::{ReportLine, Rich, Word, client_lines, describe_shared_harm, loss_line, since_label, wait_explanations};
+use kafka_playground::sim::Micros;
+use kafka_playground::text::diagnosis::describe_cause;
+use kafka_playground::text::{ReportLine, Word, client_lines, describe_shared_harm, loss_line, since_label};
 use report::ReportView;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -17,6 +20,8 @@ use yew::prelude::*;
 pub(crate) struct SummaryState {
     of: Of,
     summary: ImpactTracker,
+    /// What the causes were found for. That means seeking in the run, so it is repeated only when a wait has doubled or ended.
+    explained: (Micros, u64, Vec<(Micros, u32, bool)>),
     view: Rc<SummaryView>,
 }
 
@@ -26,6 +31,7 @@ pub(crate) struct SummaryView {
     /// The start time of the latest outage, and the commands that caused it.
     outage: Option<(AttrValue, AttrValue)>,
     report: ClientImpactReport,
+    causes: Vec<Cause>,
     /// The results of the run's promises, if there are any to report.
     promised: Option<ReportView>,
 }
@@ -55,7 +61,11 @@ impl SummaryState {
         let began = outage.and_then(|index| lab.commands().get(index));
         let began = began.map(|recorded| (format_run_time(recorded.when.at).into(), describe_faults_at(lab, outage.unwrap_or(0)).into()));
         let promised = review.map(|review| report::build_view(screen.ui.lang, &review, lab.world(), &name));
-        set_if_changed(&mut self.view, SummaryView { of: self.of, outage: began, report, promised });
+        let outages = report.longest_outages().into_iter().map(|(_, wait)| (wait.from, wait.duration().ilog2(), wait.is_ongoing));
+        let harm = (report.since, report.lost_count(), outages.collect());
+        let causes = if self.explained == harm { self.view.causes.clone() } else { lab.causes_in(&report) };
+        self.explained = harm;
+        set_if_changed(&mut self.view, SummaryView { of: self.of, outage: began, report, causes, promised });
     }
 
     /// Renders the panel.
@@ -82,14 +92,14 @@ impl SummaryState {
                         <p class="dim"><code>{ view.outage.as_ref().map(|(_, command)| command) }</code></p>
                     }
                 }
-                { client_impacts(ui, &view.report, None) }
+                { client_impacts(ui, &view.report, &view.causes) }
             </section>
         }
     }
 }
 
-/// Renders the effects on each client, listed by client name. A `doubt` takes the place of the line that says that nothing is lost.
-pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport, doubt: Option<Rich>) -> Html {
+/// Renders the effects on each client, listed by client name, and then their causes.
+fn client_impacts(ui: &Ui, report: &ClientImpactReport, causes: &[Cause]) -> Html {
     let line = |ReportLine { text: said, is_trouble }: ReportLine| html! { <dd class={is_trouble.then_some("bad")}>{ rich(&said) }</dd> };
     let kind = |client: &ReportedClient| match client {
         ReportedClient::Producer(_) => Word::Producer,
@@ -99,13 +109,8 @@ pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport, doubt: Option
     let losses = loss_line(ui.lang, report);
     html! {
         <div class="account">
-            if losses.is_trouble || doubt.is_none() {
-                <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.text) }</b></p>
-            }
-            if let Some(doubt) = &doubt {
-                <p><b>{ rich(doubt) }</b></p>
-            }
-            for harm in describe_shared_harm(ui.lang, report).into_iter().filter(|harm| doubt.as_ref() != Some(harm)) {
+            <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.text) }</b></p>
+            for harm in describe_shared_harm(ui.lang, report) {
                 <p class="bad">{ rich(&harm) }</p>
             }
             <dl>
@@ -114,8 +119,8 @@ pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport, doubt: Option
                     { for client_lines(ui.lang, client).into_iter().map(line) }
                 }
             </dl>
-            for why in wait_explanations(ui.lang, report) {
-                <p class="dim">{ rich(&why) }</p>
+            for cause in causes {
+                <p>{ rich(&describe_cause(ui.lang, cause, &[])) }</p>
             }
         </div>
     }

@@ -112,7 +112,7 @@ impl Judge<'_> {
         };
         let doubt = test.review.verdicts.iter().find(is_in_doubt).map(|of| Doubt {
             reason: of.promise.to_string(),
-            output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, &[], None)),
+            output: format!("{output}\n{}", format_report(Lang::En, &test.review, &test.world, None, None)),
         });
         if broken.is_empty() {
             let has_passed = test.failure.is_none() && of_spared.is_empty();

@@ -240,7 +240,7 @@ impl ExploreArgs {
 fn obstacle(FinishedTest { review, world, failure, .. }: &FinishedTest, output: &str) -> Option<String> {
     let has_connected = world.outside_clients().next().is_some();
     if has_connected && failure.is_none() {
-        let report = || format_report(Lang::En, review, world, &[], None);
+        let report = || format_report(Lang::En, review, world, None, None);
         return (!review.has_passed()).then(|| format!("The run fails even without a fault:\n{}", report().trim_end()));
     }
     let lines: Vec<&str> = output.lines().collect();

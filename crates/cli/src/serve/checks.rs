@@ -100,7 +100,7 @@ impl PromiseChecks {
         };
         let lab = matches!(outcome, RunOutcome::Failed).then(|| report::replay(&recording)).flatten();
         let failure = is_unused.then_some("No client connected to the cluster");
-        let text = format_report(Lang::En, &review, &world, &lab.map(|lab| review.causes(&lab)).unwrap_or_default(), failure);
+        let text = format_report(Lang::En, &review, &world, lab.as_ref(), failure);
         // A link would need a file, and a test must leave none behind.
         (outcome, if review.count(Outcome::Broken) > 0 { text + REPLAY_HINT } else { text })
     }

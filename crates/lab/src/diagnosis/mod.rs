@@ -10,14 +10,16 @@ mod wait;
 pub use remedy::Remedy;
 pub use wait::replication_setting;
 
-use crate::judge::{ClientImpactReport, ClientWait, Harm, ReportedClient, Witness};
+use crate::judge::{ClientImpactReport, ClientReport, ClientWait, Harm, ReportedClient, Witness};
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
-use crate::sim::Micros;
+use crate::sim::{Micros, SECOND};
 use crate::world::World;
 use std::borrow::Borrow;
 use std::rc::Rc;
 
+/// A shorter wait is no outage, and gets no cause.
+pub(crate) const MIN_OUTAGE_DURATION: Micros = SECOND;
 /// At how many instants a wait of a recorded run is examined.
 const SAMPLE_COUNT: Micros = 7;
 
@@ -170,6 +172,14 @@ impl Lab {
         self.cause_of_wait(Waiter { client: Some(client), partition: wait.partition.as_ref() }, wait.from, wait.to)
     }
 
+    /// The different causes of the first loss and of the longest outages in a report on the run.
+    pub fn causes_in(&self, report: &ClientImpactReport) -> Vec<Cause> {
+        let losses = [Harm::Lost, Harm::MissingWithoutAck].map(|harm| self.cause_of_harm(harm, report.witness(harm)?));
+        let waits = report.longest_outages().into_iter().map(|(client, wait)| self.cause_of_stall(client, wait));
+        let all = Vec::from_iter(losses.into_iter().chain(waits).flatten());
+        all.iter().enumerate().filter(|(at, cause)| !all[..*at].contains(cause)).map(|(_, cause)| cause.clone()).collect()
+    }
+
     /// The cause of a harm of the run, if that is a wait, a write that failed while it waited, or a loss.
     pub fn cause_of_harm(&self, harm: Harm, witness: &Witness) -> Option<Cause> {
         let waiter = Waiter { client: witness.client.as_ref(), partition: witness.partition.as_ref() };
@@ -187,9 +197,14 @@ impl Lab {
 }
 
 impl ClientImpactReport {
-    /// The longest of the waits that `select` finds in the statistics of a producer, a group or a consumer without a group.
-    pub fn longest_stall(&self, select: fn(&crate::judge::ClientStats) -> Option<&ClientWait>) -> Option<(&ReportedClient, &ClientWait)> {
-        let waits = self.top_level_clients().filter_map(|client| Some((&client.client, select(&client.tally)?)));
-        waits.max_by_key(|(_, wait)| wait.duration())
+    /// The longest wait for an ack, for a commit and for a read, each with its client, as far as they are outages.
+    pub fn longest_outages(&self) -> Vec<(&ReportedClient, &ClientWait)> {
+        let longest = |kind: usize| {
+            let waits = self.top_level_clients().filter_map(|ClientReport { client, tally, .. }| {
+                Some((client, [&tally.longest_ack_wait, &tally.longest_commit_wait, &tally.unread][kind].as_ref()?))
+            });
+            waits.max_by_key(|(_, wait)| wait.duration()).filter(|(_, wait)| wait.duration() >= MIN_OUTAGE_DURATION)
+        };
+        (0..3).filter_map(longest).collect()
     }
 }

@@ -105,8 +105,6 @@ impl Judgement<'_> {
             notes: self.recorder.notes(self.world, &report.offline),
             errors: self.recorder.error_counts(self.world),
             faults: remarks.faults.clone(),
-            expired: remarks.expired.clone(),
-            has_silent_failure: remarks.has_silent_failure,
             has_external_clients: !self.recorder.external.is_empty(),
             has_equal_records: index.records.iter().any(|record| record.has_double),
             has_merged_records: index.records.iter().any(|record| record.is_repeated),

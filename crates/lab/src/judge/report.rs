@@ -119,10 +119,6 @@ pub struct ClientImpactReport {
     pub partitions: Vec<(TopicPartition, ClientStats)>,
     /// The partitions in which clients cannot reach a leader at the end of the interval.
     pub offline: Vec<TopicPartition>,
-    /// The brokers whose session timed out.
-    pub expired: Vec<i32>,
-    /// Whether a broker lost power, was paused, or was cut off from a client. Clients are not notified of such a failure.
-    pub has_silent_failure: bool,
     /// Each kind of harm, with the number of records and the first of them. For a wait, it is the longest, whatever was promised.
     pub(super) harms: BTreeMap<Harm, (u64, Witness)>,
     /// The distinct records that were acknowledged, and those that were read. Records of transactions count once they are committed.

@@ -4,9 +4,11 @@ use super::change::Change;
 use super::comparison::{Comparison, RunDigest, RunMetrics};
 use super::twin::{Twin, TwinStopReason};
 use super::{Lab, RecordedCommand, is_user_action};
+use crate::judge::Judgement;
 use crate::kafka::protocol::Placement;
 use crate::language::command::{Command, NodeName};
 use crate::language::grammar::{PROFILES, TRUNCATIONS};
+use crate::world::World;
 use std::rc::Rc;
 
 /// How many of the user's most recent actions get an alternative run that omits the action.
@@ -88,7 +90,7 @@ impl Alternatives {
 fn changes(run: &Lab) -> Vec<(ChangeKind, Change)> {
     let commands = run.commands();
     let cluster = run.world().created.clone().unwrap_or_default();
-    let settings = settings(commands).into_iter().map(|setting| (ChangeKind::Setting, Change::setting(setting)));
+    let settings = setting_changes(run).into_iter().map(|change| (ChangeKind::Setting, change));
     let acts = action_changes(run).into_iter().map(|change| (ChangeKind::Act, change));
     let profiles = PROFILES.iter().filter(|(_, profile)| *profile != cluster.profile).map(|(name, _)| format!("profile={name}"));
     let truncations = TRUNCATIONS.iter().filter(|(_, other)| *other != cluster.truncate).map(|(name, _)| format!("truncate={name}"));
@@ -99,6 +101,21 @@ fn changes(run: &Lab) -> Vec<(ChangeKind, Change)> {
     let seeds = seeds.map(|seed| (ChangeKind::Chance, Change::setting(format!("seed={seed}"))));
     let all = settings.chain(acts).chain(versions).chain(seeds);
     all.filter(|(_, change)| change.first_affected(commands).is_some()).collect()
+}
+
+/// The usual settings, and then those that the causes of the run's losses and outages name.
+fn setting_changes(run: &Lab) -> Vec<Change> {
+    let usual = settings(run.commands());
+    let recorder = run.recorder_since(&World::new());
+    let causes = run.causes_in(&Judgement::new(&recorder, run.world()).report());
+    let mut changes = Vec::from_iter(usual.iter().map(|setting| Change::setting(setting.as_str())));
+    for change in causes.iter().filter_map(|cause| cause.change(run.world())) {
+        let is_usual = matches!(&change, Change::Setting { setting, .. } if usual.iter().any(|it| **it == **setting));
+        if !is_usual && !changes.contains(&change) {
+            changes.push(change);
+        }
+    }
+    changes
 }
 
 /// Alternative values for the settings that decide which records are lost, rejected or read.

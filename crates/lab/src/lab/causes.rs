@@ -6,6 +6,7 @@ use super::change::Change;
 use super::review::RunReview;
 use super::twin::Twin;
 use super::why::{CauseKind, CauseStep, WhyTarget, cause_chain, combined_cause_chain};
+use crate::diagnosis::Cause;
 use crate::judge::{Outcome, Verdict, Witness, settle};
 use crate::language::command::Command;
 use crate::sim::Micros;
@@ -20,6 +21,13 @@ const MAX_REPEATED_STEPS: u64 = 500_000;
 const SAME_WAIT_PERCENT: Micros = 80;
 
 impl RunReview {
+    /// The state or the setting that has broken a promise of the run in `lab`, if the harm is a wait or a loss.
+    pub fn cause_of(&self, verdict: &Verdict, lab: &Lab) -> Option<Cause> {
+        let (harm, witness) = (verdict.harm?, verdict.witness.as_ref()?);
+        let settled = verdict.is_after_end.then(|| self.settled_run(lab)).flatten();
+        settled.as_ref().unwrap_or(lab).cause_of_harm(harm, witness)
+    }
+
     /// The events that led to the first broken promise, oldest first. They include the latest faults without which the harm is smaller.
     /// If they include no fault, the latest ones that could not be examined are added, and marked as uncertain. The end of a fault that
     /// makes no difference is left out, even if a message leads from there to the harm.

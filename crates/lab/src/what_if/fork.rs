@@ -3,7 +3,7 @@
 use super::Failure;
 use super::probes::{Coverage, Probes};
 use crate::cluster::trace::TraceEntry;
-use crate::diagnosis::{Cause, Waiter};
+use crate::diagnosis::{Cause, MIN_OUTAGE_DURATION, Waiter};
 use crate::judge::{self, ClientImpactReport, ClientWait, Harm, Judgement, Recorder, ReportedClient};
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::record::TopicPartition;
@@ -28,8 +28,6 @@ const RECOVERY_DURATION: Micros = 5 * SECOND;
 const MAX_DRAIN_DURATION: Micros = 330 * SECOND;
 /// How many copies of the world are kept during a failure, to find the causes of its waits.
 const SAMPLES_PER_FAILURE: Micros = 30;
-/// A shorter wait is no outage, and gets no cause.
-const MIN_OUTAGE_DURATION: Micros = SECOND;
 
 /// The worst case of one kind of harm.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -18,8 +18,8 @@ use crate::app::stage::side_by_side::side::SideView;
 use crate::app::stage::why::{ChainLine, render_chain};
 use crate::app::ui::still::{matches_or_contains, use_frozen};
 use crate::app::ui::{Ui, rich, rich_with_tooltips};
-use kafka_playground::judge::ReportedClient;
 use kafka_playground::diagnosis::{Cause, Waiter};
+use kafka_playground::judge::ReportedClient;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::summary::ImpactTracker;
@@ -261,9 +261,7 @@ fn cause_of(lab: &Lab, selected: &Selected) -> Option<Cause> {
     let world = lab.world();
     let cause = match selected {
         Selected::Group(group) | Selected::Why(WhyTarget::Group(group)) => Cause::of_group(world, group),
-        Selected::Producer(node) => {
-            Cause::of_wait(world, Waiter { client: Some(&ReportedClient::Producer(*node)), partition: None })
-        }
+        Selected::Producer(node) => Cause::of_wait(world, Waiter { client: Some(&ReportedClient::Producer(*node)), partition: None }),
         Selected::Consumer(node) | Selected::Outside(node) | Selected::Why(WhyTarget::Node(node)) => {
             Cause::of_group(world, world.clients.get(node)?.group()?)
         }

@@ -3,8 +3,11 @@
 use crate::app::act::{Act, RailPage, WhatIfAct};
 use crate::app::ui::{Ui, ViewProps, aria_bool, rich, selected_value};
 use kafka_playground::diagnosis::Remedy;
+use kafka_playground::judge::{Harm, Note};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::diagnosis::{describe_cause, remedy_label};
+use kafka_playground::text::promise::describe_harm;
+use kafka_playground::text::report::describe_note;
 use kafka_playground::text::what_if::{
     describe_controllers_elsewhere, describe_coverage, describe_unwritable, failing_nodes_label, failure_duration_label,
     failure_mode_label, failure_scope_label, outage_label, rows_measured_label,
@@ -148,6 +151,11 @@ fn explanation(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow, impact: &
     let first = sentences.first().map(Rich::text).unwrap_or_default();
     sentences.retain(|sentence| first == sentence.text() || !first.starts_with(&sentence.text()));
     sentences.dedup();
+    // Harm that has no column. A record that comes twice is usual after a failure, so only an expanded row mentions that.
+    let harms = if is_open { &[Harm::Skipped, Harm::StoredTwice, Harm::OutOfOrder, Harm::ReadTwice][..] } else { &[Harm::Skipped] };
+    sentences.extend(harms.iter().filter_map(|harm| describe_harm(ui.lang, &impact.report, *harm)));
+    let lost_state = impact.report.notes.iter().filter(|note| matches!(note, Note::CoordinatorStateLost(_)));
+    sentences.extend(lost_state.map(|note| describe_note(ui.lang, note)));
     // One button is enough for the rows that share a remedy.
     let remedy = view.remedies.get(at)?.as_ref().filter(|remedy| is_open || !view.remedies[..at].iter().flatten().any(|it| it == *remedy));
     (is_open || !sentences.is_empty() || impact.lost.amount > 0).then(|| {

@@ -1,8 +1,8 @@
 //! Collects what a report tells beside the verdicts: faults, errors, retries and notes.
 
 use super::coordinator_state::CoordinatorState;
+use crate::cluster::FIRST_CLIENT;
 use crate::cluster::trace::{TraceCause, TraceEntry};
-use crate::cluster::{FIRST_CLIENT, FIRST_CONTROLLER};
 use crate::judge::report::ReportedClient;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind, ShareChange};
@@ -33,8 +33,6 @@ pub(in crate::judge) struct Remarks {
     pub(in crate::judge) failed_dead_letters: BTreeSet<(Rc<str>, TopicPartition, i64)>,
     pub(in crate::judge) unsimulated: BTreeSet<Rc<str>>,
     pub(in crate::judge) coordinator_state: CoordinatorState,
-    pub(in crate::judge) expired: Vec<i32>,
-    pub(in crate::judge) has_silent_failure: bool,
 }
 
 impl Remarks {
@@ -77,10 +75,7 @@ impl Remarks {
             Fact::LinkCut { from, to, .. } | Fact::LinkSlowed { from, to, .. } => {
                 let is_cut = matches!(fact, Fact::LinkCut { .. });
                 self.link_faults.insert(*from.max(to), (if is_cut { "cut" } else { "slow" }, *from.min(to)));
-                self.has_silent_failure |= is_cut && (0..FIRST_CONTROLLER).contains(&from.min(to).0) && from.max(to).0 >= FIRST_CLIENT;
             }
-            Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
-            Fact::PowerLost | Fact::Paused => self.has_silent_failure |= (0..FIRST_CONTROLLER).contains(&node.0),
             _ => {}
         }
         let is_fault = match fact {
