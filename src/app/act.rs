@@ -175,10 +175,8 @@ pub(crate) struct SearchForm {
     pub(crate) chosen: String,
     pub(crate) own: String,
     pub(crate) kinds: Vec<FaultKind>,
-    /// The roles of the nodes that may fail. Nodes listed in `spared` never fail, whatever their role.
     pub(crate) roles: Vec<NodeClass>,
-    pub(crate) spared: Vec<String>,
-    /// The topic that producers write to during the search. If `None`, each producer keeps writing to its last topic.
+    /// The only topic that is written to, or `None` for all.
     pub(crate) topic: Option<String>,
     /// The maximum number of faults in one run.
     pub(crate) faults: usize,
@@ -189,9 +187,8 @@ impl Default for SearchForm {
         SearchForm {
             chosen: "nothing-lost".into(),
             own: "describe records answer=\"\"".into(),
-            kinds: FaultKind::DEFAULTS.to_vec(),
+            kinds: FaultKind::ALL.map(|(_, kind)| kind).to_vec(),
             roles: vec![NodeClass::Brokers],
-            spared: Vec::new(),
             topic: None,
             faults: 1,
         }
@@ -208,31 +205,21 @@ impl SearchForm {
 /// An action in the search for faults that break a promise.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum SearchAct {
-    Choose(SearchForm),
-    /// Toggles whether a node is excluded from faults.
-    ToggleExcluded(Rc<str>),
-    Begin,
-    /// Starts another search of the same run with these settings.
-    Next(SearchForm),
+    /// Searches the displayed run with these options.
+    Ask(SearchForm),
     Stop,
     /// Resumes a stopped search.
     Resume,
-    /// Continues the search with random runs.
-    AtRandom,
-    /// Opens a copy of the run with `acks=1`, and searches the copy.
+    /// Opens a copy of the run with `acks=1`, which is then searched.
     TryAcks1,
-    /// Discards the result and shows the form again.
-    AskAgain,
+    /// Opens a copy of the searched run with the remedy, which is then searched.
+    ApplyRemedy,
     /// A message from the worker, or `None` if the worker failed.
     WorkerMessage(Option<Rc<JobProgress>>),
     /// Replays the run that the search found, starting at the given time. `None` starts at the time at which the search began.
     Replay(Option<Micros>),
-    /// Shows the run of the grid cell with this index.
-    Open(usize),
     /// Copies the URL of the run that the search found.
     CopyLink,
-    /// Shows the run that the search found side by side with a twin that has this setting.
-    Compare(Rc<str>),
 }
 
 /// An action in the "How likely is it?" panel, which simulates an operation many times and counts the runs that lose a record.

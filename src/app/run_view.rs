@@ -7,7 +7,6 @@ use crate::app::session::{PendingOutput, Session, SharedSession};
 use crate::app::stage::caption::CaptionBar;
 use crate::app::stage::inside;
 use crate::app::stage::narration::Narration;
-use crate::app::stage::rings::CandidateRing;
 use crate::app::stage::scene::{PaintOptions, Scene};
 use crate::app::stage::side_by_side;
 use crate::app::stage::space_time;
@@ -96,8 +95,6 @@ pub(crate) struct Overlay {
     pub(crate) supposed: Option<Rc<WhatIfOverlay>>,
     /// The items that the user can click to answer a question.
     pub(crate) targets: Option<Rc<AnswerTargets>>,
-    /// The nodes that may fail in a search.
-    pub(crate) rings: Vec<CandidateRing>,
     /// Overrides the hint for new users.
     pub(crate) hint: Option<Hint>,
     /// Overrides the selected item's chain of causes.
@@ -530,7 +527,6 @@ impl RunView {
                     why={self.chain()}
                     supposed={&self.overlay.supposed}
                     targets={&self.overlay.targets}
-                    rings={self.overlay.rings.clone()}
                     hint={self.overlay.hint.unwrap_or_else(for_newcomers)}
                     canvas={&self.scene.canvas}
                     probe={&self.scene.probe}

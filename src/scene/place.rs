@@ -30,12 +30,11 @@ pub enum RailPage {
     Connect,
     /// The form for a new cluster.
     NewCluster,
-    /// The predicted effect of broker failures.
+    /// The predicted effect of broker failures, and "Can this lose my data?".
+    #[serde(alias = "Search")]
     WhatIf,
     /// The panel that shows how the run would have gone with one change.
     Alternatives,
-    /// The "Can this lose my data?" panel.
-    Search,
     /// The "How likely is it?" panel.
     Odds,
     /// How the run affected each client.
@@ -66,7 +65,7 @@ pub enum RailPage {
 impl RailPage {
     /// Whether the panel's result is computed from a snapshot of the run at one instant.
     pub fn uses_run_snapshot(self) -> bool {
-        matches!(self, RailPage::WhatIf | RailPage::Search | RailPage::Odds | RailPage::Alternatives)
+        matches!(self, RailPage::WhatIf | RailPage::Odds | RailPage::Alternatives)
     }
 
     /// Whether the panel is independent of the displayed run.

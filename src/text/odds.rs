@@ -1,10 +1,9 @@
 //! The texts of "How likely is it?". They never claim more than was measured.
 
 use super::say::say;
-use super::search::{describe_not_tested, format_thousands};
+use super::search::format_thousands;
 use super::{Arg, Lang, Rich, Word, format_clock};
 use crate::search::counting::LossCount;
-use crate::search::evidence::NotTestedReason;
 use crate::search::odds::{Disruption, FORKS_PER_INSTANT, OddsPlan};
 use crate::sim::Micros;
 
@@ -83,9 +82,6 @@ pub fn outcome_label(lang: Lang, loses: bool, runs: usize) -> &'static str {
 pub fn describe_result(lang: Lang, count: &LossCount) -> String {
     if count.lost_at.is_empty() && count.stalled > 0 {
         return describe_stalled_runs(lang, count);
-    }
-    if let Some(line) = count.idle_line.clone().filter(|_| !count.is_tested()) {
-        return format!("{}: {}", lang.pick("Not tested", "시험되지 않음"), describe_not_tested(lang, &NotTestedReason::IdleLine(line)));
     }
     if !count.is_tested() {
         return lang.pick("Not tested: no record was acknowledged", "시험되지 않음: ack를 받은 레코드가 없음").to_owned();

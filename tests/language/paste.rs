@@ -1,7 +1,5 @@
 //! Tests importing pasted output of Kafka's tools: every line is parsed or reported, and the simulated cluster matches the pasted one.
 
-use crate::long::short_or_long;
-use crate::search_coverage::pick;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;
@@ -891,4 +889,8 @@ fn a_rack_is_not_dropped_in_silence() {
     assert_eq!(Vec::from_iter(with_ids.brokers.iter().map(|broker| broker.rack.as_deref())), [Some("a"), Some("b")]);
     let without_ids = read_without_errors(&format!("{topic}broker.rack=a\nbroker.rack=b\n"));
     assert!(without_ids.remarks.contains(&ImportNote::UnknownRacks { brokers: vec![1, 2] }));
+}
+
+fn pick<T: Clone>(rng: &mut Rng, choices: &[T]) -> T {
+    choices[rng.below(choices.len() as u64) as usize].clone()
 }

@@ -29,7 +29,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
         copy.remove_rule(rule)?;
         copy.compile()?;
         let (fault, tried) = copy.search(rule)?;
-        println!("{rule:>16}  {}, in {tried} cases", fault.as_deref().unwrap_or("NO LOSS FOUND"));
+        println!("{rule:>16}  {}, in {tried} runs", fault.as_deref().unwrap_or("NO LOSS FOUND"));
         if fault.is_none() {
             wrong.push(format!("{rule}: no loss found without it"));
         }
@@ -87,17 +87,19 @@ impl SourceCopy {
         if done.status.success() { Ok(()) } else { Err(format!("{what}: {}", String::from_utf8_lossy(&done.stderr))) }
     }
 
-    /// Searches a rule's scenario with one fault per run. Returns the fault that loses a record, if any, and the number of cases tried.
+    /// Searches a rule's scenario with one fault per run. Returns the fault that loses a record, if any, and the number of runs.
     fn search(&self, rule: &str) -> Result<(Option<String>, u64), String> {
         let mut search = Command::new(self.0.join("target/debug/kafka-playground"));
         search.arg("search").arg(folder().join(format!("{rule}.txt"))).args(["--nodes", "brokers,controllers", "--faults", "1", "--json"]);
+        // The scenarios have a minimum ISR of 1, so a fault that destroys data would lose records even with every rule in place.
+        search.args(["--kinds", "stop,pause,cut,isolate,kill"]);
         // Only `p` uses acks=all. The other producers set up the scenario, and would lose records even with every rule in place.
         search.args(["--meanwhile", "send p t value=a", "--meanwhile", "after 10ms send p t value=b"]);
         let said = search.output().map_err(|e| format!("playground: {e}"))?;
         let report: Value = serde_json::from_slice(&said.stdout)
             .map_err(|_| format!("{rule}: the search printed no valid report: {}", String::from_utf8_lossy(&said.stderr)))?;
         let levels = report["levels"].as_array().into_iter().flatten();
-        let tried = levels.flat_map(|level| [&level["tally"]["run"], &level["tally"]["same"]]).filter_map(Value::as_u64).sum();
+        let tried = levels.map(|level| &level["tally"]["run"]).chain([&report["random"]["run"]]).filter_map(Value::as_u64).sum();
         Ok((report["found"]["steps"][0]["line"].as_str().map(str::to_owned), tried))
     }
 }

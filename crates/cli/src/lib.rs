@@ -7,6 +7,7 @@ mod dev_tools;
 mod diff;
 mod explore;
 mod incident;
+mod interrupt;
 mod link_file;
 mod lost;
 mod question;

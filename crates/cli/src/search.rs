@@ -1,52 +1,42 @@
 //! `kafka-playground search`: finds the fewest and mildest faults that lose data, using all cores or several machines.
 
+mod odds;
 mod threads;
 
+use crate::interrupt::{is_interrupted, stop_on_interrupt};
 use crate::run::input::read_text;
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::review::RunReview;
-use kafka_playground::lab::{Lab, runner};
 use kafka_playground::language::command::{Command as Line, Promise};
 use kafka_playground::scenario::error::{LineError, ScenarioError};
 use kafka_playground::scenario::script::Script;
-use kafka_playground::search::counting::LossCount;
-use kafka_playground::search::evidence::{NotTestedReason, SearchOutcome};
+use kafka_playground::search::evidence::SearchOutcome;
 use kafka_playground::search::fault::{FaultDuration, FaultKind, NodeSelector};
-use kafka_playground::search::odds::{FORKS_PER_INSTANT, OddsPlan, OddsSampler, TrialOutcome};
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
+use kafka_playground::search::schedule::ReportedRun;
 use kafka_playground::search::trials::{RemedyResult, RemedyTrials};
 use kafka_playground::search::{self, FaultSearch, SearchError};
-use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::text::odds::{
-    confidence_interval_label, describe_loss_in_compaction, describe_records_per_run, describe_result, describe_stalled_runs,
-    describe_unwritten_partitions,
-};
-use kafka_playground::text::report::{describe_note, format_cause_step};
+use kafka_playground::sim::Micros;
+use kafka_playground::text::report::format_cause_step;
 use kafka_playground::text::search::{
-    describe_durations, describe_late_writes, describe_milder_form, describe_no_violation, describe_not_tested, describe_random_traffic,
-    describe_remedy_cost, describe_remedy_result, describe_remedy_rollout, describe_search_evidence, describe_violation_evidence,
-    early_acks_warning, fault_duration_label, time_left_label, untried_case_labels, untried_topic_label,
+    describe_no_violation, describe_not_tested, describe_own_clients, describe_remedy, describe_risk, describe_search_scope,
+    describe_tried, describe_violation_evidence, fault_count_label, fault_duration_label, time_left_label, untried_labels,
 };
 use kafka_playground::text::{Lang, format_clock, format_list};
-use kafka_playground::world::World;
-use kafka_playground::world::account::{ClientAccounting, ClientImpactReport, ReportedClient};
 use std::io::{self, Write};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
-use threads::{Worker, is_interrupted, on_all_cores, stop_on_interrupt};
+use threads::{Worker, on_all_cores};
 
 /// The number of simulation steps between a thread's checks whether it should stop.
 const STEPS_PER_SLICE: usize = 2_000;
 /// The number of shards per CPU core. Several shards balance the load, because some shards take longer than others.
 const SHARDS_PER_CORE: u64 = 2;
-/// How long `odds` lets a scenario run without restarts, to see whether its producers work. A rolling restart takes about as long.
-const ODDS_TRIAL_DURATION: Micros = 30 * SECOND;
 
-/// Find the fewest and mildest faults that lose an acknowledged record, or list the cases that were tried
+/// Find the fewest and mildest faults that lose an acknowledged record
 ///
-/// Injects each fault at every instant at which it could change the outcome. Tries runs with no fault first, then with one fault, then two,
-/// and so on. Exits with 1 if the promise is broken, or if the search has not tested it.
+/// Tries every kind of fault at each change of state, and then in random runs. Stops at the first run that breaks the promise, and tests
+/// remedies. Exits with 1 if the promise is broken, or if the search has not tested it.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 pub(crate) struct SearchArgs {
@@ -60,10 +50,10 @@ pub(crate) struct SearchArgs {
     #[arg(long)]
     promise: Option<String>,
     /// Maximum number of faults in one run
-    #[arg(long, value_name = "N", default_value_t = 2)]
+    #[arg(long, value_name = "N", default_value_t = 1)]
     faults: usize,
     /// Kinds of fault to inject: slow, stop, pause, cut-one-way, cut, isolate, kill, power-loss, lose-disk. The last four also strike
-    /// whole racks [default: stop,pause,cut,isolate,kill]
+    /// whole racks [default: all]
     #[arg(long, value_delimiter = ',', value_parser = kind)]
     kinds: Vec<FaultKind>,
     /// Nodes that can fail, along with the network links between them: brokers, controllers, clients, or node names
@@ -72,14 +62,14 @@ pub(crate) struct SearchArgs {
     /// Exclude a fault by its command, or a node or a rack by its name: "cut 1 2", broker-3, "rack a"
     #[arg(long, value_name = "WHAT")]
     without: Vec<String>,
-    /// How long a fault can last: 15s,2m,forever [default: shorter than all timeouts of the cluster, longer than each up to 30m, and forever]
+    /// How long a fault can last: 15s,2m,forever [default: shorter than all timeouts of the cluster, and longer than each up to 30m]
     #[arg(long, value_name = "DURATIONS", value_delimiter = ',', value_parser = fault_duration)]
     lasts: Vec<FaultDuration>,
     /// Client commands to run when fault injection starts: "send p1 orders", "after 10ms send p1 orders" [default: a producer sends a few
     /// records]
     #[arg(long, value_name = "COMMAND")]
     meanwhile: Vec<String>,
-    /// Number of additional random runs with more faults, other durations and slower links
+    /// Number of additional random runs with more faults and slower links
     #[arg(long, value_name = "N", default_value_t = 0)]
     random: usize,
     /// Stop after this much real time, such as 5m. A search that is cut short has not tested the promise
@@ -94,6 +84,9 @@ pub(crate) struct SearchArgs {
     /// Search only the I-th of N equal shards, from 1/N to N/N
     #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = parse_shard)]
     shard: (u64, u64),
+    /// Also print what was tried, and what was not
+    #[arg(long)]
+    details: bool,
     /// Print the results as JSON, for `kafka-playground search merge`
     #[arg(long)]
     json: bool,
@@ -106,6 +99,9 @@ enum SearchCommand {
         /// Files with the output of `kafka-playground search --shard I/N --json`
         #[arg(required = true)]
         files: Vec<String>,
+        /// Also print what was tried, and what was not
+        #[arg(long)]
+        details: bool,
         /// Print the merged result as JSON
         #[arg(long)]
         json: bool,
@@ -139,28 +135,10 @@ fn fault_duration(text: &str) -> Result<FaultDuration, String> {
 impl SearchArgs {
     pub(crate) fn run(self, out: &mut impl Write) -> io::Result<u8> {
         match self.command {
-            Some(SearchCommand::Merge { files, json }) => {
-                return merge(&files).map_or_else(print_error, |report| print(&report, json, out));
+            Some(SearchCommand::Merge { files, details, json }) => {
+                return merge(&files).map_or_else(print_error, |report| print(&report, json, details, out));
             }
-            Some(SearchCommand::Odds { file, runs }) => {
-                let scenario = run::read_scenario(&file)?;
-                if let Some(reason) = odds_obstacle(&scenario) {
-                    return writeln!(out, "Not tested: {reason}.").map(|()| EXIT_CHECK_FAILED);
-                }
-                stop_on_interrupt()?;
-                let (odds, outcomes) = match odds(&scenario, runs) {
-                    Ok(sampled) => sampled,
-                    Err(wrong) => return print_error(format_error(&file, wrong)),
-                };
-                if outcomes.len() < runs && is_interrupted() {
-                    writeln!(out, "Interrupted after {} of {runs} runs.", outcomes.len())?;
-                    if !outcomes.is_empty() {
-                        print_odds(&scenario, &odds, &outcomes, out)?;
-                    }
-                    return Ok(EXIT_CHECK_FAILED);
-                }
-                return print_odds(&scenario, &odds, &outcomes, out);
-            }
+            Some(SearchCommand::Odds { file, runs }) => return odds::run(&file, runs, out),
             None => {}
         }
         let file = self.file.unwrap_or_default();
@@ -202,10 +180,10 @@ impl SearchArgs {
             Ok(report) => report,
             Err(wrong) => return print_error(format_error(&file, wrong)),
         };
-        let code = print(&report, self.json, out)?;
+        let code = print(&report, self.json, self.details, out)?;
         if !self.json && report.found.is_some() {
             out.flush()?;
-            print_remedies(&try_remedies(&report, deadline), deadline, out)?;
+            print_remedies(&report.question.promise, &try_remedies(&report, deadline), deadline, out)?;
         }
         Ok(code)
     }
@@ -225,59 +203,6 @@ fn format_error(file: &str, wrong: SearchError) -> String {
         SearchError::NotTested(why) => describe_not_tested(Lang::En, &why),
         SearchError::Promise(line, why) => format!("{line}: {why}"),
     }
-}
-
-/// Why a count of losses in this scenario would mislead, if it would.
-fn odds_obstacle(scenario: &str) -> Option<String> {
-    let result = runner::run(scenario);
-    let has_lost_record = result.account().report(&result.world).lost_count() > 0;
-    let (world, report) = odds_trial(result.into_world().ok()?);
-    let streams = || world.producers().filter(|(_, producer)| producer.rate.is_some());
-    let has_no_ack = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_some_and(|tally| tally.acknowledged == 0);
-    // A stream never commits its transaction.
-    let failed = streams().filter(|(node, producer)| has_no_ack(node) || producer.client.config().transactional_id.is_some());
-    let producers: Vec<String> = failed.map(|(_, producer)| producer.name.to_string()).collect();
-    let has_acks_0 = streams().any(|(_, producer)| producer.client.config().acks == 0);
-    let reason = has_acks_0.then_some(NotTestedReason::NoAcksRequested { missing: 0 });
-    let reason = reason.or((!producers.is_empty()).then_some(NotTestedReason::ProducersFailed { producers }));
-    if let Some(reason) = OddsPlan::RESTART.obstacle(scenario).or(reason) {
-        Some(describe_not_tested(Lang::En, &reason))
-    } else if !search::traffic::has_stream(&world) || report.total(|tally| tally.acknowledged) == 0 {
-        Some("no producer keeps sending during the restarts".to_owned())
-    } else {
-        (has_lost_record || !world.lost_records().is_empty())
-            .then(|| "the scenario loses a record even without a restart; add a `wait`, and see `kafka-playground lost`".to_owned())
-    }
-}
-
-/// Lets a world run without a fault for about as long as a rolling restart takes, and reports what its clients did meanwhile.
-fn odds_trial(mut world: World) -> (World, ClientImpactReport) {
-    world.drain_facts();
-    let mut account = ClientAccounting::begin(&world);
-    world.advance_to(world.now + ODDS_TRIAL_DURATION);
-    let facts = world.drain_facts();
-    account.on_facts(&world, &facts);
-    let report = account.report(&world);
-    (world, report)
-}
-
-/// Simulates `runs` rolling restarts on all cores. Returns a sampler for analyzing individual runs, and the outcomes of all runs.
-fn odds(scenario: &str, runs: usize) -> Result<(OddsSampler, Vec<TrialOutcome>), SearchError> {
-    let all = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL)?;
-    let work = |worker: &mut Worker<Vec<TrialOutcome>>| {
-        let Ok(mut odds) = OddsSampler::new(scenario, &OddsPlan::RESTART, worker.core) else { return Vec::new() };
-        let Shard { index, of } = worker.core;
-        while index + odds.outcomes().len() as u64 * of < runs as u64 && worker.goes_on(|| odds.outcomes().to_vec()) {
-            odds.advance(STEPS_PER_SLICE);
-        }
-        odds.outcomes().to_vec()
-    };
-    let mut pace = Pace::new();
-    let progress = |outcomes: Vec<Vec<TrialOutcome>>| {
-        let done = outcomes.iter().map(Vec::len).sum::<usize>();
-        eprintln!("{done} of {runs} runs{}", pace.time_left(0, done as u64, runs as u64));
-    };
-    Ok((all, on_all_cores(None, work, progress).concat()))
 }
 
 /// Estimates the remaining time of a stage of the work from its speed so far.
@@ -308,78 +233,6 @@ impl Pace {
     }
 }
 
-fn print_odds(scenario: &str, odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Write) -> io::Result<u8> {
-    let count = LossCount::new("", outcomes);
-    if count.stalled > 0 {
-        writeln!(out, "{}.", describe_stalled_runs(Lang::En, &count))?;
-    } else if count.idle_line.is_some() && !count.is_tested() {
-        writeln!(out, "{}.", describe_result(Lang::En, &count))?;
-    } else if !count.is_tested() {
-        writeln!(
-            out,
-            "Not tested: no record was acknowledged during the restarts. The scenario needs `rate`, and a producer that waits for acks."
-        )?;
-    }
-    if !count.is_tested() {
-        return Ok(EXIT_CHECK_FAILED);
-    }
-    let mut lost: Vec<(Micros, &TrialOutcome)> = outcomes.iter().filter_map(|of| Some((of.lost_at?, of))).collect();
-    lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
-    let at_least = if count.stalled > 0 { "At least " } else { "" };
-    writeln!(out, "{at_least}{} of {} rolling restarts lose an acknowledged record.", lost.len(), count.runs)?;
-    writeln!(out, "{}; {}.", confidence_interval_label(Lang::En, &count), describe_records_per_run(Lang::En, &count))?;
-    if let Some(unwritten) = describe_unwritten_partitions(Lang::En, &count) {
-        writeln!(out, "{unwritten}.")?;
-    }
-    let result = runner::run(scenario);
-    for note in kafka_playground::judge::Judgement::new(&result.recorder(), &result.world)
-        .report()
-        .notes
-        .iter()
-        .filter(|note| matches!(note, kafka_playground::judge::Note::NotSimulated(_)))
-    {
-        writeln!(out, "{}", describe_note(Lang::En, note).text())?;
-    }
-    // A waiting line may start or stop a stream, so only a run shows who writes.
-    let (world, report) = odds_trial(odds.base().clone());
-    let has_written = |node: &NodeId| report.client(&ReportedClient::Producer(*node)).is_some_and(|tally| tally.acknowledged > 0);
-    let is_idle = |topic: &String| report.partitions.iter().all(|(of, tally)| *of.topic != **topic || tally.acknowledged == 0);
-    let idle_topics = search::traffic::idle_topics(&world, &[]).into_iter().filter(is_idle).map(|topic| format!("writes to {topic}"));
-    let idle_producers = world.producers().filter(|(node, of)| !has_written(node) && (of.rate.is_none() || !world.is_up(**node)));
-    let idle_producers = idle_producers.map(|(_, of)| format!("writes of {}, which sent nothing", of.name));
-    let commands = result.script.iter().flat_map(|script| &script.steps).map(|step| &step.command);
-    let promises = commands.filter(|command| matches!(command, Line::Promise(promise) if *promise != Promise::NothingLost));
-    let idle = Vec::from_iter(idle_topics.chain(idle_producers).chain(promises.map(|promise| format!("`{promise}`"))));
-    if !idle.is_empty() {
-        // An `on` line can start a stream in only some of the runs.
-        let may_vary = odds.base().deferred_lines().any(|line| matches!(line, Line::On { .. }));
-        writeln!(out, "Not tried{}: {}.", if may_vary { " in a sample run" } else { "" }, idle.join("; "))?;
-    }
-    let Some((_, first)) = lost.first() else {
-        if world.producers().any(|(node, producer)| has_written(node) && producer.client.config().acks == 1) {
-            writeln!(out, "{}.", early_acks_warning(Lang::En))?;
-        }
-        return Ok(EXIT_SUCCESS);
-    };
-    // Print at most ten of the loss times, always including the last one.
-    let tenth = lost.len().div_ceil(10);
-    for (count, (at, _)) in (1..).zip(&lost).filter(|(count, _)| count % tenth == 0 || *count == lost.len()) {
-        writeln!(out, "  by {}: {count}", format_clock(*at))?;
-    }
-    writeln!(out, "\nThe scenario that replays one of them:\n{}", first.scenario)?;
-    out.flush()?;
-    if first.is_lost_in_compaction {
-        writeln!(out, "{}", describe_loss_in_compaction(Lang::En).text())?;
-    } else if let Some(at) = odds.point_of_no_return(first) {
-        writeln!(
-            out,
-            "From {} on, the loss was unavoidable: {FORKS_PER_INSTANT} of {FORKS_PER_INSTANT} continuations lose the record too.",
-            format_clock(at)
-        )?;
-    }
-    Ok(EXIT_CHECK_FAILED)
-}
-
 /// Reports hold commands, which are not `Send`, so threads exchange JSON, as the shards on separate machines do.
 fn to_json(report: &SearchReport) -> String {
     serde_json::to_string(report).expect("a report can be written as JSON")
@@ -404,8 +257,9 @@ fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Resu
         let example = faults.first().map(|fault| format!(", such as {fault:?}")).unwrap_or_default();
         return Err(SearchError::Nodes(format!("found {name:?}, expected a node, a rack or a fault of this search{example}")));
     }
-    // The smallest number of faults that is known to break the promise. Runs with more faults are then of no interest.
-    let broken_by = AtomicUsize::new(usize::MAX);
+    // The position of the earliest run that is known to break the promise. Later runs are of no interest, but all earlier ones are made, so
+    // that the result does not depend on which thread is faster.
+    let broken_at = Mutex::new((usize::MAX, usize::MAX));
     let work = |worker: &mut Worker<Vec<String>>| {
         let Shard { index, of } = worker.core;
         let question = serde_json::from_str(&given).expect("the JSON of a spec");
@@ -413,34 +267,28 @@ fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Resu
         let own = share.split(of * SHARDS_PER_CORE).skip(index as usize).step_by(of as usize);
         let mut searches: Vec<FaultSearch> = own.map(|part| whole.clone().for_shard(part)).collect();
         let reports = |searches: &[FaultSearch]| searches.iter().map(|search| to_json(search.report())).collect();
-        // Random runs come after all levels.
-        let stage = |search: &FaultSearch| search.level().faults + usize::from(search.level().is_done);
         let mut open: Vec<usize> = (0..searches.len()).collect();
-        while let Some(at) = open.iter().copied().min_by_key(|at| stage(&searches[*at])).filter(|_| worker.goes_on(|| reports(&searches))) {
+        while let Some(at) =
+            open.iter().copied().min_by_key(|at| searches[*at].position()).filter(|_| worker.goes_on(|| reports(&searches)))
+        {
             let search = &mut searches[at];
-            let is_done = stage(search) > broken_by.load(Ordering::Relaxed) || !search.advance(STEPS_PER_SLICE);
-            // All shards finish their runs within the scope, so that the result does not depend on which thread is faster.
-            let report = search.report();
-            if search.level().tally.broken > 0 || (report.random.broken > 0 && report.question.random > 0) {
-                broken_by.fetch_min(search.level().faults, Ordering::Relaxed);
-            }
-            open.retain(|other| !is_done || *other != at);
+            let goes_on = search.advance(STEPS_PER_SLICE);
+            let mut earliest = broken_at.lock().unwrap_or_else(PoisonError::into_inner);
+            *earliest = search.report().found.iter().map(|found| found.position).fold(*earliest, Ord::min);
+            open.retain(|other| *other != at || (goes_on && search.position() <= *earliest));
         }
-        searches.iter_mut().for_each(FaultSearch::finish);
         reports(&searches)
     };
     let mut pace = Pace::new();
     let progress = |parts| {
         let Some(report) = merge_parts(parts) else { return };
-        let random = report.planned_random_runs();
-        match report.levels.iter().find(|level| !level.is_done) {
-            Some(level) if level.faults == 0 => eprintln!("Running the scenario without faults"),
+        let runs = report.evidence.kept_runs + report.evidence.open_runs;
+        match report.levels.iter().find(|level| !level.is_done && level.tried > 0) {
             Some(level) => {
-                let (tried, all) = (level.tally.tried_count(), level.cases);
-                eprintln!("{}: {tried} of about {all} cases{}", faults(level.faults), pace.time_left(level.faults, tried, all));
+                let (faults, left) = (fault_count_label(Lang::En, level.faults), pace.time_left(level.faults, level.tried, level.cases));
+                eprintln!("{runs} runs so far. With {faults}: {} of {} cases{left}", level.tried, level.cases);
             }
-            None if random == 0 => {}
-            None => eprintln!("{} of {random} random runs{}", report.random.run, pace.time_left(usize::MAX, report.random.run, random)),
+            None => eprintln!("{runs} runs so far"),
         }
     };
     let merged = merge_parts(on_all_cores(deadline, work, progress)).expect("a shard has at least one part");
@@ -451,32 +299,14 @@ fn search(question: SearchSpec, share: Shard, deadline: Option<Instant>) -> Resu
 fn try_remedies(report: &SearchReport, deadline: Option<Instant>) -> Vec<RemedyResult> {
     let report = to_json(report);
     let work = |worker: &mut Worker<Vec<RemedyResult>>| {
-        let mut trials = RemedyTrials::new(&from_json(&report), worker.core).expect("the spec of a search that has run");
-        while worker.goes_on(|| trials.results()) && trials.advance(STEPS_PER_SLICE) {}
-        trials.results()
+        let mut trials = RemedyTrials::new(&from_json(&report), worker.core);
+        while worker.goes_on(|| trials.results().to_vec()) && trials.advance(STEPS_PER_SLICE) {}
+        trials.results().to_vec()
     };
-    let progress = |results: Vec<Vec<RemedyResult>>| {
-        let results = results.concat();
-        let done = results.iter().filter(|result| result.search.is_some()).count();
-        let cases: u64 = results.iter().map(|result| result.cases).sum();
-        eprintln!("Searching again with other settings: {done} of {} done, {cases} cases so far", results.len());
-    };
+    let progress = |results: Vec<Vec<RemedyResult>>| eprintln!("Testing remedies: {} done", results.concat().len());
     let mut results = on_all_cores(deadline, work, progress).concat();
-    results.sort_by_key(|result| result.index);
+    results.sort_by_cached_key(|result| (!result.helps(), result.index));
     results
-}
-
-fn faults(count: usize) -> String {
-    match count {
-        0 => "no fault".into(),
-        1 => "1 fault".into(),
-        count => format!("{count} faults"),
-    }
-}
-
-fn level_line(count: usize, tried: u64, broken: u64) -> String {
-    let what = if broken == 0 { "none breaks the promise".into() } else { format!("{broken} break the promise") };
-    format!("{}: {tried} {}, {what}", faults(count), if tried == 1 { "case" } else { "cases" })
 }
 
 fn merge(files: &[String]) -> Result<SearchReport, String> {
@@ -496,95 +326,59 @@ fn merge(files: &[String]) -> Result<SearchReport, String> {
     all.ok_or_else(|| "found no results".into())
 }
 
-/// Prints the search's findings and which cases were and were not tried. Returns the exit code.
-fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<u8> {
+/// Prints the search's answer. Returns the exit code.
+fn print(report: &SearchReport, json: bool, details: bool, out: &mut impl Write) -> io::Result<u8> {
     let code = if report.outcome() == SearchOutcome::Kept { EXIT_SUCCESS } else { EXIT_CHECK_FAILED };
     if json {
         return writeln!(out, "{}", serde_json::to_string(report)?).map(|()| code);
     }
-    let question = &report.question;
+    let promise = &report.question.promise;
     match &report.found {
-        Some(found) => {
-            match found.steps.len() {
-                0 => writeln!(
-                    out,
-                    "`{}` is broken without any further fault, by the scenario or by the writes in the run below.",
-                    question.promise
-                )?,
-                count => writeln!(out, "`{}` is broken by {}:", question.promise, faults(count))?,
-            }
-            for step in &found.steps {
-                writeln!(out, "  {}  {} {}", format_clock(step.at), step.line, fault_duration_label(Lang::En, step.lasts))?;
-            }
-            report.milder.iter().try_for_each(|milder| writeln!(out, "{}", describe_milder_form(Lang::En, milder)))?;
+        Some(found) if found.steps.is_empty() => writeln!(out, "`{promise}` is broken without any further fault.")?,
+        Some(found) => writeln!(out, "`{promise}` is broken by {}:", fault_count_label(Lang::En, found.steps.len()))?,
+        None if code == EXIT_SUCCESS => {
+            writeln!(out, "{}. {}", describe_no_violation(Lang::En, report), describe_search_scope(Lang::En, report).text())?
         }
         None => writeln!(out, "{}.", describe_no_violation(Lang::En, report))?,
     }
-    writeln!(out, "\n{}", describe_search_evidence(Lang::En, report))?;
-    let or_none = |list: String| if list.is_empty() { "none".into() } else { list };
-    writeln!(out, "Faults: {}", or_none(report.faults.join(", ")))?;
-    writeln!(out, "Each lasts: {}", describe_durations(Lang::En, &report.durations))?;
-    writeln!(out, "Traffic: {}", or_none(format_list(&report.traffic)))?;
-    describe_late_writes(Lang::En, report).iter().try_for_each(|late| writeln!(out, "  {}", late.text()))?;
-    describe_random_traffic(Lang::En, report).iter().try_for_each(|random| writeln!(out, "  {random}"))?;
-    for level in &report.levels {
-        let unfinished = if level.is_done { "" } else { " so far" };
-        writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried_count(), level.tally.broken))?;
+    for step in report.found.iter().flat_map(|found| &found.steps) {
+        writeln!(out, "  {}  {} {}", format_clock(step.at), step.line, fault_duration_label(Lang::En, step.lasts))?;
     }
-    if question.random > 0 || report.random.run > 0 {
-        writeln!(
-            out,
-            "  {} of {} random runs, {} break the promise",
-            report.random.run,
-            report.planned_random_runs(),
-            report.random.broken
-        )?;
-    }
+    describe_own_clients(Lang::En, report).iter().try_for_each(|clients| writeln!(out, "{}", clients.text()))?;
+    report.risks.iter().try_for_each(|risk| writeln!(out, "Unsafe: {}", describe_risk(Lang::En, risk).text()))?;
     if !report.covers_all_shards() {
         let shares: Vec<String> = report.shares.iter().map(|share| format!("{}/{}", share.index + 1, share.of)).collect();
         writeln!(out, "These results cover only the shards {}.", shares.join(", "))?;
     }
-    // Random runs beyond the scope slow links down, whatever the kinds.
-    let is_tried = |kind: &FaultKind| report.tried_kinds().contains(kind) || (*kind == FaultKind::Slow && report.has_runs_beyond_scope());
-    let left_out = FaultKind::ALL.iter().filter(|(_, kind)| !is_tried(kind)).map(|(name, _)| name.to_string());
-    let spared = |name: &String| if name.starts_with("rack ") { format!("{name} as a whole") } else { name.clone() };
-    let mut left_out: Vec<String> = left_out.chain(question.spared.iter().map(spared)).collect();
-    left_out.extend(report.left_out.roles.iter().map(|role| format!("faults of {}", role.name())));
-    left_out.extend(report.left_out.topics.iter().chain(&report.left_out.partitions).map(|name| untried_topic_label(Lang::En, name)));
-    let latest = report.squares.iter().map(|square| square.at).max().filter(|_| report.found.is_none());
-    let exception = if report.random.run > 0 { ", except in random runs" } else { "" };
-    left_out.extend(latest.map(|at| format!("a first fault after {}{exception}", format_clock(at))));
-    left_out.extend(untried_case_labels(Lang::En, report));
-    left_out.push("harm after the cluster has recovered, such as from the automatic return to preferred leaders".into());
-    left_out.push("another `seed=`, which moves the active controller, the coordinators and random timers".into());
-    left_out.extend(
-        [
-            "more faults",
-            "other durations",
-            "other traffic, such as larger records, also from producers and to partitions that resemble these",
-        ]
-        .map(String::from),
-    );
-    writeln!(out, "Not tried: {}", left_out.join("; "))?;
+    if details {
+        writeln!(out, "\nTried:")?;
+        describe_tried(Lang::En, report).iter().try_for_each(|line| writeln!(out, "  {}", line.text()))?;
+        writeln!(out, "  Faults: {}\n  Traffic: {}\nNot tried:", report.faults.join(", "), format_list(&report.traffic))?;
+        untried_labels(Lang::En, report).iter().try_for_each(|label| writeln!(out, "  {label}"))?;
+    } else if code == EXIT_SUCCESS {
+        writeln!(out, "--details lists what was tried, and what was not.")?;
+    }
     if let Some(found) = &report.found {
         writeln!(out)?;
-        Player::open(&found.scenario).map_or(Ok(()), |player| print_harm(&player.lab, &question.promise, out))?;
+        print_harm(found, promise, out)?;
         writeln!(out, "\nThe scenario that replays it:\n{}", found.scenario)?;
     }
     Ok(code)
 }
 
 /// Prints how the found run breaks the promise, and the events that led to it.
-fn print_harm(lab: &Lab, promise: &Promise, out: &mut impl Write) -> io::Result<()> {
-    let review = RunReview::new(std::slice::from_ref(promise), &lab.recorder_since(&World::new()), lab.world());
+fn print_harm(found: &ReportedRun, promise: &Promise, out: &mut impl Write) -> io::Result<()> {
+    let Ok(Player { lab, .. }) = Player::open(&found.scenario) else { return Ok(()) };
+    let mut review = lab.review();
+    review.verdicts.retain(|verdict| verdict.promise == *promise);
     if *promise == Promise::NothingLost {
-        return lost::print_lost_records(lab, &review, out);
+        return lost::print_lost_records(&lab, &review, out);
     }
     writeln!(out, "{}", describe_violation_evidence(Lang::En, promise, &review, lab.world()).text())?;
-    review.causes(lab).iter().try_for_each(|step| writeln!(out, "  {}", format_cause_step(Lang::En, lab.world(), step)))
+    review.causes(&lab).iter().try_for_each(|step| writeln!(out, "  {}", format_cause_step(Lang::En, lab.world(), step)))
 }
 
-fn print_remedies(results: &[RemedyResult], deadline: Option<Instant>, out: &mut impl Write) -> io::Result<()> {
+fn print_remedies(promise: &Promise, results: &[RemedyResult], deadline: Option<Instant>, out: &mut impl Write) -> io::Result<()> {
     writeln!(out, "Which setting would have prevented it?")?;
     if is_interrupted() {
         writeln!(out, "  The search was interrupted, so some settings may not have been tried.")?;
@@ -593,14 +387,7 @@ fn print_remedies(results: &[RemedyResult], deadline: Option<Instant>, out: &mut
     } else if results.is_empty() {
         writeln!(out, "  None of the known settings applies to this scenario.")?;
     }
-    for result in results {
-        writeln!(out, "  {}: {}", result.setting, describe_remedy_result(Lang::En, result))?;
-        describe_remedy_rollout(Lang::En, result).into_iter().try_for_each(|rollout| writeln!(out, "    {rollout}"))?;
-        if result.replay != SearchOutcome::Broken {
-            writeln!(out, "    {}", describe_remedy_cost(Lang::En, result))?;
-        }
-    }
-    Ok(())
+    results.iter().try_for_each(|result| writeln!(out, "  {}", describe_remedy(Lang::En, promise, result).text()))
 }
 
 /// Parses a shard argument of the form `I/N`, where `I` counts from 1.

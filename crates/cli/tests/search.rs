@@ -33,16 +33,9 @@ fn playground(folder: &Path, arguments: &[&str]) -> (Option<i32>, String) {
     run(folder, Command::new(env!("CARGO_BIN_EXE_kafka-playground")).arg("search").args(arguments))
 }
 
-/// Extracts the parts of a report that do not depend on sharding: the case counts of each level, whether a record was lost, and the faults
-/// that lost it.
-fn shard_independent_summary(report: &str) -> Vec<String> {
-    let report: Value = serde_json::from_str(report).expect("a report");
-    let levels = report["levels"].as_array().expect("levels").iter().map(|level| {
-        let tally = &level["tally"];
-        let tried = tally["run"].as_u64().expect("a count") + tally["same"].as_u64().expect("a count");
-        format!("{} faults: {tried} of {}, any lost: {}", level["faults"], level["cases"], tally["broken"] != 0)
-    });
-    levels.chain([report["found"]["kinds"].to_string()]).collect()
+/// The faults of the run that a report has found, with their times.
+fn found_steps(report: &str) -> Value {
+    serde_json::from_str::<Value>(report).expect("a report")["found"]["steps"].clone()
 }
 
 #[test]
@@ -61,7 +54,7 @@ fn merged_shards_equal_a_full_search() {
     let (code, merged) = playground(&folder, &[&["merge", "--json"], &files[..]].concat());
     assert_eq!(code, Some(1), "a record is lost");
     let (_, alone) = playground(&folder, &["scenario.txt", "--json"]);
-    assert_eq!(shard_independent_summary(&merged), shard_independent_summary(&alone));
+    assert!(found_steps(&alone).is_array() && found_steps(&merged) == found_steps(&alone), "{merged}\n{alone}");
     // The report points out a missing shard.
     let (_, text) = playground(&folder, &[&["merge"], &files[1..]].concat());
     assert!(text.contains("only the shards 2/3, 3/3"), "{text}");
@@ -77,19 +70,14 @@ fn only_a_complete_search_with_records_at_risk_exits_with_0() {
         let (found, text) = playground(&folder, &Vec::from_iter(arguments.split(' ')));
         assert!(found == Some(code) && text.starts_with(start), "{arguments}: {found:?} {text}");
     };
-    check("safe.txt --faults 1 --kinds kill", 0, "No loss found, but power loss and lost disks");
-    check("safe.txt --promise read-once", 1, "Not tested: no consumer reads the records.");
+    check("safe.txt --kinds kill --lasts 1s", 0, "No loss in ");
+    check("safe.txt --kinds kill --lasts 1s --promise effect-once", 1, "Not tested: nothing that the promise is about");
     check("safe.txt --faults 4 --time-limit 200ms", 1, "Not tested: the search was stopped");
-    check("safe.txt --faults 1 --kinds kill --shard 1/2", 1, "Not tested: these results cover only a part");
-    check("odds safe.txt --runs 2", 1, "Not tested: no producer keeps sending");
-    std::fs::write(folder.join("odds.txt"), format!("{safe}send p1 orders count=10\n")).expect("a scenario");
-    check("odds odds.txt --runs 2", 1, "Not tested: no producer keeps sending");
+    check("safe.txt --kinds kill --lasts 1s --shard 1/2", 1, "Not tested: these results cover only a part");
+    check("odds safe.txt --runs 2", 1, "Not tested: no record was acknowledged");
     check("safe.txt --without broker-9", 2, "");
-    std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 50/s\nafter 100ms rate p1 off\n")).expect("a scenario");
-    check("odds odds.txt --runs 2", 1, "Not tested: no producer keeps sending");
     for (lines, reason) in [
         ("topic t replication=5", "Not tested: Kafka refused"),
-        ("producer q\nisolate q\nrate q orders 1/s", "Not tested: even without a fault, no record of q"),
         ("stop 3", "Not tested: a rolling restart waits"),
         ("cut 1 2", "Not tested: a rolling restart waits"),
         ("after 1s reassign orders-0 2,3,4", "Not tested: Kafka refused"),
@@ -97,13 +85,6 @@ fn only_a_complete_search_with_records_at_risk_exits_with_0() {
         std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\n{lines}\n")).expect("a scenario");
         check("odds odds.txt --runs 2", 1, reason);
     }
-    std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\nproducer idle acks=1\n")).expect("a scenario");
-    assert!(playground(&folder, &["odds", "odds.txt", "--runs", "2"]).1.contains("Not tried: writes of idle"));
-    let with_trigger = "producer rare\non LeaderElected orders rate rare off";
-    std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\n{with_trigger}\n")).expect("a scenario");
-    assert!(playground(&folder, &["odds", "odds.txt", "--runs", "2"]).1.contains("Not tried in a sample run: writes of rare"));
-    std::fs::write(folder.join("odds.txt"), format!("{safe}rate p1 orders 1/s\npromise write-within 1s\n")).expect("a scenario");
-    assert!(playground(&folder, &["odds", "odds.txt", "--runs", "2"]).1.contains("Not tried: `promise write-within 1s`"));
     std::fs::write(folder.join("own.txt"), format!("{safe}promise online-within 1s\n")).expect("a scenario");
     check("own.txt --faults 1 --kinds kill --lasts 15s", 1, "`promise online-within 1s` is broken");
 }
@@ -117,15 +98,14 @@ fn every_broken_promise_is_explained() {
 }
 
 #[test]
-fn the_result_names_the_partitions_that_the_default_traffic_leaves_out() {
-    // Why: the threads began with the traffic filled in, so a slow consumer's partition was dropped without a word.
-    let folder = folder("left-out");
-    let consumers = String::from_iter((0..7).map(|index| format!("consumer c{index} assign=t-{index}\n")));
-    let scenario = format!("cluster brokers=1\ntopic t partitions=7\nproducer p\n{consumers}wait 2s\n");
-    std::fs::write(folder.join("scenario.txt"), scenario).expect("a scenario");
-    let (_, output) =
-        playground(&folder, &["scenario.txt", "--faults", "1", "--kinds", "pause", "--lasts", "1s", "--promise", "read-within 10s"]);
-    assert!(output.contains("writes to t-6"), "{output}");
+fn what_was_tried_is_printed_on_request() {
+    // Why: the answer must fit on a screen, and a reviewer must still be able to see what it rests on.
+    let folder = folder("details");
+    std::fs::write(folder.join("scenario.txt"), SCENARIO.replace("acks=1", "acks=all")).expect("a scenario");
+    let arguments = ["scenario.txt", "--kinds", "pause", "--lasts", "1s", "--details"];
+    let (short, long) = (playground(&folder, &arguments[..5]).1, playground(&folder, &arguments).1);
+    assert!(short.contains("Unsafe: With min.insync.replicas=1") && !short.contains("Not tried"), "{short}");
+    assert!(long.contains("Faults: pause 1, pause 2") && long.contains("Not tried:") && long.contains("lost disk"), "{long}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Measures the core: events and requests per second, seeks in a long history, and the cost of a snapshot.
+//! Measures the core: events and requests per second, seeks in a long history, the cost of a snapshot, and the search.
 //!
 //! `cargo bench --bench core -- instructions` instead counts instructions per event under valgrind. Other load on the machine doesn't
 //! affect that count.
@@ -11,6 +11,8 @@ use kafka_lab::lab::Lab;
 use kafka_lab::lab::change::Change;
 use kafka_lab::lab::pair::TwinPair;
 use kafka_lab::language::command::{Command, Outside};
+use kafka_lab::search::job::{Job, JobProgress, JobRequest};
+use kafka_lab::search::report::SearchSpec;
 use kafka_lab::sim::rng::Rng;
 use kafka_lab::sim::{EPOCH, SECOND, SortedMap};
 use kafka_lab::world::World;
@@ -237,6 +239,32 @@ fn snapshots() {
     }
 }
 
+/// Measures the default search of three brokers and twelve partitions on one core, as the page runs it: until it has tried all single
+/// faults, or has found a loss and its remedy.
+fn searches() {
+    println!("\n{:<38} {:>12} {:>10}  {:>12}", "search", "runs", "took", "budget");
+    let cluster = "cluster brokers=3\ntopic orders partitions=12 replication=3 min.insync.replicas=2\n";
+    for (name, lines, has_loss, budget_ms) in [
+        ("all single faults", "producer p1", false, 2_000),
+        ("the same with a group", "producer p1\nconsumer c1 topics=orders group=g", false, 2_000),
+        ("acks=1: a loss and its remedy", "producer p1 acks=1", true, 5_000),
+        ("one replica: a loss and its remedy", "topic audit replicas=2/3", true, 5_000),
+    ] {
+        let began = Instant::now();
+        let Ok(mut job) = Job::new(JobRequest::Search(SearchSpec::new(&format!("{cluster}{lines}\nwait 8s\n")))) else { panic!("{name}") };
+        let (mut runs, mut has_remedy) = (0, false);
+        while let Some(progress) = job.advance(|| 0) {
+            match progress {
+                JobProgress::Searched(report) => runs = report.evidence.kept_runs + report.evidence.open_runs,
+                JobProgress::Remedy(remedy) => has_remedy = remedy.is_some(),
+                _ => {}
+            }
+        }
+        assert_eq!(has_remedy, has_loss, "{name}");
+        println!("{name:<38} {runs:>12} {:>7} ms  {budget_ms:>9} ms", began.elapsed().as_millis());
+    }
+}
+
 /// Counts instructions per event. Runs this program twice under valgrind and takes the difference, which excludes the setup.
 fn instructions() {
     const FEW: u64 = 20_000;
@@ -272,11 +300,13 @@ fn main() {
             outside();
             seeks();
             snapshots();
+            searches();
         }
         ["speed"] => speed(),
         ["outside"] => outside(),
         ["seeks"] => seeks(),
         ["snapshots"] => snapshots(),
+        ["search"] => searches(),
         ["instructions"] => instructions(),
         ["events", index, events] => {
             let (index, events) = (index.parse().unwrap_or(0), events.parse().unwrap_or(0));
@@ -284,6 +314,8 @@ fn main() {
                 run(&mut world(&load.scenario), events);
             }
         }
-        found => println!("found {found:?}, expected speed, outside, seeks, snapshots, instructions, or nothing for the first four"),
+        found => {
+            println!("found {found:?}, expected speed, outside, seeks, snapshots, search, instructions, or nothing for the first five")
+        }
     }
 }

@@ -83,7 +83,7 @@ impl IncidentState {
             | Act::StartOver
             | Act::Select(Some(_))
             | Act::Metrics
-            | Act::Open(RailPage::WhatIf | RailPage::Alternatives | RailPage::Search | RailPage::Odds | RailPage::Counted(_)) => {}
+            | Act::Open(RailPage::WhatIf | RailPage::Alternatives | RailPage::Odds | RailPage::Counted(_)) => {}
             act => return Some(act),
         }
         None

@@ -97,10 +97,8 @@ impl Page {
             Act::OpenInside(thing) => screen.open_inside(thing),
             Act::Open(page) => {
                 screen.open(page);
-                match page {
-                    RailPage::Questions => panels.questions.open_list(screen),
-                    RailPage::Search => panels.search.open(screen),
-                    _ => {}
+                if page == RailPage::Questions {
+                    panels.questions.open_list(screen);
                 }
             }
             Act::ShowView(main) => screen.show_view(main),

@@ -208,7 +208,7 @@ impl Page {
 pub(super) fn named_panel() -> Option<RailPage> {
     match query_parameter("open")?.as_str() {
         "questions" => Some(RailPage::Questions),
-        "search" => Some(RailPage::Search),
+        "search" => Some(RailPage::WhatIf),
         "application" => Some(RailPage::Connect),
         _ => None,
     }

@@ -1,7 +1,7 @@
 //! Keyboard shortcuts. A single key is a shortcut only if the focused element doesn't use that key itself.
 
 use crate::app::act::LinkFault;
-use crate::app::act::{Act, IncidentAct, OddsAct, QuestionAct, RailPage, SearchAct, Selected, SheetTab, TimeAct};
+use crate::app::act::{Act, IncidentAct, OddsAct, QuestionAct, RailPage, Selected, SheetTab, TimeAct};
 use crate::app::panels::selection::broker::SLOW_DISK_DELAY;
 use crate::app::screen::Screen;
 use crate::app::stage::shortcut_producer;
@@ -49,9 +49,6 @@ pub(crate) fn act_for_key(event: &KeyboardEvent, screen: &Screen) -> Option<Act>
         || target.is_some_and(|target| target.has_attribute("role") && target.has_attribute("tabindex"));
     if is_field || !has_single_keys || (is_control && matches!(key.as_str(), " " | "Enter" | "ArrowLeft" | "ArrowRight")) {
         return None;
-    }
-    if key == "Enter" && screen.open.page == RailPage::Search {
-        return Some(Act::Search(SearchAct::Begin));
     }
     if key == "Enter" && screen.open.page == RailPage::Odds {
         return Some(Act::Odds(OddsAct::Begin));

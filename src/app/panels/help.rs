@@ -52,7 +52,7 @@ pub(crate) fn help(ui: &Ui, settings: &Settings, has_front_page: bool) -> Html {
             <p>{ ui.translate(Word::HelpLead) }</p>
             <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Reading))}>{ ui.translate(Word::HowToRead) }</button>
             { " " }
-            <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Search))}>{ ui.translate(Word::CanItLose) }</button>
+            <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::WhatIf))}>{ ui.translate(Word::CanItLose) }</button>
             <details>
                 <summary>{ ui.translate(Word::KafkaWords) }</summary>
                 <dl class="help-terms">

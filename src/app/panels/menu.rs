@@ -21,7 +21,7 @@ pub(crate) fn menu(Screen { ui, settings, open, .. }: &Screen, health: Option<He
         ("chart", Word::Metrics, Act::Metrics),
         ("compare", Word::Compare, Act::Open(RailPage::Alternatives)),
         ("flag", Word::Summary, Act::Open(RailPage::Summary)),
-        ("shield", Word::CanItLose, Act::Open(RailPage::Search)),
+        ("shield", Word::CanItLose, Act::Open(RailPage::WhatIf)),
         ("plug", Word::OwnApplication, Act::Open(RailPage::Connect)),
         ("open", Word::YourIncident, Act::ShowView(MainView::Incident)),
         ("copy", Word::InOut, Act::ShowView(MainView::InOut)),

@@ -95,8 +95,7 @@ impl Panels {
         match open.page {
             RailPage::Reading => how_to_read_panel(ui),
             RailPage::Selection => html! { <>{ run.inside.rail_content(ui) }{ self.selection.view(screen) }</> },
-            RailPage::WhatIf => html! { <>{ self.what_if.view(ui) }{ self.search.entry_button(ui) }</> },
-            RailPage::Search => self.search.view(ui),
+            RailPage::WhatIf => html! { <>{ self.what_if.view(ui) }{ self.search.view(ui) }</> },
             RailPage::Odds => self.odds.view(ui),
             RailPage::Alternatives => self.alternatives.view(ui, run),
             RailPage::Summary => self.summary.view(ui),
@@ -112,7 +111,7 @@ impl Panels {
             RailPage::Clients => clients::panel(ui, &run.scene.view),
             RailPage::Counted(counter) => {
                 let list = counter_list(ui, counter, &run.scene.view, session.player.lab.world());
-                html! { <>{ list }{ (counter == HealthCounter::LostAfterAck).then(|| self.search.entry_button(ui)) }</> }
+                html! { <>{ list }{ (counter == HealthCounter::LostAfterAck).then(|| search::entry_button(ui)) }</> }
             }
             RailPage::Menu => menu(screen, self.health(screen)),
             RailPage::None if open.main == MainView::Keys => self.keys.detail(ui),
@@ -158,7 +157,6 @@ fn name(page: RailPage) -> Word {
         RailPage::NewCluster => Word::NewCluster,
         RailPage::WhatIf => Word::WhatIf,
         RailPage::Alternatives => Word::ChangeOneThing,
-        RailPage::Search => Word::BeginSearch,
         RailPage::Odds => Word::Odds,
         RailPage::Questions | RailPage::Question => Word::Questions,
         RailPage::Runs => Word::Runs,

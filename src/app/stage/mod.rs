@@ -15,7 +15,6 @@ pub(crate) mod pieces;
 pub(crate) mod producer_card;
 mod quorum;
 mod replica;
-pub(crate) mod rings;
 mod rows;
 pub(crate) mod scene;
 pub(crate) mod side_by_side;
@@ -41,7 +40,6 @@ use kafka_playground::text::{Word, outside};
 use outside_card::OutsideCard;
 use pieces::rect;
 use producer_card::ProducerCard;
-use rings::{CandidateRing, render_rings};
 use rows::BrokerGrid;
 use side_by_side::side::{SideView, render_side, side_name};
 use std::collections::BTreeMap;
@@ -79,9 +77,6 @@ pub(crate) struct StageProps {
     /// The items that the user can click to answer a question.
     #[prop_or_default]
     pub(crate) targets: Option<Rc<AnswerTargets>>,
-    /// The nodes that may fail in a search.
-    #[prop_or_default]
-    pub(crate) rings: Vec<CandidateRing>,
     #[prop_or_default]
     pub(crate) hint: Hint,
     /// In a side-by-side comparison, the run that this stage shows. `None` if only one run is shown.
@@ -236,7 +231,6 @@ impl Stage {
                 if let Some(of) = &props.targets {
                     { render_answer_targets(ui, view, layout, &self.node_index, of) }
                 }
-                { render_rings(ui, view, layout, &self.node_index, &props.rings) }
                 { hints::hints(props, &self.node_index) }
                 { hints::chain_numbers(props, &self.node_index) }
             </>

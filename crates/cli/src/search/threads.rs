@@ -1,7 +1,7 @@
 //! Runs work on all cores, until a time limit or Ctrl-C, with regular progress reports.
 
+use crate::interrupt::is_interrupted;
 use kafka_playground::search::report::Shard;
-use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
@@ -14,25 +14,6 @@ const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
 /// The time until the first progress report, and between the later ones.
 const FIRST_REPORT_DELAY: Duration = Duration::from_secs(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
-
-/// The exit code that shells report for a process that Ctrl-C has ended.
-const EXIT_INTERRUPTED: i32 = 130;
-
-static IS_INTERRUPTED: AtomicBool = AtomicBool::new(false);
-
-/// From now on, Ctrl-C stops the work as its deadline does, so that the results so far are printed. A second Ctrl-C ends the process.
-pub(super) fn stop_on_interrupt() -> io::Result<()> {
-    let on_interrupt = || {
-        if IS_INTERRUPTED.swap(true, Ordering::Relaxed) {
-            std::process::exit(EXIT_INTERRUPTED);
-        }
-    };
-    ctrlc::set_handler(on_interrupt).map_err(io::Error::other)
-}
-
-pub(super) fn is_interrupted() -> bool {
-    IS_INTERRUPTED.load(Ordering::Relaxed)
-}
 
 /// What one thread knows about the whole work.
 pub(super) struct Worker<'a, T> {

@@ -7,7 +7,7 @@ use crate::cluster::ClientNode;
 use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::{Fact, TransactionEndReason};
 use crate::lab::runner::ScenarioResult;
-use crate::language::command::{Acknowledgement, Command, Promise};
+use crate::language::command::{Acknowledgement, Command, Promise, SendSpec};
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use std::collections::BTreeSet;
@@ -27,8 +27,8 @@ pub(super) struct Application {
     pipelines: SortedMap<Rc<str>, Rc<str>>,
     /// The producers whose transactional id a later one has taken over.
     pub(super) fenced_producers: BTreeSet<NodeId>,
-    /// For each topic, the bytes of the key and value of the largest record that the scenario sends to it.
-    pub(super) largest_records: SortedMap<Rc<str>, usize>,
+    /// The records that the scenario sends, each with its producer.
+    pub(super) sends: Vec<(Rc<str>, SendSpec)>,
     /// For each transactional id, the longest time from the start of a transaction to its producer's commit or abort.
     pub(super) longest_transactions: SortedMap<Rc<str>, Micros>,
 }
@@ -70,7 +70,7 @@ impl Application {
             aborts,
             pipelines,
             fenced_producers,
-            largest_records: largest_records(commands()),
+            sends: commands().filter_map(send_of).map(|(producer, send)| (producer.clone(), send.clone())).collect(),
             longest_transactions: longest_transactions(facts),
         }
     }
@@ -103,22 +103,13 @@ impl Application {
     /// The call with which a consumer confirms what it has read, unless its client does that by itself.
     pub(super) fn confirmation(&self, world: &World, node: NodeId) -> Option<Command> {
         match world.clients.get(&node).filter(|client| client.group().is_some_and(|group| self.manual_groups.contains(group)))? {
-            ClientNode::Consumer(of) if !of.client.config().auto_commit => Some(Command::Commit { client: of.name.clone() }),
-            ClientNode::Share(of) if of.client.uses_explicit_acknowledgement() => {
-                Some(Command::Acknowledge { consumer: of.name.clone(), records: None, answer: Acknowledgement::Accept })
+            ClientNode::Consumer(client) if !client.client.config().auto_commit => Some(Command::Commit { client: client.name.clone() }),
+            ClientNode::Share(client) if client.client.uses_explicit_acknowledgement() => {
+                Some(Command::Acknowledge { consumer: client.name.clone(), records: None, answer: Acknowledgement::Accept })
             }
             _ => None,
         }
     }
-}
-
-fn largest_records<'a>(commands: impl Iterator<Item = &'a Command>) -> SortedMap<Rc<str>, usize> {
-    let mut largest = SortedMap::<_, usize>::new();
-    for (_, send) in commands.filter_map(send_of) {
-        let bytes = largest.entry(send.topic.clone()).or_default();
-        *bytes = (*bytes).max(send.key.iter().chain(&send.value).map(|text| text.len()).sum());
-    }
-    largest
 }
 
 fn longest_transactions(facts: &[TraceEntry]) -> SortedMap<Rc<str>, Micros> {

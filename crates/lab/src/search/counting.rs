@@ -2,15 +2,12 @@
 //! opposite one. The user can open any of the runs.
 
 use super::SearchError;
-use super::job::{JobControl, JobProgress, TimeSlice};
+use super::job::{JobProgress, STEPS_PER_CLOCK_CHECK, TimeSlice};
 use super::odds::{OddsPlan, OddsSampler, PointOfNoReturn, TrialOutcome};
 use super::remedy::{current_acks, with_opposite_acks};
 use super::report::Shard;
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
-
-/// The number of simulation steps between two checks of the clock.
-const STEPS_PER_CLOCK_CHECK: usize = 2_000;
 
 /// The results of the runs with one setting.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,8 +19,6 @@ pub struct LossCount {
     pub acknowledged: u64,
     /// The number of runs that ended early without a loss. See [`TrialOutcome::is_stalled`].
     pub stalled: usize,
-    /// An `on` or `after` line of the scenario that had no effect in any run.
-    pub idle_line: Option<String>,
     /// The partitions that no run has written to, although it wrote to their topic.
     pub unwritten: Vec<String>,
     /// The time of the first loss of an acknowledged record, with one entry per run that had a loss. The times are relative to the start of
@@ -36,7 +31,6 @@ pub struct LossCount {
 pub struct LossCountJob {
     runs: usize,
     settings: Vec<(String, OddsSampler)>,
-    is_stopped: bool,
     /// How many runs the user has opened. The count is used to select a different run each time.
     opened_runs: usize,
     /// The run to be shown next.
@@ -49,25 +43,16 @@ pub struct LossCountJob {
 impl LossCountJob {
     pub(super) fn new(scenario: &str, plan: &OddsPlan, runs: usize) -> Result<LossCountJob, SearchError> {
         let own = OddsSampler::new(scenario, plan, Shard::ALL)?;
-        plan.obstacle(scenario).map_or(Ok(()), |reason| Err(SearchError::NotTested(reason)))?;
+        own.obstacle().map_or(Ok(()), |reason| Err(SearchError::NotTested(reason)))?;
         // The scenario may not be valid with the other setting.
         let other = with_opposite_acks(scenario, own.base())
-            .and_then(|other| Some((other.setting, OddsSampler::new(&other.scenario, plan, Shard::ALL).ok()?)));
+            .and_then(|(setting, other)| Some((setting.to_owned(), OddsSampler::new(&other, plan, Shard::ALL).ok()?)));
         let settings = [(current_acks(own.base()), own)].into_iter().chain(other).collect();
-        Ok(LossCountJob { runs, settings, is_stopped: false, opened_runs: 0, run_to_open: None, bisection: None })
-    }
-
-    pub(super) fn on_control(&mut self, wish: JobControl) {
-        match wish {
-            JobControl::Stop => self.is_stopped = true,
-            JobControl::GoOn => self.is_stopped = false,
-            JobControl::OpenRun { of, loses } => self.select_run(of, loses),
-            JobControl::Open(_) => {}
-        }
+        Ok(LossCountJob { runs, settings, opened_runs: 0, run_to_open: None, bisection: None })
     }
 
     /// Selects the next run to open. `of` is the index of the setting, and `loses` says whether the run must be one that lost a record.
-    fn select_run(&mut self, of: usize, loses: bool) {
+    pub(super) fn select_run(&mut self, of: usize, loses: bool) {
         let Some((_, odds)) = self.settings.get(of) else { return };
         let is_of_kind = |outcome: &&TrialOutcome| outcome.lost_at.is_some() == loses && (loses || !outcome.is_stalled);
         let kind: Vec<&TrialOutcome> = odds.outcomes().iter().filter(is_of_kind).collect();
@@ -78,7 +63,7 @@ impl LossCountJob {
     }
 
     /// Advances the job for one time slice. Returns `None` if all runs are counted or counting is stopped.
-    pub(super) fn advance(&mut self, clock: &TimeSlice) -> Option<JobProgress> {
+    pub(super) fn advance(&mut self, clock: &TimeSlice, is_stopped: bool) -> Option<JobProgress> {
         if let Some(outcome) = self.run_to_open.take() {
             return Some(JobProgress::Opened(outcome));
         }
@@ -92,7 +77,7 @@ impl LossCountJob {
             self.bisection.take_if(|_| !goes_on);
             return Some(JobProgress::Decided(at));
         }
-        if self.is_stopped || self.is_done() {
+        if is_stopped || self.is_done() {
             return None;
         }
         while !self.is_done() && clock.is_time_left() {
@@ -118,16 +103,13 @@ impl LossCount {
         lost_at.sort_unstable();
         let acknowledged = outcomes.iter().map(|outcome| outcome.acknowledged).sum();
         let stalled = outcomes.iter().filter(|outcome| outcome.is_stalled && outcome.lost_at.is_none()).count();
-        let is_always_idle = |line: &&String| outcomes.iter().all(|outcome| outcome.idle_lines.contains(line));
-        let idle_line = outcomes.first().and_then(|first| first.idle_lines.iter().find(is_always_idle)).cloned();
         let is_never_written = |partition: &&String| outcomes.iter().all(|outcome| outcome.unwritten.contains(*partition));
         let unwritten = outcomes.iter().take(1).flat_map(|first| &first.unwritten).filter(is_never_written).cloned().collect();
-        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, idle_line, unwritten, lost_at }
+        LossCount { setting: setting.to_owned(), runs: outcomes.len(), acknowledged, stalled, unwritten, lost_at }
     }
 
-    /// Whether the runs say anything about loss. They do if one has lost a record, or if records were acknowledged, no run stalled,
-    /// and every line had an effect.
+    /// Whether the runs say anything about loss. They do if one has lost a record, or if records were acknowledged and no run stalled.
     pub fn is_tested(&self) -> bool {
-        (self.acknowledged > 0 && self.stalled == 0 && self.idle_line.is_none()) || !self.lost_at.is_empty()
+        (self.acknowledged > 0 && self.stalled == 0) || !self.lost_at.is_empty()
     }
 }

@@ -4,12 +4,14 @@
 use super::fault::FaultDuration;
 use crate::kafka::clients::consumer::{ConsumerConfig, OffsetReset};
 use crate::kafka::metadata::ConfigResource;
+use crate::language::command::Promise;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::world::World;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// A longer timeout, such as `delivery.timeout.ms=2147483647`, is meant never to expire, and no run waits for it.
-pub(super) const MAX_TIMEOUT: Micros = 30 * 60 * SECOND;
+const MAX_TIMEOUT: Micros = 30 * 60 * SECOND;
 /// The timeouts that a share group can set for itself.
 const SHARE_GROUP_TIMEOUTS: [&str; 2] = ["share.session.timeout.ms", "share.record.lock.duration.ms"];
 /// The longest time by which a duration exceeds the timeout that it was chosen for.
@@ -21,7 +23,6 @@ const MAX_LATE_WRITE_MARGIN: Micros = 10 * SECOND;
 pub(super) fn timeouts(world: &World) -> Vec<Micros> {
     let mut all = idle_timeouts(world);
     all.extend(delivery_timeouts(world));
-    all.extend(reset_spans(world).filter(|span| (1..=MAX_TIMEOUT).contains(span)));
     all.sort_unstable();
     all.dedup();
     all
@@ -42,10 +43,19 @@ pub(super) fn late_write_delays(world: &World) -> Vec<Micros> {
     delays
 }
 
-/// The time between two records of which only the first should expire: three quarters of the longest `delivery.timeout.ms`. The first is
-/// still waiting when the second is sent, and the second leaves the cluster time to recover.
-pub(super) fn delivery_margin(world: &World) -> Micros {
-    delivery_timeouts(world).max().unwrap_or_default() * 3 / 4 / MILLISECOND * MILLISECOND
+/// How long a run goes on after its last command, before it is settled. Settling waits only for what is pending, and nothing is while a
+/// session runs out that makes a group read records again.
+pub(super) fn tail(world: &World, promise: &Promise) -> Micros {
+    match promise {
+        Promise::NothingLost => SECOND,
+        Promise::StoredOnce | Promise::WriteWithin(_) | Promise::OnlineWithin(_) => outlasting(world.session_timeout()),
+        _ => settling_time(world),
+    }
+}
+
+/// A duration that outlasts all timeouts.
+pub(super) fn longest(world: &World) -> Micros {
+    outlasting(timeouts(world).last().copied().unwrap_or_default())
 }
 
 /// The times after which a record fails. If `delivery.timeout.ms` never expires, a producer can still run out of retries, and a broker can
@@ -78,16 +88,9 @@ fn just_over(timeout: Micros) -> Micros {
     timeout + timeout / 10
 }
 
-/// Whether a timeout exceeds [`MAX_TIMEOUT`] and each of the `chosen` durations.
-pub(super) fn has_long_timeout(world: &World, chosen: &[FaultDuration]) -> bool {
-    let longest = chosen.iter().filter_map(|lasts| lasts.finite()).fold(MAX_TIMEOUT, Micros::max);
-    let deliveries = world.producers().map(|(_, producer)| producer.client.config().delivery_timeout);
-    all_idle_timeouts(world).into_iter().chain(deliveries).chain(reset_spans(world)).any(|timeout| timeout > longest)
-}
-
 /// The timeouts that also run while no record waits for its ack.
 fn idle_timeouts(world: &World) -> Vec<Micros> {
-    all_idle_timeouts(world).into_iter().filter(|timeout| *timeout <= MAX_TIMEOUT).collect()
+    all_idle_timeouts(world).into_iter().chain(reset_spans(world)).filter(|timeout| (1..=MAX_TIMEOUT).contains(timeout)).collect()
 }
 
 fn all_idle_timeouts(world: &World) -> Vec<Micros> {
@@ -118,7 +121,7 @@ fn all_idle_timeouts(world: &World) -> Vec<Micros> {
 }
 
 /// The session timeouts that a consumer can have. With KIP-848, its group or its coordinator decides.
-pub(super) fn session_timeouts(world: &World, config: &ConsumerConfig, group: Option<&Rc<str>>) -> Vec<Micros> {
+fn session_timeouts(world: &World, config: &ConsumerConfig, group: Option<&Rc<str>>) -> Vec<Micros> {
     if !config.uses_consumer_protocol {
         return vec![config.session_timeout];
     }
@@ -137,14 +140,16 @@ pub(super) fn outlasting(timeout: Micros) -> Micros {
     (timeout + (timeout * 2 / 3).min(MAX_MARGIN) + SECOND - 1) / SECOND * SECOND
 }
 
-/// Returns a duration that is shorter than all `timeouts`, durations that outlast each of them, and "for good". Timeouts that are close
-/// together share a duration.
-pub(super) fn default_durations(timeouts: &[Micros]) -> Vec<FaultDuration> {
+/// Returns a duration that is shorter than all `timeouts`, and durations that outlast each of them and the promised time. Timeouts that are
+/// close together share a duration.
+pub(super) fn default_durations(timeouts: &[Micros], promise: &Promise) -> Vec<FaultDuration> {
+    let limit = promise.time_limit().map(|(_, limit)| limit).filter(|limit| *limit > 0);
+    let timeouts = BTreeSet::from_iter(timeouts.iter().copied().chain(limit));
     let mut durations = vec![timeouts.first().map_or(SECOND, |first| (first / 2).clamp(MILLISECOND, SECOND))];
     for timeout in timeouts {
-        if durations.last().is_some_and(|last| *last < just_over(*timeout)) {
-            durations.push(outlasting(*timeout));
+        if durations.last().is_some_and(|last| *last < just_over(timeout)) {
+            durations.push(outlasting(timeout));
         }
     }
-    durations.into_iter().map(FaultDuration::For).chain([FaultDuration::Forever]).collect()
+    durations.into_iter().map(FaultDuration::For).collect()
 }

@@ -3,6 +3,7 @@
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::language::command::{Command, Fraction};
 use crate::sim::network::NetworkLink;
+use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::World;
 use serde::{Deserialize, Serialize};
@@ -47,11 +48,6 @@ impl FaultKind {
         ("power-loss", FaultKind::PowerLoss),
         ("lose-disk", FaultKind::LoseDisk),
     ];
-    /// The kinds that a search tries by default. Power loss is excluded: if enough brokers lose power at once, every configuration loses
-    /// records.
-    pub const DEFAULTS: [FaultKind; 5] = [FaultKind::Stop, FaultKind::Pause, FaultKind::Cut, FaultKind::Isolate, FaultKind::Kill];
-    /// The kinds that destroy data on a disk.
-    pub const DESTRUCTIVE: [FaultKind; 2] = [FaultKind::PowerLoss, FaultKind::LoseDisk];
 
     /// The name of this kind on the command line.
     pub fn name(self) -> &'static str {
@@ -133,7 +129,7 @@ impl From<NodeSelector> for String {
 #[serde(rename_all = "kebab-case")]
 pub enum FaultDuration {
     For(Micros),
-    /// The fault never ends.
+    /// The fault outlasts every timeout, and ends only when the run is settled.
     Forever,
 }
 
@@ -270,6 +266,25 @@ impl CandidateFault {
             each.flat_map(|fault| fault.begin.into_iter().zip(fault.end)).unzip()
         };
         Some(CandidateFault { kind, nodes, rack: Some(rack.to_owned()), begin, end, reaction_time: 0 })
+    }
+
+    /// Returns this power loss with a random part of each log's unflushed batches kept. That can be worse than losing all of them: an old
+    /// committed offset can survive a newer one, and an aborted record its marker.
+    pub(super) fn with_partial_loss(&self, world: &World, rng: &mut Rng) -> CandidateFault {
+        let mut change = |command: &Command| {
+            let Command::PowerLoss { node, .. } = command else { return None };
+            let broker = world.brokers.get(&self.nodes.iter().find(|id| world.node_name(**id) == *node)?.0)?;
+            let keep = Vec::from_iter(broker.replicas.iter().filter_map(|(partition, replica)| {
+                let unflushed = Vec::from_iter(replica.log.batches(replica.log.flushed_to, i64::MAX).map(|batch| batch.base_offset));
+                let most = if rng.ratio(1, 2) { unflushed.len().min(2) } else { unflushed.len() };
+                Some((partition.clone(), *unflushed.get(unflushed.len() - rng.below(most as u64 + 1) as usize)?))
+            }));
+            (!keep.is_empty()).then(|| Command::PowerLoss { node: node.clone(), keep: Some(keep) })
+        };
+        CandidateFault {
+            begin: self.begin.iter().map(|command| change(command).unwrap_or_else(|| command.clone())).collect(),
+            ..self.clone()
+        }
     }
 
     /// Whether the fault can last for good. An application that is gone for good breaks every promise about reading, whatever Kafka does.

@@ -4,12 +4,9 @@
 //! The state changes of all nodes count, not only those of the failing node. A leader that dies just after it has responded takes the
 //! response with it, and one that dies after the producer has received the response does not.
 
-use super::hash::hash;
-use super::lead_times::LeadTime;
-use super::outline::{self, WriteMessage};
+use super::outline::{self, WriteMessage, hash};
 use super::run::SearchRun;
 use super::scope::Scope;
-use super::traffic::{LateWrite, is_repeatable};
 use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
 use crate::language::command::When;
@@ -28,7 +25,7 @@ pub(super) struct FaultAt {
     pub(super) fault: usize,
     /// Whether the instant is the end of an idle period. Its outline equals that of the period's start, but its timers differ.
     pub(super) ends_idle_period: bool,
-    pub(super) late_write: Option<LateWrite>,
+    pub(super) late_write: Option<Micros>,
 }
 
 /// Returns the key for sorting instants of a run chronologically.
@@ -55,10 +52,6 @@ pub(super) struct InstantRecorder {
     writes_in_flight: Vec<(NodeId, NodeId, WriteMessage)>,
     /// The instants at which a producer has just sent something that a fault can destroy on its way. No fact reports these.
     sends: Vec<When>,
-    /// An instant early in each idle period that precedes a waiting line of the scenario. The cluster is in another state at the end.
-    rests: Vec<When>,
-    /// The lead times that have passed, each with whether a first fault can have a late write then.
-    lead_times: Vec<(LeadTime, bool)>,
     /// Whether every simulation step counts as a state change. This slow mode verifies that the normal search skips no relevant instant.
     every_step: bool,
 }
@@ -68,17 +61,7 @@ impl InstantRecorder {
         let nodes = scope.nodes.iter().map(|node| (*node, outline::node_hash(scope, &run.world, *node))).collect();
         let writes_in_flight = outline::writes_in_flight(scope, run);
         let (begin, milestones) = (run.world.when(), hash(&run.milestones));
-        InstantRecorder {
-            begin,
-            nodes,
-            milestones,
-            changes: Vec::new(),
-            writes_in_flight,
-            sends: Vec::new(),
-            rests: Vec::new(),
-            lead_times: Vec::new(),
-            every_step,
-        }
+        InstantRecorder { begin, nodes, milestones, changes: Vec::new(), writes_in_flight, sends: Vec::new(), every_step }
     }
 
     /// Records whether the last step, which emitted `facts`, has changed the state.
@@ -92,23 +75,16 @@ impl InstantRecorder {
                 update(&mut self.milestones, hash(&run.milestones));
             }
         }
-        if has_changed && run.is_eventful() {
+        if has_changed {
             let before = When { at: world.now, steps: world.steps_now().checked_sub(1) };
             let ends_session = facts.iter().any(|entry| matches!(entry.fact, Fact::SessionEnded { .. }));
             self.changes.push(StateChange { before, after: world.when(), ends_session });
         }
         let writes = outline::writes_in_flight(scope, run);
-        if run.is_eventful() && writes.iter().any(|write| !self.writes_in_flight.contains(write)) {
+        if writes.iter().any(|write| !self.writes_in_flight.contains(write)) {
             self.sends.push(world.when());
         }
         self.writes_in_flight = writes;
-        let passed = &scope.lead_times[scope.passed_lead_times(self.begin.at) + self.lead_times.len()..scope.passed_lead_times(world.now)];
-        self.lead_times.extend(passed.iter().map(|of| (*of, run.injections.is_empty() && run.can_write_late())));
-        let changed_at = self.changes.last().map_or(self.begin.at, |change| change.after.at);
-        let is_new_rest = world.now - changed_at > LONG_IDLE_DURATION && self.rests.last().is_none_or(|rest| rest.at < changed_at);
-        if is_new_rest && run.injections.is_empty() && !world.deferred_lines().all(is_repeatable) && run.can_write_late() {
-            self.rests.push(world.when());
-        }
     }
 
     /// Returns the cases that add one fault to the observed part of `run`, sorted by fault and then by time.
@@ -116,9 +92,10 @@ impl InstantRecorder {
         // Later instants belong to the part of the run that follows the end of a fault.
         let until = run.next_end().map(|(at, _)| at);
         let end = until.map_or(run.world.now, |until| run.world.now.min(until - MILLISECOND));
-        let at_rest = (end > self.begin.at && run.can_write_late()).then_some(When { at: end, steps: None });
+        let at_rest =
+            (end > self.begin.at && run.injections.iter().all(|it| it.late_write.is_none())).then_some(When { at: end, steps: None });
         let mut cases = Vec::new();
-        for (fault, of) in scope.faults.iter().enumerate() {
+        for (fault, candidate) in scope.faults.iter().enumerate() {
             let mut at = vec![(self.begin, false)];
             let mut known = self.begin.at;
             for change in &self.changes {
@@ -126,8 +103,8 @@ impl InstantRecorder {
                 if now - known > LONG_IDLE_DURATION || change.ends_session || self.every_step {
                     at.push((change.before, true));
                 }
-                let tick = of.injection_spacing(run.injections.is_empty());
-                let earlier = (0..of.reaction_time / tick).map(|ticks| (now / tick - ticks) * tick).filter(|at| *at > self.begin.at);
+                let tick = candidate.injection_spacing(run.injections.is_empty());
+                let earlier = (0..candidate.reaction_time / tick).map(|ticks| (now / tick - ticks) * tick).filter(|at| *at > self.begin.at);
                 at.extend(earlier.map(|at| (When { at, steps: None }, false)));
                 at.push((change.after, false));
                 known = now;
@@ -136,19 +113,12 @@ impl InstantRecorder {
                 until.map(|until| (When { at: until - MILLISECOND, steps: None }, false)).filter(|(when, _)| when.at > self.begin.at),
             );
             at.extend(self.sends.iter().map(|when| (*when, false)));
-            at.extend(self.lead_times.iter().map(|(of, _)| (When { at: of.at, steps: None }, false)));
             at.retain(|(when, _)| until.is_none_or(|until| when.at < until));
             at.sort_by_cached_key(|(when, _)| sort_key(*when));
             at.dedup_by_key(|(when, _)| *when);
             cases.extend(at.into_iter().map(|(when, ends_idle_period)| FaultAt { when, fault, ends_idle_period, late_write: None }));
-            let streams = scope.streams.iter().copied().filter(|_| run.injections.is_empty());
-            for late_write in scope.late_writes_after(of).iter().copied().map(LateWrite::After).chain(streams) {
-                // The traffic is repeated after each scheduled change anyway.
-                let is_ahead = |lead| matches!(late_write, LateWrite::After(delay) if delay < lead);
-                let ahead = self.lead_times.iter().filter(|(of, can_write)| *can_write && is_ahead(of.lead));
-                let rests = self.rests.iter().copied().chain(ahead.map(|(of, _)| When { at: of.at, steps: None })).chain(at_rest);
-                cases.extend(rests.map(|when| FaultAt { when, fault, ends_idle_period: false, late_write: Some(late_write) }));
-            }
+            let late = |delay: &Micros| Some(FaultAt { when: at_rest?, fault, ends_idle_period: false, late_write: Some(*delay) });
+            cases.extend(scope.late_writes.iter().filter_map(late));
         }
         cases
     }

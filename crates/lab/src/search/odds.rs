@@ -2,23 +2,21 @@
 //! commands. Records which runs lose a record, and when.
 
 use super::SearchError;
-use super::evidence::{Evidence, NotTestedReason, idle_lines, refused_line};
+use super::evidence::{NotTestedReason, RefusedLine, refused_in, refused_line};
 use super::report::Shard;
-use super::traffic::{stream_commands, streaming_producers, streams};
+use super::run::{continued_recorder, continued_scenario};
+use super::traffic::{stream_commands, streaming_producers};
 use crate::cluster::apply::CommandId;
-use crate::kafka::fact::Fact;
+use crate::judge::{self, Harm, Judgement, Recorder};
 use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::lab::runner;
-use crate::language::command::{Command, TopicPartition, When};
+use crate::language::command::{Command, Promise, TopicPartition, When};
 use crate::ledger::OffsetAndEpoch;
-use crate::scenario::script;
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::account::EarlierRun;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use std::fmt::Write;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -26,8 +24,6 @@ use std::rc::Rc;
 const MAX_OPERATOR_DELAY: Micros = SECOND;
 /// A longer [`stream_period`] would make the runs too slow.
 const MAX_STREAM_PERIOD: Micros = 10 * 60 * SECOND;
-/// How long a run continues after its last command, so that leaders can move and the last broker can catch up.
-const SETTLE_DURATION: Micros = 10 * SECOND;
 /// How long a cluster may take to become healthy enough for a rolling restart.
 const HEALING_DURATION: Micros = 150 * SECOND;
 /// How many random forks of a run are simulated from one instant, to decide whether a loss is already inevitable.
@@ -67,35 +63,6 @@ impl OddsPlan {
         }
     }
 
-    /// Why the runs of this plan would not test the cluster of a scenario, if that is so.
-    pub fn obstacle(&self, scenario: &str) -> Option<NotTestedReason> {
-        let result = runner::run(scenario);
-        let refused = Evidence::of_scenario(&result).refused;
-        let mut world = result.into_world().ok()?;
-        // The plan is made for the brokers that are running now.
-        let running = Vec::from_iter(world.brokers.keys().copied().filter(|id| world.is_up(NodeId(*id))));
-        let added = world.deferred_lines().find_map(|line| match line.undeferred() {
-            Command::Broker { broker, rack } if self.fails(rack.clone()) => Some(*broker),
-            _ => None,
-        });
-        let deadline = world.now + HEALING_DURATION;
-        // Kafka answers a delayed command a moment after it is due, and a cut or slow link shrinks an ISR only later.
-        let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
-        let may_change =
-            |world: &World| world.now < answered_at || world.has_admin_calls() || world.network.changed_links().next().is_some();
-        let (before, mut late_stream) = (world.clone(), None);
-        while (!world.has_healed(0) || may_change(&world)) && world.step_until(deadline) {
-            world.facts.clear();
-            late_stream =
-                late_stream.or_else(|| stream_only_in(&world, &before).map(|topic| NotTestedReason::LateStream(topic.to_string())));
-        }
-        let refused = refused.or_else(|| refused_line(&world)).map(NotTestedReason::Refused);
-        let has_started = |id: &i32| !running.contains(id) && world.is_up(NodeId(*id)) && self.fails(world.rack_of(NodeId(*id)));
-        let late = added.or_else(|| world.brokers.keys().copied().find(has_started));
-        let late = late.map(|id| NotTestedReason::LateNode(format!("broker-{id}"))).or(late_stream);
-        refused.or(late).or((self.event == Disruption::RollingRestart && !world.has_healed(0)).then_some(NotTestedReason::Unhealthy))
-    }
-
     fn routine(&self, world: &World) -> Routine {
         let event = match &self.event {
             Disruption::RollingRestart => Routine::rolling_restart(world, &Vec::new()),
@@ -121,22 +88,21 @@ pub struct TrialOutcome {
     pub number: u64,
     /// The time of the first permanent record loss, measured from the start of the run.
     pub lost_at: Option<Micros>,
-    /// Whether the only loss is one by compaction. Its time is not known, so `lost_at` is the end of the run.
+    /// Whether the only loss is one by compaction.
     pub is_lost_in_compaction: bool,
     /// The number of records that were acknowledged during the run. Without any, the run has tested nothing.
     pub acknowledged: u64,
-    /// Whether the run is incomplete: a node stayed down, a replica did not catch up, all writes stopped before the last failure, or a
-    /// stream ended and no other one has its topic and `acks`.
+    /// Whether the run is incomplete: a node stayed down, a replica did not catch up, or all writes stopped before the last failure.
     pub is_stalled: bool,
-    /// The `on` and `after` lines of the scenario that had no effect.
-    pub idle_lines: Vec<String>,
+    /// The topic, partition and position of the first record that was lost, unless compaction removed it.
+    record: Option<(String, i32, OffsetAndEpoch)>,
     /// The partitions that got no record acknowledged although others of their topic did, such as `orders-7`.
     pub unwritten: BTreeSet<String>,
     /// A scenario that reproduces the whole run.
     pub scenario: String,
 }
 
-type LostRecords = Vec<(TopicPartition, OffsetAndEpoch)>;
+type LostRecord = (TopicPartition, OffsetAndEpoch);
 
 /// One run of the plan, in progress.
 #[derive(Clone, Debug)]
@@ -154,12 +120,7 @@ struct Trial {
     is_done: bool,
     /// The number of acknowledged records at the time of the latest `stop` or `kill`.
     acknowledged_before_failure: u64,
-    /// The records that the run has lost and not recovered.
-    lost: LostRecords,
-    /// Whether a topic with such a record was deleted. The world forgets the loss then.
-    is_loss_final: bool,
-    lost_at: Option<Micros>,
-    history: Option<EarlierRun>,
+    recorder: Recorder,
 }
 
 /// Runs a plan repeatedly, each time starting at the end of a scenario.
@@ -167,8 +128,9 @@ struct Trial {
 pub struct OddsSampler {
     scenario: String,
     base: World,
-    lost: LostRecords,
-    history: Option<EarlierRun>,
+    recorder: Recorder,
+    refused: Option<RefusedLine>,
+    is_rolling_restart: bool,
     plan: Routine,
     /// The [`stream_period`] of `base`.
     period: Micros,
@@ -184,20 +146,34 @@ impl OddsSampler {
     /// Fails if a line of the scenario is invalid or refused.
     pub fn new(scenario: &str, plan: &OddsPlan, share: Shard) -> Result<OddsSampler, SearchError> {
         let result = runner::run(scenario);
-        let history = result.world.may_compact().then(|| EarlierRun::new(&result.world, result.account()));
+        let (recorder, refused) = (continued_recorder(&result, &Promise::NothingLost), refused_in(&result));
         let base = result.into_world()?;
-        let (lost, plan, period) = (base.lost_records(), plan.routine(&base), stream_period(&base));
         Ok(OddsSampler {
             scenario: scenario.to_owned(),
-            lost,
-            history,
+            is_rolling_restart: plan.event == Disruption::RollingRestart,
+            plan: plan.routine(&base),
+            period: stream_period(&base),
+            recorder,
+            refused,
             base,
-            plan,
-            period,
             shard: share,
             trial: None,
             outcomes: Vec::new(),
         })
+    }
+
+    /// Why the runs would not test the cluster of the scenario, if that is so.
+    pub fn obstacle(&self) -> Option<NotTestedReason> {
+        let (mut world, deadline) = (self.base.clone(), self.base.now + HEALING_DURATION);
+        // Kafka answers a delayed command a moment after it is due, and a cut or slow link shrinks an ISR only later.
+        let answered_at = world.deferred_times().max().map_or(world.now, |last| last + SECOND);
+        let may_change =
+            |world: &World| world.now < answered_at || world.has_admin_calls() || world.network.changed_links().next().is_some();
+        while (!world.has_healed(0) || may_change(&world)) && world.step_until(deadline) {
+            world.facts.clear();
+        }
+        let refused = self.refused.clone().or_else(|| refused_line(&world)).map(NotTestedReason::Refused);
+        refused.or((self.is_rolling_restart && !world.has_healed(0)).then_some(NotTestedReason::Unhealthy))
     }
 
     /// The world in which all runs begin.
@@ -213,39 +189,31 @@ impl OddsSampler {
     /// Runs at most `steps` steps of the current run, starting a new run if necessary.
     pub fn advance(&mut self, steps: usize) {
         let number = self.shard.index + self.outcomes.len() as u64 * self.shard.of;
-        let attempt = self.trial.take().unwrap_or_else(|| Trial { history: self.history.clone(), ..Trial::new(self, number) });
-        let attempt = self.trial.insert(attempt);
-        for _ in 0..steps {
-            if attempt.step(&self.lost) {
-                continue;
-            }
-            let mut scenario = script::for_appending(&self.scenario);
-            // Writing into a String cannot fail.
-            attempt.applied.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
-            _ = writeln!(scenario, "{}", When { at: attempt.world.now, steps: None });
-            // The count falls if a topic is deleted or lost.
-            let at_end = acknowledged_count(&attempt.world);
-            let acknowledged = at_end.max(attempt.acknowledged_before_failure).saturating_sub(acknowledged_count(&self.base));
-            let is_lost_in_compaction =
-                attempt.lost_at.is_none() && attempt.history.as_ref().is_some_and(|history| history.has_new_loss(&attempt.world));
-            let lost_at = attempt.lost_at.or(is_lost_in_compaction.then_some(attempt.world.now)).map(|at| at - EPOCH);
-            let has_stopped_writing = acknowledged > 0 && at_end == attempt.acknowledged_before_failure;
-            let has_ended_stream = stream_only_in(&self.base, &attempt.world).is_some();
-            let (is_stalled, idle_lines) = (!attempt.is_done || has_stopped_writing || has_ended_stream, idle_lines(&attempt.world));
-            let unwritten = unwritten_partitions(&self.base, &attempt.world);
-            self.outcomes.push(TrialOutcome {
-                number,
-                lost_at,
-                is_lost_in_compaction,
-                acknowledged,
-                is_stalled,
-                idle_lines,
-                unwritten,
-                scenario,
-            });
-            self.trial = None;
+        let mut trial = self.trial.take().unwrap_or_else(|| Trial::new(self, number));
+        if (0..steps).all(|_| trial.step()) {
+            self.trial = Some(trial);
             return;
         }
+        // The count falls if a topic is deleted or lost.
+        let at_end = acknowledged_count(&trial.world);
+        let acknowledged = at_end.max(trial.acknowledged_before_failure).saturating_sub(acknowledged_count(&self.base));
+        let is_stalled = !trial.is_done || (acknowledged > 0 && at_end == trial.acknowledged_before_failure);
+        let settled = judge::settle(trial.world, trial.recorder, &[]);
+        let verdict = settled.judgement().verdict(&Promise::NothingLost);
+        let witness = verdict.witness.clone().filter(|_| verdict.harm == Some(Harm::Lost));
+        let repairs = settled.repairs.into_iter().map(|(at, command)| (When { at, steps: None }, command));
+        self.outcomes.push(TrialOutcome {
+            number,
+            lost_at: verdict.harmed_at().map(|at| at - EPOCH),
+            is_lost_in_compaction: verdict.harm == Some(Harm::LostInCompaction),
+            acknowledged,
+            is_stalled,
+            record: witness
+                .and_then(|it| it.partition.zip(it.position))
+                .map(|(it, position)| (it.topic.to_string(), it.partition, position)),
+            unwritten: unwritten_partitions(&self.base, &settled.world),
+            scenario: continued_scenario(&self.scenario, trial.applied.into_iter().chain(repairs), settled.world.now),
+        });
     }
 
     /// Estimates the point of no return of a run's first lost record. After this time, all `FORKS_PER_INSTANT` random forks of the run lose
@@ -258,13 +226,13 @@ impl OddsSampler {
 
     /// Starts an incremental bisection for the point of no return. Continue it with `narrow`.
     pub(super) fn start_bisection(&self, outcome: &TrialOutcome) -> Option<PointOfNoReturn> {
-        let lost_at = outcome.lost_at.filter(|_| !outcome.is_lost_in_compaction)? + EPOCH;
+        let (lost_at, (topic, index, position)) = (outcome.lost_at? + EPOCH, outcome.record.as_ref()?);
+        let record = (TopicPartition::new(&topic.as_str().into(), *index), *position);
         let mut run = Trial::new(self, outcome.number);
         let mut steps = 0;
-        while run.world.now < lost_at || run.lost_at.is_none() {
-            run.step(&self.lost).then(|| steps += 1)?;
+        while run.world.now <= lost_at && run.step() {
+            steps += 1;
         }
-        let record = run.lost.first()?.clone();
         let turn =
             PointOfNoReturn { number: outcome.number, lost_at, record, savable_step: 0, inevitable_step: steps, at: run.world.now - EPOCH };
         self.time_if_inevitable(&turn, steps).map(|at| PointOfNoReturn { at, ..turn })
@@ -288,21 +256,15 @@ impl OddsSampler {
     /// otherwise.
     fn time_if_inevitable(&self, turn: &PointOfNoReturn, after: usize) -> Option<Micros> {
         let mut run = Trial::new(self, turn.number);
-        (0..after).for_each(|_| _ = run.step(&self.lost));
+        (0..after).for_each(|_| _ = run.step());
         let loses = |number| {
             let mut fork = run.fork(number);
-            let is_lost = |fork: &Trial| fork.lost.contains(&turn.record);
             // Allow extra time, because a fork with longer operator delays loses the record later.
-            while fork.world.now < turn.lost_at + 2 * MAX_OPERATOR_DELAY && !is_lost(&fork) && fork.step(&self.lost) {}
-            is_lost(&fork)
+            while fork.world.now < turn.lost_at + 2 * MAX_OPERATOR_DELAY && fork.step() {}
+            Judgement::new(&fork.recorder, &fork.world).report().lost.contains(&turn.record)
         };
         (0..FORKS_PER_INSTANT).all(loses).then_some(run.world.now - EPOCH)
     }
-}
-
-/// The topic of a stream in `world`, if no stream in `other` has that topic and the same `acks`.
-fn stream_only_in<'a>(world: &'a World, other: &World) -> Option<&'a Rc<str>> {
-    streams(world).find(|stream| streams(other).all(|known| known != *stream)).map(|(topic, _)| topic)
 }
 
 /// The longest time after which a stream has written each of its keys and sent a batch, now or after the waiting lines. A disruption
@@ -323,7 +285,7 @@ fn stream_period(base: &World) -> Micros {
 }
 
 fn unwritten_partitions(before: &World, after: &World) -> BTreeSet<String> {
-    let is_unwritten = |of: &TopicPartition| after.ledger.acknowledged_count(of) == before.ledger.acknowledged_count(of);
+    let is_unwritten = |it: &TopicPartition| after.ledger.acknowledged_count(it) == before.ledger.acknowledged_count(it);
     let written_topics = after.user_topics().map(|topic| after.partitions(topic)).filter(|all| !all.iter().all(is_unwritten));
     written_topics.flatten().filter(is_unwritten).map(|partition| partition.to_string()).collect()
 }
@@ -337,7 +299,7 @@ fn acknowledged_count(world: &World) -> u64 {
 pub(super) struct PointOfNoReturn {
     number: u64,
     lost_at: Micros,
-    record: (TopicPartition, OffsetAndEpoch),
+    record: LostRecord,
     /// The lower bound of the bisection. After this many steps, the record could still be saved.
     savable_step: usize,
     /// The upper bound of the bisection. After this many steps, the loss was inevitable. The field `at` holds the corresponding time.
@@ -346,7 +308,7 @@ pub(super) struct PointOfNoReturn {
 }
 
 impl Trial {
-    fn new(OddsSampler { base, plan, period, .. }: &OddsSampler, number: u64) -> Trial {
+    fn new(OddsSampler { base, recorder, plan, period, .. }: &OddsSampler, number: u64) -> Trial {
         let mut rng = Rng::stream(number, "odds");
         let next_at = base.now + rng.up_to(*period);
         let (world, plan) = (base.clone(), plan.clone());
@@ -360,10 +322,7 @@ impl Trial {
             first_period: base.now..base.now + period,
             is_done: false,
             acknowledged_before_failure: 0,
-            lost: Vec::new(),
-            is_loss_final: false,
-            lost_at: None,
-            history: None,
+            recorder: recorder.clone(),
         }
     }
 
@@ -386,16 +345,16 @@ impl Trial {
     }
 
     /// Runs one simulation step or applies the next command. Returns `false` once the run is over.
-    fn step(&mut self, lost_before: &LostRecords) -> bool {
+    fn step(&mut self) -> bool {
         if let Some(id) = self.waits_for {
             if self.world.take_answer(id).is_none() {
-                return self.world.step() && self.update_lost_at(lost_before);
+                return self.step_world();
             }
             self.waits_for = None;
             self.schedule_next_command();
         }
         if self.world.next_at().is_some_and(|next| next <= self.next_at) {
-            return self.world.step() && self.update_lost_at(lost_before);
+            return self.step_world();
         }
         self.world.idle_to(self.next_at);
         match self.plan.next_command(&self.world) {
@@ -417,25 +376,17 @@ impl Trial {
             None => {
                 // A slow stream must write once more.
                 let period = self.first_period.end - self.first_period.start;
-                (self.is_done, self.next_at) = (true, self.next_at + SETTLE_DURATION.max(2 * period));
+                (self.is_done, self.next_at) = (true, self.next_at + 2 * period);
                 true
             }
         }
     }
 
-    /// Sets `lost_at` when a record is lost, and clears it if all records are recovered. Always returns `true`.
-    fn update_lost_at(&mut self, lost_before: &LostRecords) -> bool {
-        if !self.world.facts.is_empty() {
-            self.history.iter_mut().for_each(|history| history.on_facts(&self.world, &self.world.facts));
-            for entry in self.world.facts.drain(..) {
-                if let Fact::TopicDeleted { topic } = entry.fact {
-                    self.is_loss_final |= self.lost.iter().any(|(partition, _)| partition.topic == topic);
-                }
-            }
-            self.lost = if self.world.ledger.lost_after_ack().next().is_some() { self.world.lost_records() } else { Vec::new() };
-            self.lost.retain(|record| !lost_before.contains(record));
-            self.lost_at = if self.is_loss_final || !self.lost.is_empty() { self.lost_at.or(Some(self.world.now)) } else { None };
-        }
-        true
+    /// Runs one simulation step and records it. Returns `false` if no event is left.
+    fn step_world(&mut self) -> bool {
+        let has_stepped = self.world.step();
+        let facts = self.world.drain_facts();
+        self.recorder.on_facts(&self.world, &facts);
+        has_stepped
     }
 }

@@ -2,7 +2,6 @@
 //! random state and counters, so the search continues only one of them.
 
 use super::fault::CandidateFault;
-use super::hash::hash;
 use super::run::SearchRun;
 use super::scope::Scope;
 use crate::cluster::ClientNode;
@@ -21,6 +20,13 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// A fault that is due within this time ends before other nodes have reacted to anything new.
 const IMMINENT: Micros = 100 * MILLISECOND;
+
+/// The hash by which a search compares states. It is never stored, so it need not be the same on all machines.
+pub(super) fn hash(value: impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
 
 /// Hashes the parts of a node's state that affect the outcome of a fault.
 pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
@@ -56,7 +62,7 @@ pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
             let is_retried = sent.status == SendStatus::Sent { retried: true };
             (std::mem::discriminant(&sent.status), is_retried, sent.appended.map(|at| (at.epoch, at.offset))).hash(&mut state);
         }
-        if let (ClientNode::Share(share), Promise::ReadOnce) = (client, &scope.promise) {
+        if let (ClientNode::Share(share), Promise::ReadOnce) = (client, &*scope.base.promise) {
             share.client.received().buffered().last().map(|record| (&record.partition, record.offset)).hash(&mut state);
         }
         if let ClientNode::Consumer(consumer) = client {
@@ -71,8 +77,8 @@ pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
 fn metadata_hash(scope: &Scope, image: &MetadataImage) -> u64 {
     let mut state = DefaultHasher::new();
     scope.nodes.iter().for_each(|node| image.is_active(node.0).hash(&mut state));
-    for of in scope.partitions.iter().filter_map(|partition| image.partition(partition)) {
-        (of.leader, &of.replicas, &of.isr, &of.elr, &of.last_known_elr).hash(&mut state);
+    for it in scope.partitions.iter().filter_map(|partition| image.partition(partition)) {
+        (it.leader, &it.replicas, &it.isr, &it.elr, &it.last_known_elr).hash(&mut state);
     }
     state.finish()
 }
@@ -97,32 +103,20 @@ pub(super) fn outline(scope: &Scope, run: &SearchRun) -> u64 {
         let left = active.ends_at().map(|at| at - world.now);
         let outlasted = left.map(|left| [IMMINENT].iter().chain(&scope.timeouts).filter(|timeout| left > **timeout).count());
         let can_last_longer = scope.longer(&active.fault, active.lasts).is_some();
-        faults.insert((active.fault.kind, &active.fault.nodes, outlasted, can_last_longer, scope.passed_lead_times(active.when.at)));
+        faults.insert((active.fault.kind, &active.fault.nodes, outlasted, can_last_longer));
     }
     faults.hash(&mut state);
     // Until the sessions have expired, nothing else shows that a fault began late.
     run.late_fault_at.is_some_and(|at| world.now - at <= world.session_timeout()).hash(&mut state);
     run.injections.iter().find_map(|injection| injection.late_write).hash(&mut state);
-    // A run that has raised a doubt must not be skipped in favour of one that has not.
-    let retries = [run.retries.can_reorder, run.retries.can_duplicate, run.retries.has_failure];
-    matches!(scope.promise, Promise::KeyOrder | Promise::StoredOnce).then_some(retries).hash(&mut state);
-    matches!(scope.promise, Promise::WriteWithin(_)).then_some([run.retries.is_near_limit, run.retries.can_be_refused]).hash(&mut state);
-    (scope.promise == Promise::ReadOnce)
-        .then(|| [run.may_have_two_owners(), run.can_lose_session, run.has_lost_share_session])
-        .hash(&mut state);
-    (run.risky_resets, run.shortened_logs.at_risk.is_some(), run.may_repeat_input(), run.has_unclean_race, run.early_acks.has_race)
-        .hash(&mut state);
-    // A run must reach its end to be repeated at other times, so another duration can't stand for its own.
-    run.timeout_race().map(|_| BTreeSet::from_iter(run.injections.iter().map(|injection| injection.lasts))).hash(&mut state);
     // A promise with a time limit also depends on how long the clients have been waiting, and on who must wait for a timeout.
-    if scope.promise.limit().is_some() {
+    if scope.base.promise.time_limit().is_some() {
         run.injections.iter().for_each(|injection| ((world.now - injection.when.at) / SECOND).hash(&mut state));
         // TCP repeats an attempt to connect after 1, 3 and 7 seconds, so its age decides how long it outlasts a cut.
         let attempts = scope.nodes.iter().flat_map(|from| world.network.connection_attempts(*from).map(move |attempt| (from, attempt)));
         let stalled = attempts.filter(|(_, (_, since))| world.now - since > IMMINENT);
         BTreeSet::from_iter(stalled.map(|(from, (to, since))| (from, to, world.now.abs_diff(since).div_ceil(SECOND as u64))))
             .hash(&mut state);
-        run.has_stalled_share_fetch.hash(&mut state);
         let orphaned = world.network.orphaned_requests().filter(|(client, ..)| scope.nodes.contains(client));
         BTreeSet::from_iter(orphaned.map(|(client, server, request)| (client, server, request.api().name()))).hash(&mut state);
     }
@@ -148,11 +142,11 @@ pub(super) fn writes_in_flight(scope: &Scope, run: &SearchRun) -> Vec<(NodeId, N
     let (world, is_first) = (&run.world, run.injections.is_empty());
     let kind = |flight: &Flight<Request, Response>| match &flight.body {
         FlightBody::Request { request, .. } if matches!(**request, Request::Produce { .. }) => Some(WriteMessage::Produce),
-        FlightBody::Request { request, .. } if is_first && run.follows_readers && request.api() == Api::OffsetCommit => {
+        FlightBody::Request { request, .. } if is_first && run.follows_readers() && request.api() == Api::OffsetCommit => {
             Some(WriteMessage::OffsetCommit)
         }
-        FlightBody::Response { response: Response::Fetch(fetched), .. } if is_first && scope.promise.limit().is_some() => {
-            fetched.iter().any(|of| is_internal(&of.partition.topic) && !of.batches.is_empty()).then_some(WriteMessage::CoordinatorRecord)
+        FlightBody::Response { response: Response::Fetch(fetched), .. } if is_first && scope.base.promise.time_limit().is_some() => {
+            fetched.iter().any(|it| is_internal(&it.partition.topic) && !it.batches.is_empty()).then_some(WriteMessage::CoordinatorRecord)
         }
         FlightBody::Open if is_first && world.producer(flight.from).is_some() => Some(WriteMessage::Open),
         FlightBody::Accept if is_first && world.producer(flight.to).is_some() => Some(WriteMessage::Accept),
@@ -178,8 +172,8 @@ fn messages<'a>(scope: &'a Scope, world: &'a World) -> impl Iterator<Item = (&'a
     let is_followed = move |partition: &TopicPartition| !is_internal(&partition.topic) && scope.partitions.contains(partition);
     let can_change_state = move |request: &Request, response: Option<&Response>| match (request, response) {
         (Request::Produce { .. } | Request::AlterPartition { .. }, _) => true,
-        (Request::Fetch(fetch), None) => fetch.partitions.iter().any(|of| is_followed(&of.partition)),
-        (_, Some(Response::Fetch(fetched))) => fetched.iter().any(|of| is_followed(&of.partition)),
+        (Request::Fetch(fetch), None) => fetch.partitions.iter().any(|it| is_followed(&it.partition)),
+        (_, Some(Response::Fetch(fetched))) => fetched.iter().any(|it| is_followed(&it.partition)),
         (_, Some(Response::FetchMetadata(fetched))) => !fetched.batches.is_empty(),
         _ => false,
     };

@@ -1,26 +1,25 @@
 //! A schedule of faults and client commands, which can be replayed, shrunk and written as a scenario.
 
-use super::fault::{CandidateFault, FaultDuration, FaultKind};
+use super::fault::{FaultDuration, FaultKind};
 use super::instants::sort_key;
 use super::report::SearchSpec;
-use super::run::{Injection, SearchRun};
+use super::run::{Injection, SearchRun, continued_scenario};
 use super::scope::Scope;
-use super::traffic::{repeated, send_of};
+use super::traffic::{is_repeatable, repeated, send_of};
+use crate::judge::{Outcome, Verdict};
 use crate::language::command::{Command, When};
-use crate::scenario::script;
 use crate::sim::{EPOCH, MILLISECOND, Micros};
-use crate::world::World;
 use serde::{Deserialize, Serialize};
-use std::fmt::Write;
 use std::ops::RangeInclusive;
-use std::rc::Rc;
+
+/// A found run is simplified with at most this many further runs, so that it is shown at once.
+const MAX_SHRINKING_RUNS: usize = 60;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Schedule {
     /// The time at which the search begins.
     pub(super) begin: Micros,
     /// The time by which the traffic and all faults are postponed.
-    #[serde(default)]
     pub(super) delay: Micros,
     /// The commands that are applied when the search begins. Some of them are delayed with `after`.
     pub(super) meanwhile: Vec<Command>,
@@ -47,9 +46,16 @@ pub struct ReportedRun {
     /// A scenario that reproduces the whole run.
     pub scenario: String,
     pub schedule: Schedule,
+    /// Where the search was when it found the run. Of the runs that several shards find, the earliest is reported.
+    pub position: (usize, usize),
 }
 
 impl Schedule {
+    /// A schedule with the scope's usual traffic.
+    pub(super) fn new(scope: &Scope, injections: Vec<Injection>) -> Schedule {
+        Schedule { begin: scope.base.world.now, delay: 0, meanwhile: scope.traffic.clone(), injections }
+    }
+
     /// Returns the kinds of the schedule's faults, most severe first.
     fn kinds(&self) -> Vec<FaultKind> {
         let mut kinds: Vec<FaultKind> = self.injections.iter().map(|injection| injection.fault.kind).collect();
@@ -68,13 +74,6 @@ impl Schedule {
         self.injections.iter().any(|injection| injection.fault.is_recovery())
     }
 
-    /// A key that sorts the mildest schedule first: by the number of faults, whether a rack fails, the kinds, the durations, and whether
-    /// it needs a stream.
-    pub(super) fn severity(&self) -> impl Ord + use<> {
-        let longest = self.injections.iter().map(|injection| injection.lasts).max();
-        (self.injections.len(), self.fails_a_rack(), self.kinds(), longest, self.injections.iter().any(Injection::has_stream))
-    }
-
     /// Runs the schedule up to its last fault. Returns `None` if the traffic is refused. A fault that is not possible is left out.
     ///
     /// `base` may be the end of a changed scenario. If that takes another time, the faults move with it.
@@ -84,35 +83,45 @@ impl Schedule {
             run.run_until(When { at: base.world.now + self.delay, steps: None });
         }
         run.apply_traffic(&self.meanwhile).ok()?;
-        for Injection { when, fault, lasts, late_write, partial_loss } in &self.injections {
-            run.run_until(When { at: when.at - self.begin + base.world.now + self.delay, steps: when.steps.filter(|_| self.delay == 0) });
-            let partial = partial_loss.as_ref().map(|loss| Rc::new(loss.apply_to(fault, &run.world)));
-            run.inject(partial.as_ref().unwrap_or(fault), *lasts, *late_write);
+        for injection in &self.injections {
+            let When { at, steps } = injection.when;
+            run.run_until(When { at: at - self.begin + base.world.now + self.delay, steps: steps.filter(|_| self.delay == 0) });
+            run.inject(injection);
         }
         Some(run)
     }
 
     /// Runs the schedule until the run is over.
-    pub(super) fn run(&self, base: &SearchRun) -> Option<SearchRun> {
+    fn run(&self, base: &SearchRun) -> Option<SearchRun> {
         let mut run = self.run_to_last_fault(base)?;
         while !run.advance_as_scheduled(usize::MAX) {}
         Some(run)
     }
 
-    /// Whether the run of this schedule breaks the scope's promise.
-    pub(super) fn breaks(&self, scope: &Scope) -> bool {
-        self.run(&scope.base).is_some_and(|run| run.is_broken())
+    pub(super) fn verdict(&self, base: &SearchRun) -> Option<Verdict> {
+        self.run(base).map(SearchRun::final_verdict)
     }
 
-    /// Replaces the schedule by one of its `variants` for as long as one of them still `breaks` the promise.
-    pub(super) fn shrink(mut self, variants: impl Fn(&Schedule) -> Vec<Schedule>, breaks: impl Fn(&Schedule) -> bool) -> Schedule {
+    /// Simplifies a schedule that breaks the promise for as long as it still does.
+    pub(super) fn shrink(mut self, scope: &Scope) -> Schedule {
+        let mut runs_left = MAX_SHRINKING_RUNS;
         // The variants before the latest successful one have just failed, so they are tried last.
         let mut first = 0;
         loop {
-            let mut all = variants(&self);
-            let Some(index) = (first..all.len()).chain(0..first.min(all.len())).find(|index| breaks(&all[*index])) else { return self };
+            let mut all = self.simpler(scope);
+            let breaks = |index: &usize| all[*index].verdict(&scope.base).is_some_and(|verdict| verdict.outcome == Outcome::Broken);
+            let untried = (first..all.len()).chain(0..first.min(all.len())).take(runs_left);
+            let Some(index) = untried.inspect(|_| runs_left -= 1).find(breaks) else { return self };
             (self, first) = (all.swap_remove(index), index);
         }
+    }
+
+    /// Returns the schedule at a later time, and with other random numbers.
+    pub(super) fn postponed(&self, delay: Micros, seed: u64) -> Schedule {
+        self.changed(|schedule| {
+            schedule.delay += delay;
+            schedule.meanwhile.push(Command::Reseed(seed));
+        })
     }
 
     fn changed(&self, change: impl FnOnce(&mut Schedule)) -> Schedule {
@@ -128,40 +137,39 @@ impl Schedule {
         self.changed(|schedule| {
             schedule.meanwhile.iter_mut().for_each(|command| *command = change(command));
             for injection in &mut schedule.injections {
-                let same = scope.faults.iter().find(|fault| fault.to_string() == injection.fault.to_string());
+                let same = scope.all_faults.iter().find(|fault| fault.to_string() == injection.fault.to_string());
                 injection.fault = same.unwrap_or(&injection.fault).clone();
             }
         })
     }
 
-    /// Returns the schedules with one fault, transaction, send or late write removed, one fault shortened, or one injection time rounded
-    /// up to a millisecond.
-    pub(super) fn simpler(&self, scope: &Scope) -> Vec<Schedule> {
+    /// Returns the schedules with one fault removed or shortened, its time rounded up to a millisecond, or some of the traffic removed.
+    fn simpler(&self, scope: &Scope) -> Vec<Schedule> {
         let mut simpler = Vec::new();
-        simpler.extend((0..self.injections.len()).map(|at| self.changed(|schedule| _ = schedule.injections.remove(at))));
-        // A late write can break the promise without its fault, if the scenario's own faults have had their effect by then.
         for (at, injection) in self.injections.iter().enumerate() {
-            let Some(late_write) = injection.late_write else { continue };
-            let writes = late_write.commands(&scope.base.world, &scope.promise, &self.meanwhile);
-            let start = (injection.when.at - self.begin) / MILLISECOND * MILLISECOND;
-            simpler.push(self.changed(|schedule| {
-                schedule.meanwhile.extend(writes.iter().map(|command| repeated(command, start, "alone")));
-                schedule.injections.remove(at);
-            }));
-        }
-        simpler.extend(self.transactions().map(|range| self.changed(|schedule| _ = schedule.meanwhile.drain(range))));
-        let is_optional =
-            |command: &Command| send_of(command).is_some() || matches!(command.undeferred(), Command::Reseed(_) | Command::RateOff { .. });
-        let sends = (0..self.meanwhile.len()).filter(|at| is_optional(&self.meanwhile[*at]));
-        simpler.extend(sends.map(|at| self.changed(|schedule| _ = schedule.meanwhile.remove(at))));
-        for (at, injection) in self.injections.iter().enumerate() {
+            simpler.push(self.changed(|schedule| _ = schedule.injections.remove(at)));
+            if let Some(delay) = injection.late_write {
+                // A late write can break the promise without its fault, if the scenario's own faults have had their effect by then.
+                let delay = (injection.when.at - self.begin) / MILLISECOND * MILLISECOND + delay;
+                simpler.push(self.changed(|schedule| {
+                    schedule.meanwhile.extend(self.meanwhile.iter().filter(|it| is_repeatable(it)).map(|it| repeated(it, delay, "late")));
+                    schedule.injections.remove(at);
+                }));
+                simpler.push(self.changed(|schedule| schedule.injections[at].late_write = None));
+            }
+            simpler.extend(injection.partial_loss.map(|_| self.changed(|schedule| schedule.injections[at].partial_loss = None)));
             let shorter = scope.durations.iter().filter(|lasts| **lasts < injection.lasts);
             simpler.extend(shorter.map(|lasts| self.changed(|schedule| schedule.injections[at].lasts = *lasts)));
-            simpler.extend(injection.late_write.map(|_| self.changed(|schedule| schedule.injections[at].late_write = None)));
             let round = When { at: (injection.when.at + MILLISECOND - 1) / MILLISECOND * MILLISECOND, steps: None };
-            if round != injection.when {
-                simpler.push(self.changed(|schedule| schedule.injections[at].when = round));
-            }
+            simpler.extend((round != injection.when).then(|| self.changed(|schedule| schedule.injections[at].when = round)));
+        }
+        simpler.extend(self.transactions().map(|range| self.changed(|schedule| _ = schedule.meanwhile.drain(range))));
+        let is_optional = |command: &Command| send_of(command).is_some() || matches!(command, Command::Reseed(_));
+        let optional = Vec::from_iter((0..self.meanwhile.len()).rev().filter(|at| is_optional(&self.meanwhile[*at])));
+        // Many records go at once if they can.
+        for size in [optional.len() / 2, optional.len() / 4].into_iter().filter(|size| *size > 1).chain([1]) {
+            let without = |chunk: &[usize]| self.changed(|schedule| chunk.iter().for_each(|at| _ = schedule.meanwhile.remove(*at)));
+            simpler.extend(optional.chunks(size).map(without));
         }
         simpler
     }
@@ -182,29 +190,17 @@ impl Schedule {
         })
     }
 
-    /// Returns the schedules in which one fault is of a milder kind, whether or not that kind is in the search's scope.
-    pub(super) fn milder(&self, world: &World) -> Vec<Schedule> {
-        let mut milder = Vec::new();
-        for (at, injection) in self.injections.iter().enumerate() {
-            let kinds: Vec<FaultKind> =
-                FaultKind::ALL.into_iter().map(|(_, kind)| kind).filter(|kind| *kind < injection.fault.kind).collect();
-            let faults = CandidateFault::all(world, &kinds, &injection.fault.nodes).into_iter();
-            for fault in faults.filter(|fault| fault.rack.is_none() || fault.rack == injection.fault.rack) {
-                milder.push(self.changed(|schedule| schedule.injections[at].fault = Rc::new(fault)));
-            }
-        }
-        milder
-    }
-
-    /// Runs the schedule, and writes the run as a scenario that continues the spec's scenario and checks its promise.
+    /// Runs the schedule, and writes the run as a scenario that continues the spec's scenario until it has settled, and checks its promise.
     pub(super) fn to_reported_run(&self, question: &SearchSpec, base: &SearchRun) -> Option<ReportedRun> {
         let run = self.run(base)?;
-        let mut scenario = script::for_appending(&question.scenario);
-        // Writing into a String cannot fail.
-        run.commands.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
-        let end = When { at: run.world.now, steps: None };
-        _ = writeln!(scenario, "{end} {}\n{end}", question.promise);
-        let step = |of: &Injection| FaultStep { at: of.when.at - EPOCH, line: of.fault.to_string(), lasts: of.lasts };
-        Some(ReportedRun { kinds: self.kinds(), steps: run.injections.iter().map(step).collect(), scenario, schedule: self.clone() })
+        let step = |it: &Injection| FaultStep { at: it.when.at - EPOCH, line: it.fault.to_string(), lasts: it.lasts };
+        let (steps, commands) = (run.injections.iter().map(step).collect(), run.commands());
+        let actual = Schedule { injections: run.injections.clone(), ..Schedule::default() };
+        let settled = run.settle();
+        let end = settled.world.now;
+        let rest = settled.repairs.into_iter().chain([(end, Command::Promise(question.promise.clone()))]);
+        let commands = commands.into_iter().chain(rest.map(|(at, command)| (When { at, steps: None }, command)));
+        let scenario = continued_scenario(&question.scenario, commands, end);
+        Some(ReportedRun { kinds: actual.kinds(), steps, scenario, schedule: self.clone(), position: (0, 0) })
     }
 }
