@@ -52,12 +52,9 @@ fn ensure_no_violations(lang: Lang, options: &Options) -> TestResult {
     browser.press(&[key::ESCAPE, key::ESCAPE])?;
 
     press(&browser, Word::WhatIf.of(lang))?;
-    press(&browser, Word::CanItLose.of(lang))?;
-    browser.wait_for("return !!document.querySelector('[data-verdict]')")?;
-    press(&browser, Word::AskSomethingElse.of(lang))?;
-    check("the search form", "document.querySelector('[data-ring]')")?;
-    press(&browser, Word::BeginSearch.of(lang))?;
-    check("the search result", "document.querySelector('[data-verdict=found]')")?;
+    browser.wait_for("return !!document.querySelector('[data-remedy]')")?;
+    browser.js("document.querySelectorAll('.search details').forEach((fold) => { fold.open = true })")?;
+    check("the search result and its options", "document.querySelector('[data-verdict=found]')")?;
     browser.press(&[key::ESCAPE])?;
 
     for part in [Word::Details, Word::Facts, Word::Timeline] {

@@ -28,7 +28,7 @@ fn parse(line: &str) -> (&str, bool, SearchSpec) {
 #[test]
 fn the_search_finds_harm_that_needs_a_certain_timing_or_traffic() {
     // Why: each was once missed by the few records of the systematic runs. Without `LONG_TESTS`, only the first few are searched.
-    let count = if std::env::var_os("LONG_TESTS").is_some_and(|value| value == "1") { usize::MAX } else { 4 };
+    let count = crate::long::short_or_long(4, usize::MAX);
     let cases = include_str!("harm.txt").lines().filter(|line| !line.is_empty() && !line.starts_with('#')).map(parse);
     let expected = Vec::from_iter(cases.filter(|(_, is_found, _)| *is_found)).into_iter().take(count);
     let missed = Vec::from_iter(expected.filter(|(.., spec)| search(spec.clone()).found.is_none()).map(|(name, ..)| name));

@@ -441,14 +441,6 @@ impl RecordLedger {
         self.partitions.get(partition).map_or(0, |records| records.acknowledged.len())
     }
 
-    /// Whether a replica's log has an acknowledged record, and whether it lacks one that was not lost or removed before.
-    pub(crate) fn acknowledged_in(&self, partition: &TopicPartition, log: &Log) -> [bool; 2] {
-        let stored =
-            self.partitions.get(partition).map(|of| of.acknowledged.intersection(&of.appended).without(&of.gone)).unwrap_or_default();
-        let missing = stored.missing_in(log);
-        [stored.len() > missing.len(), !missing.is_empty()]
-    }
-
     /// What a partition has lost. A record is lost if the latest leader lacks it, or if no replica has it while there is no leader.
     pub(crate) fn losses(&self, cluster: &Cluster, partition: &TopicPartition) -> Losses {
         let Some(of) = self.partitions.get(partition).filter(|of| !of.written.is_empty()) else { return Losses::default() };
