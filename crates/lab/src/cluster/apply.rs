@@ -644,7 +644,7 @@ impl Cluster {
                 consumer::ConsumerSubscription::Assigned(partitions.into_iter().map(shared).collect())
             }
         };
-        let resets_to_latest = config.auto_offset_reset == consumer::OffsetReset::Latest;
+        let resets_to_latest = !matches!(config.auto_offset_reset, consumer::OffsetReset::Earliest | consumer::OffsetReset::None);
         let client = Consumer::new(name.clone(), config, reads, self.bootstrap_servers());
         let consumer = ConsumerNode {
             name: name.clone(),

@@ -69,15 +69,19 @@ pub(super) enum Op {
     },
     // ---- consumers. Without a group, a real client reads for the one that it claims for the log.
     /// The client wants to read these partitions until its next `Want` for the group. Partition -1 stands for a whole topic.
-    /// `from_start` says that it wants the records that are there already.
+    /// `None` says that it has closed. `from_start` says that it wants the records that are there already.
     Want {
         group: Option<Group>,
-        partitions: Rc<[TopicPartition]>,
+        partitions: Option<Rc<[TopicPartition]>>,
         from_start: bool,
     },
     Claim {
         group: Group,
         log: LogId,
+    },
+    /// A real client has looked up the offsets of a group that it is no member of.
+    Lookup {
+        group: Group,
     },
     Deliver {
         group: Option<Group>,
@@ -91,9 +95,9 @@ pub(super) enum Op {
         offset: i64,
         by: Mover,
     },
-    /// The reader is over. One with the same name begins anew.
+    /// The group is deleted. One with the same name begins anew.
     Forget {
-        group: Option<Group>,
+        group: Group,
     },
     /// A client was killed, or has closed its last connection.
     Exit,
@@ -145,6 +149,8 @@ pub(super) enum Failure {
     Attempt,
     /// The write has failed for good.
     Final,
+    /// The write has failed, but the client may take a later ack for it.
+    Unclear,
     /// The application has aborted its transaction.
     Withdrawn,
     /// `send()` threw, so the application has not committed the record, whichever transaction it joins.
@@ -222,10 +228,20 @@ pub(super) enum LogChange {
         to: i64,
     },
     Compact(Rc<[OffsetRange]>),
-    /// Clients can reach a leader, or can't.
-    Online(bool),
+    Reach(Reach),
+    /// A request that a later one had replaced has deleted the topic or changed its retention. Nobody wants what that removes.
+    Outdated,
     /// The topic is deleted. Without a leader, nothing shows whether the records from `unsafe_from` on would have survived.
     Delete {
         unsafe_from: i64,
     },
+}
+
+/// Whether clients can reach a leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reach {
+    Online,
+    Offline,
+    /// The outage was none, because the client that was cut off had yet to come.
+    Unobserved,
 }

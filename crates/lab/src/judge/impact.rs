@@ -2,15 +2,16 @@
 
 use super::history::{Failure, Op};
 use super::promises::waits::{self, End, Wait};
-use super::promises::{check, storage};
+use super::promises::{check, reads, storage};
 use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientStats, ClientWait, Note, ReportedClient};
-use super::verdict::{self, Case, Gap, Harm};
+use super::verdict::{self, Case, Gap, Harm, Witness};
 use super::{Judgement, Recorder};
 use crate::cluster::FIRST_CLIENT;
 use crate::kafka::clients::library::Library;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::record::TopicPartition;
 use crate::language::command::Promise;
+use crate::ledger::OffsetAndEpoch;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,7 +61,7 @@ impl Judgement<'_> {
             cases.extend(evidence.cases.into_iter().filter(is_own));
         }
         let alone = self.readings.iter().filter(|reading| !reading.is_group() && !reading.is_external);
-        cases.extend(super::promises::reads::read_all(index, alone).cases);
+        cases.extend(reads::check_skips(index, alone).cases);
         for Case { harm, count, witness } in &cases {
             tallies.count(witness.client.as_ref(), witness.partition.as_ref(), |tally| match harm {
                 Harm::Lost | Harm::Unstored | Harm::LostInCompaction => tally.lost += count,
@@ -72,9 +73,7 @@ impl Judgement<'_> {
                 _ => {}
             });
             if let (Harm::Lost, Some(partition), Some(first)) = (harm, &witness.partition, witness.position) {
-                report.lost.extend(
-                    (0..*count as i64).map(|at| (partition.clone(), crate::ledger::OffsetAndEpoch { offset: first.offset + at, ..first })),
-                );
+                report.lost.extend((0..*count as i64).map(|at| (partition.clone(), OffsetAndEpoch { offset: first.offset + at, ..first })));
             }
         }
         report.lost.sort();
@@ -131,7 +130,7 @@ impl Judgement<'_> {
             tallies.count(Some(&ReportedClient::Producer(record.producer)), partition, |tally| match (acked, failed) {
                 _ if !record.wants_ack => tally.sent_without_ack += record.count,
                 (Some(_), _) => tally.acknowledged += if is_aborted { 0 } else { record.count },
-                (None, Some((_, failure))) if failure != Failure::Attempt && !record.is_external => tally.given_up += 1,
+                (None, Some((_, failure))) if !record.is_external && failure != Failure::Attempt => tally.given_up += 1,
                 (None, _) => tally.unacked += if self.world.is_up(record.producer) { record.count } else { 0 },
             });
         }
@@ -175,7 +174,7 @@ impl Judgement<'_> {
             cases.extend(longest.map(|wait| Case { harm, count: 1, witness: wait.witness(index, end) }));
             for wait in waits.iter().filter(|wait| matches!(wait.end, End::Failed(_)) && to(wait) <= end) {
                 let (harm, witness) = (wait.failure(), wait.witness(index, end));
-                cases.push(Case { harm, count: wait.count, witness: super::Witness { from: witness.to, ..witness } });
+                cases.push(Case { harm, count: wait.count, witness: Witness { from: witness.to, ..witness } });
             }
             if harm == Harm::Offline {
                 report.offline.extend(partition.filter(|_| waits.iter().any(|wait| to(wait) > end)).cloned());

@@ -1,16 +1,19 @@
 //! Arranges a history by record: each with its writes and its copies in the logs, and each copy with what has become of it.
 
-use super::history::{Contents, Event, EventId, Failure, History, LogChange, LogId, Op, TransactionId, TransactionStep, Write};
-use super::logs::FinalLog;
+use super::history::{Contents, Event, EventId, Failure, Group, History, LogChange, LogId, Op, TransactionId, TransactionStep, Write};
+use super::logs::{FinalLog, Replica, Stall};
 use super::report::ReportedClient;
 use super::verdict::Witness;
 use crate::kafka::record::{BatchKind, BatchRecords, OffsetRange, RecordDigest, RecordId, Topic};
 use crate::ledger::OffsetAndEpoch;
 use crate::ledger::overwrite::Overwrite;
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Micros, NodeId, SECOND};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::ops::Range;
+
+/// A client can time out while it waits longer for an ack, and then retries although the ack is on its way.
+const MAX_PROMPT_ACK_DELAY: Micros = SECOND;
 
 /// An index into [`Index::records`], which is the order of their first writes.
 pub(super) type RecordNumber = usize;
@@ -29,10 +32,12 @@ pub(super) struct Record {
     pub(super) count: u64,
     pub(super) wants_ack: bool,
     pub(super) created_at: Micros,
+    /// The transactions of its latest write and of its first.
     pub(super) transaction: Option<TransactionId>,
+    pub(super) first_transaction: Option<TransactionId>,
     pub(super) written: EventId,
     pub(super) last_written: EventId,
-    /// Whether it was written again after its ack, which only an application does.
+    /// Whether it was written again after a prompt ack, which only an application does.
     pub(super) is_repeated: bool,
     /// Whether an earlier record has the same key and value, and nothing tells whether this is the same one.
     pub(super) has_double: bool,
@@ -60,7 +65,7 @@ pub(super) struct Copy {
     pub(super) appended: EventId,
     pub(super) acked: Option<EventId>,
     /// The real client that has fetched it last.
-    reader: Option<NodeId>,
+    pub(super) reader: Option<NodeId>,
     /// Set for the records of a transaction.
     pub(super) producer_id: Option<i64>,
     pub(super) transaction: Option<TransactionId>,
@@ -72,6 +77,8 @@ pub(super) struct Copy {
     /// Since when no leader has it.
     pub(super) dropped: Option<EventId>,
     pub(super) removed: Option<EventId>,
+    /// The latest election of a broker that still has it. That is `EventId::MAX` for one that leads or could lead.
+    pub(super) held: Option<EventId>,
     pub(super) state: State,
 }
 
@@ -110,11 +117,19 @@ pub(super) struct LogIndex {
     removed_count: usize,
     /// The copies of each producer id that have no marker yet.
     unmarked: BTreeMap<i64, Vec<CopyNumber>>,
+    /// The markers that the leader has, each with its producer id and the copies that it has ended.
+    markers: BTreeMap<OffsetAndEpoch, (i64, Vec<CopyNumber>)>,
+    /// The latest election of each broker.
+    elections: BTreeMap<NodeId, EventId>,
+    /// Since when its records are removed against the will of the operator.
+    outdated: Option<EventId>,
 }
 
 pub(super) struct Index<'a> {
     pub(super) history: &'a History,
     pub(super) now: Micros,
+    pub(super) stalls: Vec<Stall>,
+    pub(super) lookups: BTreeSet<(NodeId, &'a Group)>,
     pub(super) records: Vec<Record>,
     pub(super) copies: Vec<Copy>,
     pub(super) logs: Vec<LogIndex>,
@@ -134,7 +149,7 @@ pub(super) struct Index<'a> {
 }
 
 impl<'a> Index<'a> {
-    pub(super) fn new(history: &'a History, logs: &[Vec<FinalLog>], now: Micros) -> Index<'a> {
+    pub(super) fn new(history: &'a History, logs: &[FinalLog], stalls: Vec<Stall>, now: Micros) -> Index<'a> {
         let mut index = Index::of_history(history, now, &BTreeSet::new());
         // An application that repeats values although nothing has failed can't be taken to retry when it repeats one later.
         let doubles = index.records.iter().filter(|record| record.has_double && !record.is_tombstone());
@@ -142,17 +157,19 @@ impl<'a> Index<'a> {
         if !repeating.is_empty() {
             index = Index::of_history(history, now, &repeating);
         }
-        logs.iter().enumerate().for_each(|(log, candidates)| index.find_copies(log, candidates));
-        index
+        logs.iter().enumerate().for_each(|(log, end)| index.find_copies(log, end));
+        Index { stalls, ..index }
     }
 
     fn of_history(history: &'a History, now: Micros, repeating: &BTreeSet<&Topic>) -> Index<'a> {
         let (records, copies, transactions, deliveries, exits, writes, written, by_content, producers, last_trouble) = Default::default();
         let logs = vec![LogIndex::default(); history.logs.len()];
-        let ambiguous_logs = BTreeSet::new();
+        let (ambiguous_logs, stalls, lookups) = Default::default();
         let mut index = Index {
             history,
             now,
+            stalls,
+            lookups,
             ambiguous_logs,
             records,
             copies,
@@ -206,6 +223,7 @@ impl<'a> Index<'a> {
                     index.last_trouble = if index.producers.contains(&event.node) { Some(id) } else { index.last_trouble };
                 }
                 Op::Trouble => index.last_trouble = Some(id),
+                Op::Lookup { group } => _ = index.lookups.insert((event.node, group)),
                 _ => {}
             }
         }
@@ -229,12 +247,18 @@ impl<'a> Index<'a> {
             let is_same = |record: &RecordNumber| {
                 let record = &self.records[*record];
                 let values_repeat = record.is_tombstone() || topic.is_some_and(|topic| repeating.contains(topic));
-                self.last_trouble > Some(record.last_written) && (record.acked.is_none() || !values_repeat)
+                let is_alike = record.transaction.is_some() == write.transaction.is_some();
+                self.last_trouble > Some(record.last_written)
+                    && is_alike
+                    && ((record.wants_ack && record.acked.is_none()) || !values_repeat)
             };
             let number = equal.filter(is_same).unwrap_or(self.records.len());
             if let Some(record) = self.records.get_mut(number) {
                 (record.last_written, record.transaction) = (id, write.transaction);
-                record.is_repeated |= record.acked.is_some();
+                let delay = record.acked.map(|acked| self.history.events[acked].at - self.history.events[record.written].at);
+                record.is_repeated |= delay.is_some_and(|delay| delay <= MAX_PROMPT_ACK_DELAY);
+                // A client can retry a record together with those that it has sent since.
+                self.last_trouble = Some(id);
             } else {
                 self.records.push(Record {
                     log: write.log,
@@ -247,6 +271,7 @@ impl<'a> Index<'a> {
                     wants_ack: write.wants_ack,
                     created_at: write.created_at,
                     transaction: write.transaction,
+                    first_transaction: write.transaction,
                     written: id,
                     last_written: id,
                     is_repeated: false,
@@ -282,6 +307,9 @@ impl<'a> Index<'a> {
                 self.copies_in(record.log?, position.into()).find(is_equal).or(own)
             });
             position.iter_mut().for_each(|position| position.offset += record.count as i64);
+            if self.event(id).at - self.event(record.last_written).at > MAX_PROMPT_ACK_DELAY {
+                self.last_trouble = Some(id);
+            }
             let record = &mut self.records[number];
             record.acked.get_or_insert(id);
             record.wants_ack &= position.is_some() || record.is_external;
@@ -322,6 +350,7 @@ impl<'a> Index<'a> {
                             // A deposed leader keeps appending until it learns of the election.
                             dropped: (offsets.epoch < self.logs[log].epoch).then_some(id),
                             removed: None,
+                            held: None,
                             state: State::Lost,
                         });
                         self.logs[log].copies.push(number);
@@ -335,16 +364,18 @@ impl<'a> Index<'a> {
             LogChange::Mark { position, producer_id, is_commit } => {
                 self.overwrite(id, log, Overwrite::by_append(self.history.events[id].at, position.epoch, position.offset));
                 // A deposed leader can append the marker of an earlier transaction late.
-                self.logs[log].unmarked.entry(*producer_id).or_default().retain(|copy| {
-                    let copy = &mut self.copies[*copy];
-                    if copy.position < *position {
-                        (copy.first_marker, copy.marker) = (Some((id, *is_commit)), Some(*is_commit));
-                    }
-                    copy.first_marker.is_none()
-                });
+                let unmarked = self.logs[log].unmarked.entry(*producer_id).or_default();
+                let ended = Vec::from_iter(unmarked.extract_if(.., |copy| self.copies[*copy].position < *position));
+                for copy in &ended {
+                    self.copies[*copy].first_marker.get_or_insert((id, *is_commit));
+                    self.copies[*copy].marker = Some(*is_commit);
+                }
+                self.logs[log].markers.insert(*position, (*producer_id, ended));
             }
             LogChange::Lead { epoch, ranges } => {
                 self.logs[log].epoch = *epoch;
+                self.logs[log].elections.insert(self.history.events[id].node, id);
+                self.drop_markers(log, |position| epoch_at(ranges, position.offset) != Some(position.epoch));
                 for (position, copy) in &self.logs[log].positions {
                     let dropped = &mut self.copies[*copy].dropped;
                     *dropped = (epoch_at(ranges, position.offset) != Some(position.epoch)).then(|| dropped.unwrap_or(id));
@@ -356,12 +387,14 @@ impl<'a> Index<'a> {
                 Overwrite::of_lost_topic(&written).into_iter().for_each(|overwrite| self.overwrite(id, log, overwrite));
             }
             LogChange::Remove { to } => {
-                let LogIndex { copies, removed_count, .. } = &mut self.logs[log];
+                let LogIndex { copies, removed_count, outdated, .. } = &mut self.logs[log];
                 while let Some(copy) = copies.get(*removed_count).map(|copy| &mut self.copies[*copy]) {
                     if copy.dropped.is_none() && copy.position.offset >= *to {
                         break;
                     }
-                    if copy.dropped.is_none() && copy.removed.is_none() {
+                    if outdated.is_some() {
+                        copy.dropped.get_or_insert(id);
+                    } else if copy.dropped.is_none() && copy.removed.is_none() {
                         (copy.removed, copy.state) = (Some(id), State::Removed);
                     }
                     *removed_count += 1;
@@ -373,7 +406,8 @@ impl<'a> Index<'a> {
                 }
             }
             LogChange::Delete { unsafe_from } => self.logs[log].deleted = Some((id, *unsafe_from)),
-            LogChange::Online(_) => {}
+            LogChange::Outdated => self.logs[log].outdated = Some(id),
+            LogChange::Reach(_) => {}
         }
     }
 
@@ -381,6 +415,9 @@ impl<'a> Index<'a> {
     fn overwrite(&mut self, id: EventId, log: LogId, overwrite: Overwrite) {
         let OffsetRange { epoch, from, to } = overwrite.offsets;
         let range = OffsetAndEpoch { epoch, offset: from }..OffsetAndEpoch { epoch, offset: to };
+        if self.logs[log].markers.range(range.clone()).next().is_some() {
+            self.drop_markers(log, |position| range.contains(position));
+        }
         for (position, copy) in Vec::from_iter(self.logs[log].positions.range(range).map(|(position, copy)| (*position, *copy))) {
             self.logs[log].positions.remove(&position);
             overwrite.rename(&mut self.copies[copy].position);
@@ -388,35 +425,53 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// Looks for each copy in the final logs.
-    fn find_copies(&mut self, log: LogId, candidates: &[FinalLog]) {
-        let numbers = self.logs[log].copies.clone();
-        if let Some((_, unsafe_from)) = self.logs[log].deleted {
-            for number in numbers {
-                let copy = &mut self.copies[number];
-                // The producer of a record that was sent to a new topic expects it there.
-                if copy.dropped.is_none() && copy.removed.is_none() && self.records[copy.record].log <= Some(log) {
-                    copy.state = if copy.position.offset < unsafe_from { State::Present } else { State::Uncertain };
-                }
-            }
-            return;
+    /// Opens the transactions again whose markers the leader lacks, for the records that it still has.
+    fn drop_markers(&mut self, log: LogId, is_dropped: impl Fn(&OffsetAndEpoch) -> bool) {
+        let LogIndex { markers, unmarked, .. } = &mut self.logs[log];
+        for (_, (producer_id, ended)) in markers.extract_if(.., |position, _| is_dropped(position)) {
+            unmarked.entry(producer_id).or_default().extend(ended.into_iter().filter(|copy| self.copies[*copy].removed.is_none()));
         }
-        let found = Vec::from_iter(candidates.iter().map(|candidate| self.find_in(log, candidate)));
-        for number in numbers {
-            let copy = &mut self.copies[number];
-            let state_in = |(candidate, found): (&FinalLog, &BTreeMap<i64, (Option<CopyNumber>, Option<bool>)>)| {
-                let OffsetAndEpoch { epoch, offset } = copy.position;
-                // A follower that copies a cleaned log never learns what was in the gaps.
-                let has_held = epoch_at(&candidate.appended, offset).map_or(copy.dropped.is_none(), |held| held == epoch);
-                match found.get(&offset) {
-                    Some((Some(other), marker)) if *other == number => (State::Present, *marker),
-                    _ if copy.removed.is_some() => (copy.state, copy.marker),
-                    None if has_held && offset < candidate.start_offset => (State::Removed, copy.marker),
-                    None if has_held && offset < candidate.end_offset => (State::Compacted, copy.marker),
-                    _ => (State::Lost, copy.marker),
+    }
+
+    /// Looks for each copy in the final logs.
+    fn find_copies(&mut self, log: LogId, end: &FinalLog) {
+        let LogIndex { copies, deleted, outdated, elections, .. } = &self.logs[log];
+        let replicas = match end {
+            FinalLog::Replicas(replicas) => replicas,
+            FinalLog::Deleted(gone) => {
+                for number in copies {
+                    let copy = &mut self.copies[*number];
+                    // The producer of a record that was sent to a new topic expects it there.
+                    let is_lost = copy.dropped.is_some() || gone.has(copy.position) || self.records[copy.record].log > Some(log);
+                    if outdated.is_some() && copy.removed.is_none() {
+                        copy.dropped = copy.dropped.or(*outdated);
+                    } else if !is_lost && copy.removed.is_none() {
+                        copy.state =
+                            if deleted.is_some_and(|(_, from)| copy.position.offset >= from) { State::Uncertain } else { State::Present };
+                    }
                 }
-            };
-            let states = Vec::from_iter(candidates.iter().zip(&found).map(state_in));
+                return;
+            }
+        };
+        let found = Vec::from_iter(replicas.iter().map(|replica| self.find_in(log, replica)));
+        for number in copies {
+            let (copy, mut states) = (&mut self.copies[*number], Vec::new());
+            let OffsetAndEpoch { epoch, offset } = copy.position;
+            for (replica, found) in replicas.iter().zip(&found) {
+                // A follower that copies a cleaned log never learns what was in the gaps.
+                let has_held = epoch_at(&replica.appended, offset).map_or(copy.dropped.is_none(), |held| held == epoch);
+                let state = match found.get(&offset) {
+                    _ if copy.state == State::Removed => (copy.state, copy.marker),
+                    Some((Some(other), marker)) if other == number => (State::Present, *marker),
+                    _ if copy.removed.is_some() => (copy.state, copy.marker),
+                    None if has_held && offset < replica.start_offset && outdated.is_none() => (State::Removed, copy.marker),
+                    None if has_held && (replica.start_offset..replica.end_offset).contains(&offset) => (State::Compacted, copy.marker),
+                    _ => (State::Lost, copy.marker),
+                };
+                let elected = if replica.may_lead { Some(EventId::MAX) } else { elections.get(&replica.broker).copied() };
+                copy.held = copy.held.max(elected.filter(|elected| state.0 == State::Present && *elected > copy.appended));
+                states.extend(replica.may_lead.then_some(state));
+            }
             let Some((state, marker)) = states.iter().rfind(|(state, _)| *state != State::Lost).copied() else { continue };
             copy.state = if states.iter().any(|(state, _)| *state == State::Lost) { State::Uncertain } else { state };
             copy.marker = marker;
@@ -424,16 +479,16 @@ impl<'a> Index<'a> {
     }
 
     /// The copy at each offset of a final log, with whether the next marker of its producer is a commit.
-    fn find_in(&self, log: LogId, candidate: &FinalLog) -> BTreeMap<i64, (Option<CopyNumber>, Option<bool>)> {
+    fn find_in(&self, log: LogId, replica: &Replica) -> BTreeMap<i64, (Option<CopyNumber>, Option<bool>)> {
         let (mut found, mut markers) = (Vec::new(), BTreeMap::new());
-        for batch in candidate.batches.iter().rev() {
+        for batch in replica.batches.iter().rev() {
             if let BatchKind::Commit | BatchKind::Abort = batch.kind {
                 markers.insert(batch.producer_id, batch.kind == BatchKind::Commit);
                 found.push((batch.base_offset, (None, None)));
                 continue;
             }
             let digests = matches!(batch.records, BatchRecords::Raw(_)).then(|| batch.digests()).flatten();
-            for (place, (offset, record)) in batch.iter().enumerate().filter(|(_, (offset, _))| *offset >= candidate.start_offset) {
+            for (place, (offset, record)) in batch.iter().enumerate().filter(|(_, (offset, _))| *offset >= replica.start_offset) {
                 let Some(copy) = self.logs[log].positions.get(&OffsetAndEpoch { epoch: batch.leader_epoch, offset }) else { continue };
                 // Replicas that have diverged hold different records at one position.
                 let digest = digests.as_ref().filter(|digests| digests.len() == batch.records.len()).and_then(|digests| digests.get(place));

@@ -49,7 +49,8 @@ pub struct Judgement<'a> {
 impl<'a> Judgement<'a> {
     /// Judges the run that `recorder` has followed up to `world`. This takes time in proportion to the number of records.
     pub fn new(recorder: &'a Recorder, world: &'a World) -> Judgement<'a> {
-        let index = Index::new(&recorder.history, &logs::read(&recorder.history, world), world.now);
+        let history = &recorder.history;
+        let index = Index::new(history, &logs::read(history, world), logs::stalls(world, history.ended_at.unwrap_or(world.now)), world.now);
         Judgement { recorder, world, readings: readings::collect(&index), index }
     }
 

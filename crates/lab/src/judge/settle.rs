@@ -4,11 +4,12 @@ use super::history::{Contents, Op, Write};
 use super::promises::waits::{self, End, Wait};
 use super::verdict::Harm;
 use super::{Judgement, Recorder};
-use crate::cluster::{ADMIN, ClientNode};
+use crate::cluster::{ADMIN, ClientNode, FIRST_CLIENT};
 use crate::kafka::broker::BrokerState;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::RecordId;
 use crate::language::command::{Command, Promise};
+use crate::sim::network::NetworkLink;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 
@@ -29,7 +30,8 @@ pub struct Settled {
     pub repairs: Vec<(Micros, Command)>,
 }
 
-/// Stops the streams, and lets the time limits of `promises` pass while anything waits. Then it ends all faults, starts the servers and the
+/// Stops the streams, and lets a failover and the time limits of `promises` pass while anything waits.
+/// Then it ends all faults, starts the servers and the
 /// simulated clients that were killed, and runs until nothing is pending. Real clients stay silent, because they can't be forked.
 pub fn settle(world: World, recorder: Recorder, promises: &[Promise]) -> Settled {
     let mut run = Settled { world, recorder, repairs: Vec::new() };
@@ -41,6 +43,9 @@ pub fn settle(world: World, recorder: Recorder, promises: &[Promise]) -> Settled
     let cancel = run.world.deferred_lines().next().map(|_| Command::Off(None));
     cancel.into_iter().chain(stops).for_each(|command| run.apply(command));
 
+    // An election that is due can still lose records.
+    let failover = end + 2 * run.world.session_timeout();
+    run.run_while(last_step, |run| run.has_server_fault().then_some(failover));
     for promise in promises {
         let Some((harm, limit)) = promise.time_limit() else { continue };
         let deadline = end.saturating_add(limit).saturating_add(1);
@@ -95,8 +100,7 @@ impl Settled {
             Vec::from_iter(world.network.changed_links().any(|(_, link)| link.cut).then_some(Command::Heal { between: None }));
         for ((from, to), link) in world.network.changed_links().filter(|((from, to), _)| from < to && ![*from, *to].contains(&ADMIN)) {
             let usual = world.network.default_link(*from, *to);
-            // Latency between sites is no fault, and only delays the recovery.
-            if link.loss != usual.loss || link.latency + link.jitter > SECOND {
+            if self.is_slow((*from, *to), link) {
                 commands.push(Command::Slow { from: name(from), to: name(to), latency: usual.latency, jitter: usual.jitter, loss: None });
             }
         }
@@ -139,6 +143,17 @@ impl Settled {
             && world.now >= self.recorder.remarks.delayed_until
             && !self.has_blocked_send()
             && !world.messages().any(|(flight, request, _)| !flight.held && is_write(request.api()))
+    }
+
+    fn has_server_fault(&self) -> bool {
+        let is_between_servers = |(from, to): &(NodeId, NodeId)| from.max(to).0 < FIRST_CLIENT;
+        self.world.servers().any(|node| !self.world.is_running(node.0))
+            || self.world.network.changed_links().any(|(ends, link)| is_between_servers(ends) && (link.cut || self.is_slow(*ends, link)))
+    }
+
+    /// Whether a link loses packets or delays them by much. The latency between sites is no fault.
+    fn is_slow(&self, (from, to): (NodeId, NodeId), link: &NetworkLink) -> bool {
+        link.loss != self.world.network.default_link(from, to).loss || link.latency + link.jitter > SECOND
     }
 
     fn has_blocked_send(&self) -> bool {

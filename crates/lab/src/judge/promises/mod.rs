@@ -18,7 +18,7 @@ pub(super) fn check(promise: &Promise, index: &Index, readings: &[Reading]) -> E
         Promise::NothingReadLost => storage::nothing_read_lost(index, readings),
         Promise::StoredOnce => storage::stored_once(index),
         Promise::KeyOrder => order::key_order(index, readings),
-        Promise::ReadAll => reads::read_all(index, readings.iter().filter(|reading| reading.is_group())),
+        Promise::ReadAll => reads::read_all(index, readings),
         Promise::ReadOnce => reads::read_once(index, readings),
         Promise::NoAbortedRead => transactions::no_aborted_read(index, readings),
         Promise::AllOrNothing => transactions::all_or_nothing(index),

@@ -1,9 +1,10 @@
 //! The promise that the records of a key stay in order.
 
-use crate::judge::history::Failure;
+use super::reads::witness;
+use crate::judge::history::{EventId, Failure, Mover, Op};
 use crate::judge::index::{CopyNumber, Identity, Index, RecordNumber, State};
 use crate::judge::readings::Reading;
-use crate::judge::verdict::{Evidence, Gap, Harm, Witness};
+use crate::judge::verdict::{Evidence, Gap, Harm};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The first copies of one producer's records with one key are stored and read in the order of their first writes, and the key ends with
@@ -12,7 +13,7 @@ pub(in crate::judge) fn key_order(index: &Index, readings: &[Reading]) -> Eviden
     let mut evidence = Evidence::default();
     let mut keys: BTreeMap<_, Vec<RecordNumber>> = BTreeMap::new();
     for (number, record) in index.records.iter().enumerate().filter(|(_, record)| !matches!(record.identity, Identity::Unknown(..))) {
-        keys.entry((record.producer, record.producer_id, record.log, record.key)).or_default().push(number);
+        keys.entry((record.producer, record.log, record.key)).or_default().push(number);
     }
     let (mut stored_count, mut has_repeated_key, mut late) = (0, false, BTreeSet::new());
     for ((.., log, key), records) in &keys {
@@ -20,23 +21,34 @@ pub(in crate::judge) fn key_order(index: &Index, readings: &[Reading]) -> Eviden
             let is_kept = |copy: &CopyNumber| index.copies[*copy].is_kept() && index.is_committed(&index.copies[*copy]);
             index.copies_of(record).filter(is_kept).filter(|copy| Some(index.copies[*copy].log) == *log)
         };
-        let stored = Vec::from_iter(records.iter().filter_map(|record| Some((*record, kept(*record).last()?))));
+        // Offsets are used again after a loss, so what has been removed comes first.
+        let place =
+            |copy: CopyNumber| (if index.copies[copy].state == State::Removed { -1 } else { index.copies[copy].position.offset }, copy);
+        let stored = Vec::from_iter(records.iter().filter_map(|record| Some((*record, kept(*record).map(place).min()?.1))));
         has_repeated_key |= stored.len() > 1;
         stored_count += stored.iter().filter(|(_, copy)| index.is_judged(index.copies[*copy].appended)).count() as u64;
-        let mut first_of_later = CopyNumber::MAX;
-        for (record, copy) in stored.iter().rev() {
-            if *copy > first_of_later && late.insert(*record) {
-                add_out_of_order(index, &mut evidence, *copy);
+        let mut first_of_later: Option<CopyNumber> = None;
+        for (record, copy) in stored.iter().rev().copied() {
+            match first_of_later.filter(|later| place(*later) < place(copy)) {
+                Some(later) if late.insert(record) => add_out_of_order(index, &mut evidence, copy, index.copies[later].record),
+                Some(_) => {}
+                None => first_of_later = Some(copy),
             }
-            first_of_later = first_of_later.min(*copy);
         }
         // Records without a key have no latest value that a duplicate could replace.
-        let last_copy = records.iter().filter_map(|record| kept(*record).next()).max().filter(|_| key.is_some());
-        if let Some(((last, _), copy)) = stored.last().zip(last_copy) {
-            let record = index.copies[copy].record;
-            if record != *last && index.records[*last].acked.is_some() && late.insert(record) {
-                add_out_of_order(index, &mut evidence, copy);
-            }
+        let last_copy = records.iter().flat_map(|record| kept(*record)).map(place).max().filter(|_| key.is_some());
+        let last_acked = stored.iter().rfind(|(record, _)| index.records[*record].acked.is_some());
+        if let Some(((_, copy), (last, _))) = last_copy.zip(last_acked).filter(|((_, copy), (last, _))| index.copies[*copy].record < *last)
+            && late.insert(index.copies[copy].record)
+        {
+            add_out_of_order(index, &mut evidence, copy, *last);
+        }
+        // A value that returns can overtake a retry unnoticed.
+        let repeated = stored.iter().find(|(record, _)| index.records[*record].is_repeated && key.is_some());
+        if let Some((_, copy)) =
+            repeated.filter(|_| stored.iter().any(|(it, _)| index.records[*it].failed.is_some() && !index.records[*it].is_repeated))
+        {
+            evidence.add_gap(Gap::InsideClient, 1, index.witness(&index.copies[*copy], None));
         }
         let mut next_acked = None;
         for (number, record) in records.iter().rev().map(|record| (*record, &index.records[*record])) {
@@ -48,7 +60,7 @@ pub(in crate::judge) fn key_order(index: &Index, readings: &[Reading]) -> Eviden
                 continue;
             };
             match record.failed {
-                Some((failed, Failure::Final | Failure::Attempt)) if index.records[later.record].written < failed => {
+                Some((failed, Failure::Final | Failure::Attempt | Failure::Unclear)) if index.records[later.record].written < failed => {
                     evidence.add(Harm::MissingInBetween, 1, index.witness(later, later.acked.max(Some(failed))))
                 }
                 // The application may have known of the failure when it wrote the next record.
@@ -63,42 +75,69 @@ pub(in crate::judge) fn key_order(index: &Index, readings: &[Reading]) -> Eviden
     evidence
 }
 
-fn add_out_of_order(index: &Index, evidence: &mut Evidence, copy: CopyNumber) {
+/// Adds a copy that follows the record `later`.
+fn add_out_of_order(index: &Index, evidence: &mut Evidence, copy: CopyNumber, later: RecordNumber) {
     let (copy, record) = (&index.copies[copy], &index.records[index.copies[copy].record]);
-    // An application can mean to write an old value again.
-    if record.has_double || (record.is_repeated && record.last_copy.is_some_and(|last| index.copies[last].appended == copy.appended)) {
+    // An application can mean to write an old value again, and two producer ids can be two processes.
+    if record.has_double
+        || record.producer_id != index.records[later].producer_id
+        || (record.is_repeated && record.last_copy.is_some_and(|last| index.copies[last].appended == copy.appended))
+    {
         evidence.add_gap(Gap::InsideClient, 1, index.witness(copy, None));
     } else if index.is_judged(copy.appended) {
         evidence.add(Harm::OutOfOrder, 1, index.witness(copy, copy.appended));
     }
 }
 
-/// Finds the records that a reader first got after a later one, other than by going back in a log. Only a simulated producer is known to
-/// be one process, so only its keys are followed across partitions. Returns whether any two records were compared.
+/// Finds the records that a reader first got after a later one, and the old values that it got last, other than after a seek or a reset.
+/// Only a simulated producer is known to be one process, so only its keys are followed across partitions. Returns whether any two records
+/// were compared.
 fn check_readers(index: &Index, readings: &[Reading], late: &mut BTreeSet<RecordNumber>, evidence: &mut Evidence) -> bool {
     let mut has_compared = false;
     for of_reader in readings.chunk_by(|one, other| one.reader == other.reader) {
         // Kafka promises no order to a share group (KIP-932).
         let ordered = of_reader.iter().filter(|reading| !reading.is_share_group);
-        let deliveries: BTreeMap<_, _> =
-            ordered.flat_map(|reading| reading.deliveries(index)).map(|(id, _, copies)| (id, copies)).collect();
-        let (mut seen, mut latest) = (BTreeSet::new(), BTreeMap::new());
-        for (id, number) in deliveries.iter().flat_map(|(id, copies)| copies.iter().map(|copy| (*id, *copy))) {
-            let (copy, record) = (&index.copies[number], &index.records[index.copies[number].record]);
-            if !index.is_committed(copy) || !seen.insert(copy.record) || matches!(record.identity, Identity::Unknown(..)) {
-                continue;
+        let events: BTreeMap<_, _> = ordered.flat_map(|reading| reading.events.iter().map(move |id| (*id, reading))).collect();
+        let (mut records, mut copies, mut positions) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
+        // For each key, the latest record that the reader has got, and the duplicate of an older one if that came after it.
+        let mut keys: BTreeMap<_, (CopyNumber, Option<(CopyNumber, EventId)>)> = BTreeMap::new();
+        for (id, reading) in events {
+            let event = index.event(id);
+            let goes_back = match &event.op {
+                Op::Deliver { delivery, .. } => delivery.ranges.first().zip(delivery.ranges.last()).is_some_and(|(first, last)| {
+                    let before = positions.insert((event.node, reading.log), (delivery.term, last.to));
+                    before.is_some_and(|(term, position)| term == delivery.term && first.from < position)
+                }),
+                op => matches!(op, Op::Move { by: Mover::Operator, .. }),
+            };
+            if goes_back {
+                keys.retain(|_, (latest, _)| index.copies[*latest].log != reading.log || !index.copies[*latest].is_kept());
             }
-            let log = Some(copy.log).filter(|_| record.is_external || record.key.is_none());
-            let key = (record.producer, record.producer_id, &index.history.logs[copy.log].topic, log, record.key);
-            let known: &mut CopyNumber = latest.entry(key).or_insert(number);
-            let later = &index.copies[*known];
-            has_compared |= *known != number && index.is_judged(id);
-            if later.record < copy.record {
-                *known = number;
-            } else if (*known < number || later.log != copy.log) && index.is_judged(id) && !record.has_double && late.insert(copy.record) {
-                let client = of_reader.first().map(|reading| reading.reader.clone());
-                evidence.add(Harm::OutOfOrder, 1, Witness { client, ..index.witness(copy, id) });
+            for number in index.deliveries.get(&id).into_iter().flatten().copied().filter(|copy| copies.insert(*copy)) {
+                let (copy, record) = (&index.copies[number], &index.records[index.copies[number].record]);
+                let is_due = !index.copies_of(copy.record).any(|copy| reading.is_before_start(&index.copies[copy]));
+                if !is_due || !index.is_committed(copy) || record.has_double || matches!(record.identity, Identity::Unknown(..)) {
+                    continue;
+                }
+                let log = Some(copy.log).filter(|_| record.is_external || record.key.is_none());
+                let key = (record.producer, record.producer_id, &index.history.logs[copy.log].topic, log, record.key);
+                let ((latest, stale), is_first) = (keys.entry(key).or_insert((number, None)), records.insert(copy.record));
+                has_compared |= *latest != number && index.is_judged(id);
+                if index.copies[*latest].record <= copy.record {
+                    (*latest, *stale) = (number, None);
+                } else if !is_first {
+                    *stale = Some((number, id)).filter(|_| record.key.is_some() && !record.is_repeated && !copy.is_kept());
+                } else if index.is_judged(id) && late.insert(copy.record) {
+                    evidence.add(Harm::OutOfOrder, 1, witness(index, reading, number, Some(id)));
+                }
             }
+        }
+        for (copy, id) in keys
+            .values()
+            .filter_map(|(_, stale)| *stale)
+            .filter(|(copy, id)| index.is_judged(*id) && late.insert(index.copies[*copy].record))
+        {
+            evidence.add(Harm::OutOfOrder, 1, witness(index, &of_reader[0], copy, Some(id)));
         }
     }
     has_compared

@@ -1,10 +1,13 @@
 //! The promise that each input of a pipeline takes effect once.
 
-use super::reads::{read_all, witness};
+use super::reads::{check_skips, witness};
+use super::storage::nothing_lost;
+use super::transactions::all_or_nothing;
 use crate::judge::history::{EventId, Mover, Op, TransactionId};
 use crate::judge::index::{Copy, CopyNumber, Index, Transaction};
 use crate::judge::readings::Reading;
-use crate::judge::verdict::{Evidence, Gap, Harm};
+use crate::judge::verdict::{Evidence, Gap, Harm, Witness};
+use crate::kafka::record::Topic;
 use crate::language::command::Pipeline;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,101 +20,117 @@ fn commits<'a>(index: &'a Index, reading: &'a Reading) -> impl Iterator<Item = (
 }
 
 /// Each input that a group commits in a transaction was delivered for exactly one committed transaction, whose output is in the logs.
-/// Which input has led to an output is not on the wire, so an abort or a second delivery in between leaves that open.
+/// Which input has led to an output is not on the wire, so most of what departs from that pattern leaves the promise open.
 pub(in crate::judge) fn effect_once(index: &Index, readings: &[Reading]) -> Evidence {
     let mut evidence = Evidence::default();
-    for of_group in readings.chunk_by(|one, other| one.reader == other.reader) {
-        let committing: BTreeSet<_> = of_group.iter().flat_map(|reading| commits(index, reading)).filter_map(|(.., it)| it).collect();
+    for inputs in readings.chunk_by(|one, other| one.reader == other.reader) {
+        let committing: BTreeSet<_> = inputs.iter().flat_map(|reading| commits(index, reading)).filter_map(|(.., it)| it).collect();
         let own = || committing.iter().filter_map(|transaction| index.transactions.get(transaction));
-        let topics = |transaction: &'_ Transaction| {
-            Vec::from_iter(transaction.records.iter().filter_map(|record| Some(&index.history.logs[index.records[*record].log?].topic)))
-        };
-        let (producers, outputs): (BTreeSet<_>, BTreeSet<_>) = (own().map(|it| it.producer).collect(), own().flat_map(topics).collect());
-        let belongs = |it: &Transaction| producers.contains(&it.producer) || topics(it).iter().any(|topic| outputs.contains(topic));
+        let producers: BTreeSet<_> = own().map(|transaction| transaction.producer).collect();
+        let outputs: BTreeSet<_> = own().flat_map(|transaction| topics(index, transaction)).collect();
+        let belongs = |it: &Transaction| producers.contains(&it.producer) || !topics(index, it).is_disjoint(&outputs);
         // The pipeline's transactions that have output and no offsets, by their last write.
         let others = index.transactions.iter().filter(|(id, transaction)| !committing.contains(id) && belongs(transaction));
         let others: BTreeMap<EventId, &Transaction> = others.filter_map(|(_, it)| Some((it.writes?.1, it))).collect();
         if outputs.is_empty() && others.is_empty() {
             continue;
         }
-        let inputs = of_group.iter().filter(|reading| commits(index, reading).any(|(.., transaction)| transaction.is_some()));
-        inputs.clone().for_each(|reading| check_inputs(index, reading, &others, &mut evidence));
-        let skips = read_all(index, if inputs.clone().next().is_some() { of_group.iter() } else { [].iter() });
-        evidence.cases.extend(skips.cases);
-        skips
-            .gap
-            .into_iter()
-            .filter(|(gap, ..)| *gap != Gap::Unfinished)
-            .for_each(|(gap, count, first)| evidence.add_gap(gap, count, first));
-        for copy in own().chain(others.values().copied()).flat_map(|it| &it.copies).map(|copy| &index.copies[*copy]) {
-            let is_kept = index.copies_of(copy.record).any(|other| index.copies[other].is_kept());
-            if index.is_committed(copy) && copy.acked.is_some() && !is_kept {
-                evidence.add(Harm::Lost, index.records[copy.record].count, index.witness(copy, copy.dropped));
-            } else if !index.is_committed(copy) && copy.is_kept() && copy.marker == Some(true) {
-                evidence.add(Harm::AbortUndone, 1, index.witness(copy, None));
-            }
+        let mut used = BTreeSet::new();
+        inputs.iter().for_each(|reading| check_inputs(index, reading, &others, &mut used, &mut evidence));
+        let is_output = |witness: &Witness| witness.partition.as_ref().is_some_and(|partition| outputs.contains(&partition.topic));
+        for (found, is_about_input) in
+            [(check_skips(index, inputs.iter()), true), (nothing_lost(index), false), (all_or_nothing(index), false)]
+        {
+            evidence.cases.extend(found.cases.into_iter().filter(|case| is_about_input || is_output(&case.witness)));
+            let gap = found.gap.filter(|(gap, _, first)| if is_about_input { *gap != Gap::Unfinished } else { is_output(first) });
+            gap.into_iter().for_each(|(gap, count, first)| evidence.add_gap(gap, count, first));
+        }
+        // Output without new input, equal outputs, and aborted output that never came again.
+        let mut committed = BTreeSet::new();
+        let has_equal = own().flat_map(|it| &it.copies).filter_map(|copy| index.copies[*copy].content).any(|it| !committed.insert(it));
+        let is_unexplained =
+            |it: &&Transaction| it.confirmed.is_some() || it.copies.is_empty() || !contents(index, it).is_subset(&committed);
+        let without_input = own().any(|transaction| transaction.writes.is_some() && !used.contains(&transaction.commit_requested));
+        if has_equal || without_input || others.values().any(is_unexplained) {
+            evidence.add_gap(Gap::InsideClient, 1, index.witness_in(Some(inputs[0].log), None));
         }
     }
     evidence
 }
 
-fn check_inputs(index: &Index, reading: &Reading, others: &BTreeMap<EventId, &Transaction>, evidence: &mut Evidence) {
-    let contents =
-        |transaction: &Transaction| BTreeSet::from_iter(transaction.copies.iter().filter_map(|copy| index.copies[*copy].content));
-    // The deliveries of each input since its last commit, and the transaction of that commit.
-    let mut pending: BTreeMap<CopyNumber, Vec<EventId>> = BTreeMap::new();
-    let mut done: BTreeMap<CopyNumber, &Transaction> = BTreeMap::new();
+fn topics<'a>(index: &Index<'a>, transaction: &Transaction) -> BTreeSet<&'a Topic> {
+    transaction.records.iter().filter_map(|record| Some(&index.history.logs[index.records[*record].log?].topic)).collect()
+}
+
+/// The digests of a transaction's outputs, without tombstones, which can't be unique.
+fn contents(index: &Index, transaction: &Transaction) -> BTreeSet<u64> {
+    let copies = transaction.copies.iter().map(|copy| &index.copies[*copy]);
+    copies.filter_map(|copy| copy.content.filter(|content| Some(*content) != index.records[copy.record].key)).collect()
+}
+
+/// Matches the deliveries of each input with its commits. Adds each transaction that has new input to `used`, by its commit request.
+fn check_inputs(
+    index: &Index,
+    reading: &Reading,
+    others: &BTreeMap<EventId, &Transaction>,
+    used: &mut BTreeSet<Option<EventId>>,
+    evidence: &mut Evidence,
+) {
+    // The deliveries of each input that no commit has used, the transaction that has committed it, and the highest commit.
+    let (mut pending, mut done, mut committed) =
+        (BTreeMap::<CopyNumber, Vec<EventId>>::new(), BTreeMap::<CopyNumber, &Transaction>::new(), -1);
     for id in reading.events.iter().copied() {
         let (to, transaction) = match index.event(id).op {
-            Op::Deliver { .. } => {
-                index.deliveries.get(&id).into_iter().flatten().for_each(|copy| pending.entry(*copy).or_default().push(id));
-                continue;
-            }
-            Op::Move { offset, by: Mover::Operator, .. } => {
-                done.retain(|copy, _| index.copies[*copy].position.offset < offset);
-                pending.clear();
-                continue;
-            }
             Op::Move { offset, by: Mover::Commit(transaction), .. } => (offset, transaction.and_then(|it| index.transactions.get(&it))),
-            _ => continue,
+            _ => {
+                for number in index.deliveries.get(&id).into_iter().flatten().copied() {
+                    let deliveries = pending.entry(number).or_default();
+                    // A second delivery is usual only after an abort. One after the commit is too late for the transaction.
+                    let is_explained = |last: &EventId| others.range(*last..id).any(|(_, other)| other.confirmed.is_none());
+                    let is_late = index.copies[number].position.offset < committed && !done.contains_key(&number);
+                    if index.is_judged(id) && (is_late || deliveries.last().is_some_and(|last| !is_explained(last))) {
+                        evidence.add_gap(Gap::InsideClient, 1, witness(index, reading, number, None));
+                    }
+                    deliveries.push(id);
+                }
+                continue;
+            }
         };
+        committed = committed.max(to);
         let requested = transaction.and_then(|transaction| transaction.commit_requested).unwrap_or(id);
         let is_covered =
             |copy: &CopyNumber, deliveries: &mut Vec<EventId>| index.copies[*copy].position.offset < to && deliveries[0] < requested;
         let covered = Vec::from_iter(pending.extract_if(.., is_covered));
-        let has_new_input = covered.iter().any(|(copy, _)| !done.contains_key(copy));
+        let new_count = covered.iter().filter(|(copy, _)| !done.contains_key(copy)).count();
+        used.extend(transaction.filter(|_| new_count > 0).map(|transaction| transaction.commit_requested));
+        let output = transaction.map(|transaction| contents(index, transaction)).unwrap_or_default();
+        let logs = |it: &Transaction| BTreeSet::from_iter(it.copies.iter().map(|copy| index.copies[*copy].log));
         for (number, mut deliveries) in covered {
-            let count = index.records[index.copies[number].record].count;
-            let later = deliveries.split_off(deliveries.partition_point(|delivery| *delivery < requested));
-            pending.extend((!later.is_empty()).then_some((number, later)));
-            let (Some(first), Some(last)) = (deliveries.first().copied(), deliveries.last().copied()) else { continue };
-            let (shown, unclear) = (witness(index, reading, number, Some(id)), witness(index, reading, number, None));
-            let Some(transaction) = transaction else {
-                evidence.add_gap(Gap::InsideClient, count, unclear);
-                continue;
+            let Some(last) = deliveries.iter().copied().rfind(|delivery| *delivery < requested) else { continue };
+            // A commit uses what one client has got so far.
+            deliveries.retain(|delivery| *delivery > requested || index.event(*delivery).node != index.event(last).node);
+            pending.extend((!deliveries.is_empty()).then_some((number, deliveries)));
+            let earlier = transaction.and_then(|transaction| done.insert(number, transaction)).zip(transaction);
+            let is_dropped = |(_, other): (_, &&Transaction)| {
+                let is_own = transaction.is_none_or(|transaction| transaction.producer == other.producer);
+                is_own && other.confirmed.is_none() && !contents(index, other).is_subset(&output)
             };
-            let earlier = done.insert(number, transaction);
+            let is_twice = |(earlier, later): (&Transaction, &Transaction)| {
+                let before = contents(index, earlier);
+                !logs(earlier).is_disjoint(&logs(later)) && (new_count == 0 || (!before.is_empty() && before.is_subset(&output)))
+            };
+            let count = index.records[index.copies[number].record].count;
             if !index.is_judged(id) {
                 continue;
-            }
-            let mut between = others.range(first..requested).map(|(written, other)| (*written, *other));
-            let aborted = between.clone().rfind(|(written, other)| *written > last && other.confirmed.is_none());
-            if let Some(earlier) =
-                earlier.filter(|earlier| earlier.writes.is_some() && transaction.writes.is_some_and(|(_, it)| it > first))
+            } else if earlier.is_some_and(is_twice) {
+                evidence.add(Harm::EffectTwice, count, witness(index, reading, number, Some(id)));
+            } else if !reading.is_external
+                && transaction.is_none_or(|it| it.records.len() < new_count)
+                && others.range(last..requested).any(is_dropped)
             {
-                if !has_new_input || !contents(earlier).is_disjoint(&contents(transaction)) {
-                    evidence.add(Harm::EffectTwice, count, shown);
-                } else {
-                    evidence.add_gap(Gap::InsideClient, count, unclear);
-                }
-            } else if aborted.is_some_and(|(_, aborted)| !reading.is_external && !contents(aborted).is_subset(&contents(transaction))) {
-                evidence.add(Harm::NoEffect, count, shown);
-            } else if aborted.is_some_and(|(_, aborted)| aborted.copies.is_empty() || !contents(aborted).is_subset(&contents(transaction)))
-                || between.any(|(_, other)| other.confirmed.is_some())
-                || (first < last && transaction.writes.is_some_and(|(written, _)| written < last))
-                || !index.is_committed(&index.copies[number])
-            {
-                evidence.add_gap(Gap::InsideClient, count, unclear);
+                evidence.add(Harm::NoEffect, count, witness(index, reading, number, Some(id)));
+            } else if transaction.is_none() || earlier.is_some() || !index.is_committed(&index.copies[number]) {
+                evidence.add_gap(Gap::InsideClient, count, witness(index, reading, number, None));
             } else {
                 evidence.checked += count;
             }

@@ -18,9 +18,15 @@ pub(in crate::judge) fn nothing_lost(index: &Index) -> Evidence {
     for (number, record) in index.records.iter().enumerate().filter(|(_, record)| record.wants_ack) {
         let is_committed = record.transaction.is_none_or(|it| index.transactions.get(&it).is_some_and(|it| it.confirmed.is_some()));
         let is_stored = |copy: CopyNumber| index.copies[copy].is_kept() || index.copies[copy].acked.is_some();
-        if record.acked.is_some() && index.is_judged(record.acked) && is_committed && !index.copies_of(number).any(is_stored) {
-            let client = Some(ReportedClient::Producer(record.producer));
-            evidence.add(Harm::Unstored, record.count, Witness { client, ..index.witness_in(record.log, record.acked) });
+        if !is_committed || index.copies_of(number).any(is_stored) {
+            continue;
+        }
+        let witness = Witness { client: Some(ReportedClient::Producer(record.producer)), ..index.witness_in(record.log, record.acked) };
+        if record.acked.is_some() && index.is_judged(record.acked) {
+            evidence.add(Harm::Unstored, record.count, witness);
+        } else if record.is_external && (record.transaction.is_some() || matches!(record.failed, Some((_, Failure::Unclear)))) {
+            // The application may take a commit, or a later ack, to cover this record.
+            evidence.add_gap(Gap::InsideClient, record.count, witness);
         }
     }
     evidence
@@ -44,7 +50,9 @@ fn check_kept(index: &Index, harm: Harm, told: impl Fn(CopyNumber, &Copy) -> Opt
         let promised = copies.clone().filter_map(|(number, copy)| Some((number, copy, told(number, copy)?)));
         let Some((first_number, first, first_told)) = promised.clone().last() else { continue };
         evidence.checked += if promised.clone().any(|(.., told)| index.is_judged(told)) { record.count } else { 0 };
-        let mut kept = copies.filter(|(_, copy)| copy.is_kept());
+        // A copy that was removed before the promised one was lost can't stand in for it.
+        let stands_in = |copy: &Copy| copy.removed.zip(first.dropped).is_none_or(|(removed, dropped)| first.is_kept() || removed > dropped);
+        let mut kept = copies.filter(|(_, copy)| copy.is_kept() && stands_in(copy));
         if kept.clone().next().is_none() {
             let shown = first.dropped.filter(|_| first.state == State::Lost).or(first.first_marker.map(|(id, _)| id));
             evidence.add(harm, record.count, index.witness(first, shown.map(|id| id.max(first_told))));
@@ -61,42 +69,35 @@ fn check_kept(index: &Index, harm: Harm, told: impl Fn(CopyNumber, &Copy) -> Opt
     evidence
 }
 
-/// The last promised copy of each key, if compaction has removed it and the key does not end with a later value or a later tombstone.
+/// The promised copies that compaction has removed, if a leader has an older value of their key instead, or if what replaced them is
+/// lost or was never committed.
 fn undone_by_compaction(index: &Index, told: &impl Fn(CopyNumber, &Copy) -> Option<EventId>) -> BTreeSet<CopyNumber> {
-    #[derive(Default)]
-    struct Key {
-        promised: Option<CopyNumber>,
-        present: Option<CopyNumber>,
-        last: Option<CopyNumber>,
-    }
-    let mut keys: BTreeMap<_, Key> = BTreeMap::new();
+    let mut keys: BTreeMap<_, Vec<CopyNumber>> = BTreeMap::new();
     for log in index.logs.iter().filter(|log| log.copies.iter().any(|copy| index.copies[*copy].state == State::Compacted)) {
-        for (number, copy) in log.copies.iter().map(|copy| (*copy, &index.copies[*copy])).filter(|(_, copy)| index.is_committed(copy)) {
-            let Some(key) = index.records[copy.record].key else { continue };
-            let key = keys.entry((copy.log, key)).or_default();
-            // A lost copy matters if it can have replaced the promised one.
-            let has_replaced =
-                |promised: CopyNumber| index.copies[promised].removed.is_some_and(|at| copy.dropped.is_none_or(|it| at < it));
-            if copy.is_kept() || key.promised.is_some_and(has_replaced) {
-                key.last = Some(number);
-            }
-            key.promised = told(number, copy).filter(|_| copy.is_kept()).map(|_| number).or(key.promised);
-            key.present =
-                Some(number).filter(|_| copy.is_kept() && matches!(copy.state, State::Present | State::Uncertain)).or(key.present);
+        for (number, copy) in log.copies.iter().map(|copy| (*copy, &index.copies[*copy])) {
+            index.records[copy.record].key.into_iter().for_each(|key| keys.entry((copy.log, key)).or_default().push(number));
         }
     }
-    let is_undone = |key: &Key, promised: CopyNumber| match key.present {
-        Some(present) => present < promised,
-        // Compaction removes the last record of a key only if it is a tombstone, or if it takes an aborted record for a later one.
-        None => key.last.map(|last| &index.copies[last]).is_some_and(|last| {
-            let is_replaced_by =
-                |later: &Copy| later.producer_id.is_some() && index.records[later.record].key == index.records[last.record].key;
-            let later = index.logs[last.log].copies.iter().map(|copy| &index.copies[*copy]).filter(|copy| copy.appended > last.appended);
-            !last.is_kept() || later.filter(|later| later.state == State::Present && later.marker != Some(false)).any(is_replaced_by)
-        }),
-    };
-    let compacted = |copy: &CopyNumber| index.copies[*copy].state == State::Compacted;
-    keys.values().filter_map(|key| key.promised.filter(compacted).filter(|promised| is_undone(key, *promised))).collect()
+    let mut undone = BTreeSet::new();
+    for numbers in keys.values() {
+        let copies = Vec::from_iter(numbers.iter().map(|copy| &index.copies[*copy]));
+        let is_valid = |copy: &Copy| copy.is_kept() && index.is_committed(copy);
+        // For each leader, the last value that it has and the last promised one before its election.
+        for elected in BTreeSet::from_iter(copies.iter().filter_map(|copy| copy.held).chain([EventId::MAX])) {
+            let is_promised =
+                |at: &usize| is_valid(copies[*at]) && told(numbers[*at], copies[*at]).is_some() && copies[*at].appended < elected;
+            let Some(promised) = (0..copies.len()).rfind(is_promised).filter(|at| copies[*at].state == State::Compacted) else { continue };
+            let (earlier, later) = copies.split_at(promised);
+            let is_held = |copy: &&Copy| is_valid(copy) && copy.held >= Some(elected) && copy.appended < elected;
+            let has_replaced = |copy: &&Copy| later[0].removed.is_none_or(|at| copy.appended < at && copy.dropped.is_none_or(|it| at < it));
+            let replacement = later.iter().copied().filter(|copy| copy.marker != Some(false) || copy.held.is_some()).rfind(has_replaced);
+            let is_invalid = elected == EventId::MAX && replacement.is_some_and(|copy| !is_valid(copy));
+            if !later.iter().any(is_held) && (earlier.iter().any(is_held) || is_invalid) {
+                undone.insert(numbers[promised]);
+            }
+        }
+    }
+    undone
 }
 
 /// No log holds two committed copies of a record. A copy that was lost afterwards counts if a consumer has got it.
@@ -113,13 +114,13 @@ pub(in crate::judge) fn stored_once(index: &Index) -> Evidence {
         let was_there = |other: &Copy| other.is_kept() || other.dropped.is_none_or(|dropped| dropped > copy.appended);
         if index.copies_of(copy.record).any(|other| other < number && counts(other) && was_there(&index.copies[other])) {
             evidence.add(Harm::StoredTwice, record.count, index.witness(copy, copy.appended));
-        } else if let Identity::Unknown(..) = record.identity {
-            let gap = if record.is_external { Gap::PartialRecording } else { Gap::InsideClient };
-            evidence.add_gap(gap, record.count, index.witness(copy, None));
-        } else if record.has_double {
+        } else if record.is_external && matches!(record.identity, Identity::Unknown(..)) {
+            evidence.add_gap(Gap::PartialRecording, record.count, index.witness(copy, None));
+        } else if record.has_double || (!record.is_by_client() && copy.acked.is_none()) {
+            // A broker retries its write to a dead-letter queue without idempotence.
             evidence.add_gap(Gap::InsideClient, record.count, index.witness(copy, None));
         } else {
-            evidence.checked += u64::from(copy.is_kept());
+            evidence.checked += if copy.is_kept() { record.count } else { 0 };
         }
     }
     evidence
@@ -139,7 +140,9 @@ pub(in crate::judge) fn missing(index: &Index) -> Evidence {
             let witness = Witness { client: Some(ReportedClient::Producer(record.producer)), ..index.witness_in(record.log, sent) };
             match (record.wants_ack, record.acked, record.failed) {
                 (false, ..) => evidence.add(Harm::MissingWithoutAck, record.count, witness),
-                (true, None, Some((_, Failure::Attempt | Failure::Final))) if record.is_external && record.transaction.is_none() => {
+                (true, None, Some((_, Failure::Attempt | Failure::Final | Failure::Unclear)))
+                    if record.is_external && record.transaction.is_none() =>
+                {
                     evidence.add(Harm::NeverStored, record.count, witness)
                 }
                 _ => {}

@@ -1,13 +1,14 @@
 //! The promises that writes, reads and partitions wait no longer than a limit.
 
-use super::reads::{MAX_FETCH_DURATION, read_all};
-use crate::judge::history::{EventId, Failure, LogChange, LogId, Op, TransactionStep};
-use crate::judge::index::{Index, State};
+use super::reads::{MAX_FETCH_DURATION, add_stuck_readers, check_skips, witness};
+use crate::judge::history::{EventId, Failure, LogChange, LogId, Op, Reach, TransactionStep};
+use crate::judge::index::Index;
+use crate::judge::logs::Stall;
 use crate::judge::readings::{Progress, Reading};
 use crate::judge::report::ReportedClient;
 use crate::judge::verdict::{Evidence, Gap, Harm, Witness};
 use crate::ledger::OffsetAndEpoch;
-use crate::sim::{EPOCH, Micros, NodeId, SECOND};
+use crate::sim::{EPOCH, Micros, SECOND};
 use std::collections::BTreeMap;
 
 /// A new partition needs a moment to get its first leader. A shorter wait than this is not an outage.
@@ -63,12 +64,15 @@ impl Wait {
 /// Checks the waits that began before the end of the run. Healing would shorten them, so they are measured only until then.
 fn check(index: &Index, waits: &[Wait], limit: Micros) -> Evidence {
     let mut evidence = Evidence::default();
-    for wait in waits.iter().filter(|wait| wait.from <= index.end() && index.is_judged(wait.ended())) {
+    for wait in
+        waits.iter().filter(|wait| wait.from <= index.end() && Some(wait.from) != index.history.healed_at && index.is_judged(wait.ended()))
+    {
         let horizon = if wait.is_external { index.end() } else { index.history.healed_at.unwrap_or(index.now) };
         let witness = wait.witness(index, horizon);
         match if witness.fact.is_some() { wait.end } else { End::Open } {
             _ if witness.duration() > limit => evidence.add(wait.harm, wait.count, witness),
             End::Failed(_) => evidence.add(wait.failure(), wait.count, Witness { from: witness.to, ..witness }),
+            End::Abandoned(_) if wait.harm != Harm::ReadDelay => evidence.add_gap(Gap::Unfinished, wait.count, witness),
             End::Abandoned(_) | End::Open if witness.duration() > MAX_FETCH_DURATION || wait.harm == Harm::Offline => {
                 evidence.add_gap(Gap::Unfinished, wait.count, witness)
             }
@@ -97,37 +101,55 @@ pub(in crate::judge) fn write_within(index: &Index, limit: Micros) -> Evidence {
             );
         }
     }
-    if index.records.iter().any(|record| record.is_external) {
-        add_hidden_waits(index, limit, &mut evidence);
+    // After trouble, it sends nothing until it has a leader, a coordinator and its metadata again.
+    let troubles = Vec::from_iter(index.history.events.iter().filter(|event| matches!(event.op, Op::Trouble)).map(|event| event.at));
+    let mut writers: BTreeMap<_, Vec<Micros>> = BTreeMap::new();
+    for record in index.records.iter().filter(|record| record.is_external) {
+        writers.entry((record.producer, record.log)).or_default().push(index.event(record.written).at);
     }
+    for ((client, log), writes) in writers {
+        let end = index.exits.get(&client).map_or(index.end(), |exit| index.event(*exit).at);
+        for (last, to) in [Micros::MIN].iter().chain(&writes).zip(writes.iter().copied().chain([end])) {
+            let from = troubles.get(troubles.partition_point(|at| at < last)).copied().filter(|from| to - from > limit);
+            let witness =
+                from.map(|from| Witness { from, to, client: Some(ReportedClient::Producer(client)), ..index.witness_in(log, None) });
+            witness.into_iter().for_each(|witness| evidence.add_gap(Gap::InsideClient, 1, witness));
+        }
+    }
+    add_stalls(index, |stall| stall.may_write && (stall.is_stuck || stall.to - stall.from > limit), &mut evidence);
     evidence
 }
 
-/// A real client sends nothing to a partition without a leader, so its wait is not on the wire.
-fn add_hidden_waits(index: &Index, limit: Micros, evidence: &mut Evidence) {
-    let outages = outages(index).into_iter().map(|outage| outage.witness(index, index.end()));
-    outages.filter(|outage| outage.duration() > limit).for_each(|outage| evidence.add_gap(Gap::InsideClient, 1, outage));
+fn add_stalls(index: &Index, is_too_long: impl Fn(&Stall) -> bool, evidence: &mut Evidence) {
+    for Stall { client, from, to, .. } in index.stalls.iter().filter(|stall| is_too_long(stall)) {
+        let client = Some(ReportedClient::Consumer(*client));
+        evidence.add_gap(Gap::InsideClient, 1, Witness { from: *from, to: *to, client, ..Witness::default() });
+    }
 }
 
 /// Each committed record is delivered within the limit to each reader that wants it. None is skipped.
 pub(in crate::judge) fn read_within(index: &Index, readings: &[Reading], limit: Micros) -> Evidence {
     let mut evidence = check(index, &reads(index, readings), limit);
-    // A real client without a group can mean to leave records out.
-    let skips = read_all(index, readings.iter().filter(|reading| reading.is_group() || !reading.is_external));
+    for (reading, (copy, progress)) in readings.iter().flat_map(|reading| reading.due.iter().map(move |due| (reading, due))) {
+        let is_open = match progress {
+            Progress::Dropped { again: Some(id), .. } => index.event(*id).at - index.event(index.copies[*copy].appended).at > limit,
+            // A real client without a group can mean to leave records out.
+            Progress::Skipped(_) => reading.is_external && !reading.is_group(),
+            _ => false,
+        };
+        is_open.then(|| evidence.add_gap(Gap::InsideClient, 1, witness(index, reading, *copy, None)));
+    }
+    let skips = check_skips(index, readings.iter().filter(|reading| reading.is_group() || !reading.is_external));
     evidence.cases.extend(skips.cases);
     skips.gap.into_iter().for_each(|(gap, count, first)| evidence.add_gap(gap, count, first));
+    add_stuck_readers(index, readings, &mut evidence);
+    add_stalls(index, |stall| stall.may_read && stall.group.is_none() && stall.to - stall.from > limit, &mut evidence);
     evidence
 }
 
 /// No partition is without a leader that clients can reach for longer than the limit.
 pub(in crate::judge) fn online_within(index: &Index, limit: Micros) -> Evidence {
     Evidence { checked: index.logs.len() as u64, ..check(index, &outages(index), limit) }
-}
-
-/// The first exit of a client after an event.
-fn exit_after(exits: &BTreeMap<NodeId, Vec<EventId>>, client: NodeId, id: EventId) -> Option<EventId> {
-    let exits = exits.get(&client)?;
-    exits.get(exits.partition_point(|exit| *exit < id)).copied()
 }
 
 /// The waits of all writes and commits.
@@ -138,13 +160,9 @@ pub(in crate::judge) fn writes(index: &Index) -> Vec<Wait> {
         let (client, is_external) = (Some(ReportedClient::Producer(event.node)), event.is_external);
         // After `max.block.ms`, the call throws even if it succeeds later.
         let limit = if let Op::Transaction { step: TransactionStep::Call { limit, .. }, .. } = event.op { limit } else { None };
-        let is_late = |id: EventId| limit.is_some_and(|limit| index.event(id).at - event.at >= limit);
-        let end = if let End::Served(id) = end
-            && is_late(id)
-        {
-            End::Failed(id)
-        } else {
-            end
+        let end = match end {
+            End::Served(id) | End::Abandoned(id) if limit.is_some_and(|limit| index.event(id).at - event.at >= limit) => End::Failed(id),
+            end => end,
         };
         Wait { harm, client, log: None, position: None, count: 1, from: event.at, end, is_external }
     };
@@ -170,18 +188,31 @@ pub(in crate::judge) fn writes(index: &Index) -> Vec<Wait> {
             .into_values()
             .map(|call| commit_wait(call, index.exits.get(&index.event(call).node).map_or(End::Open, |id| End::Abandoned(*id)))),
     );
-    for record in index.records.iter().filter(|record| record.is_by_client() && (record.wants_ack || !record.is_external)) {
-        let aborted = record.transaction.and_then(|it| index.transactions.get(&it)?.aborted).filter(|id| *id > record.written);
+    for record in index
+        .records
+        .iter()
+        .filter(|record| (record.is_by_client() || record.failed.is_some()) && (record.wants_ack || !record.is_external))
+    {
+        let aborted = record.first_transaction.and_then(|it| index.transactions.get(&it)?.aborted);
+        let aborted = aborted.filter(|id| record.is_external && *id > record.written && record.acked.is_none_or(|acked| acked > *id));
+        let exit = || {
+            exits
+                .get(&record.producer)?
+                .iter()
+                .copied()
+                .find(|exit| index.event(*exit).at >= record.created_at && (*exit > record.written || record.log.is_none()))
+        };
         let end = match (record.acked, record.failed) {
             (_, Some((failed, Failure::Final | Failure::Refused))) if record.acked.is_none_or(|acked| failed < acked) => {
                 End::Failed(failed)
             }
+            _ if aborted.is_some() => aborted.map_or(End::Open, End::Abandoned),
             (Some(acked), _) if record.wants_ack => End::Served(acked),
             (Some(id), _) | (None, Some((id, Failure::Withdrawn))) => End::Withdrawn(id),
-            _ if record.is_external && aborted.is_some() => aborted.map_or(End::Open, End::Abandoned),
+
             // A real client that has ended without an ack has given the record up.
             _ if record.is_external => index.exits.get(&record.producer).map_or(End::Open, |id| End::Failed(*id)),
-            _ => exit_after(&exits, record.producer, record.written).map_or(End::Open, End::Abandoned),
+            _ => exit().map_or(End::Open, End::Abandoned),
         };
         let from = if record.is_external { index.event(record.written).at } else { record.created_at };
         let (client, is_external) = (Some(ReportedClient::Producer(record.producer)), record.is_external);
@@ -195,19 +226,18 @@ pub(in crate::judge) fn reads(index: &Index, readings: &[Reading]) -> Vec<Wait> 
     let mut waits = Vec::new();
     let application_end = index.application_end();
     for reading in readings {
-        let began =
-            reading.wants.iter().map(|want| want.start).chain(reading.events.first().copied().filter(|_| reading.wants.is_empty())).min();
+        let (first, last) = (reading.events.first().copied(), reading.events.last().copied());
         for (number, progress) in &reading.due {
             let copy = &index.copies[*number];
-            // A group is expected back. Nothing waits for a consumer without one while it is closed.
-            let wanted = reading.wants.iter().filter(|want| want.end > copy.appended);
-            let since = if reading.is_group() { began } else { wanted.clone().map(|want| want.start).min().or(began) };
+            let wants = reading.wants.iter().filter(|want| want.events.end > copy.appended);
             let end = match *progress {
-                Progress::Read(id) => End::Served(id),
-                Progress::BeforeStart(id) => End::Withdrawn(id),
-                Progress::Unread if copy.state != State::Uncertain || copy.acked.is_some() => {
-                    let exit = || reading.events.last().and_then(|id| index.exits.get(&index.event(*id).node)).copied();
-                    let closed = if reading.wants.is_empty() { exit() } else { Some(wanted.map(|want| want.end).max().unwrap_or(0)) };
+                Progress::Read(id) | Progress::Dropped { first: id, .. } => End::Served(id),
+                Progress::Excused(id) => End::Withdrawn(id),
+                // A real client without a group that has read to the end may be done.
+                Progress::Unread if reading.is_external && !reading.is_group() && last < Some(copy.appended) => continue,
+                Progress::Unread => {
+                    let exit = || last.and_then(|id| index.exits.get(&index.event(id).node)).copied();
+                    let closed = wants.clone().map(|want| want.closed.unwrap_or(want.events.end)).max().or_else(exit);
                     let ends = [closed, index.logs[reading.log].deleted.map(|(id, _)| id), application_end.filter(|_| reading.is_external)];
                     match ends.into_iter().flatten().min() {
                         Some(id) if id < copy.appended => continue,
@@ -217,6 +247,7 @@ pub(in crate::judge) fn reads(index: &Index, readings: &[Reading]) -> Vec<Wait> 
                 }
                 _ => continue,
             };
+            let since = wants.map(|want| want.events.start).next().or(first.filter(|_| reading.wants.is_empty()));
             let from = index.event(copy.appended.max(since.unwrap_or(0))).at;
             let (client, log, position) = (Some(reading.reader.clone()), Some(reading.log), Some(copy.position));
             let (count, is_external) = (index.records[copy.record].count, reading.is_external);
@@ -240,8 +271,9 @@ pub(in crate::judge) fn outages(index: &Index) -> Vec<Wait> {
     for (id, event) in index.history.events.iter().enumerate() {
         let Op::Log { log, change } = &event.op else { continue };
         match change {
-            LogChange::Create { .. } | LogChange::Online(false) => _ = offline.entry(*log).or_insert(id),
-            LogChange::Online(true) => offline.remove(log).into_iter().for_each(|since| add(*log, since, End::Served(id))),
+            LogChange::Create { .. } | LogChange::Reach(Reach::Offline) => _ = offline.entry(*log).or_insert(id),
+            LogChange::Reach(Reach::Unobserved) => _ = offline.remove(log),
+            LogChange::Reach(Reach::Online) => offline.remove(log).into_iter().for_each(|since| add(*log, since, End::Served(id))),
             LogChange::Delete { .. } => offline.remove(log).into_iter().for_each(|since| add(*log, since, End::Abandoned(id))),
             _ => {}
         }

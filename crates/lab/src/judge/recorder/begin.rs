@@ -4,7 +4,7 @@ use super::Recorder;
 use super::coordinator_state::CoordinatorState;
 use super::leaders::Leaders;
 use super::producers::key_digest;
-use crate::judge::history::{Contents, Delivery, Failure, Group, LogChange, LogId, Mover, Op, TransactionStep, Write};
+use crate::judge::history::{Contents, Delivery, Failure, Group, LogChange, LogId, Mover, Op, Reach, TransactionStep, Write};
 use crate::judge::logs;
 use crate::kafka::clients::consumer::OffsetReset;
 use crate::kafka::log::Log;
@@ -31,11 +31,13 @@ impl Recorder {
             let state = &mut recorder.logs[log];
             state.leader = logs::acting_leader(world, &partition).map(|leader| (0, NodeId(leader)));
             state.leaders.extend(world.brokers.keys().map(|id| NodeId(*id)));
-            if let Some(stored) = logs::candidates(world, &partition).pop() {
+            if let Some((_, stored)) = logs::replicas(world, &partition).pop() {
                 recorder.logs[log].replicated_to = stored.end_offset();
                 recorder.add_records(world, log, stored, &mut written);
             }
-            recorder.add(Op::Log { log, change: LogChange::Online(!recorder.leaders.is_offline(&partition)) });
+            if recorder.leaders.is_offline(&partition) {
+                recorder.add(Op::Log { log, change: LogChange::Reach(Reach::Offline) });
+            }
         }
         for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
             let pending = world.ledger.recent_sends(*node).filter(|sent| !sent.is_complete() && producer.client.has_sent(sent.record));
@@ -114,9 +116,9 @@ impl Recorder {
     fn add_readers(&mut self, world: &World) {
         let mut positions: Vec<(NodeId, Option<Group>, TopicPartition, i64)> = Vec::new();
         for (node, consumer) in world.consumers().filter(|(node, _)| world.is_up(**node)) {
-            let from_start = consumer.client.config().auto_offset_reset != OffsetReset::Latest;
+            let from_start = matches!(consumer.client.config().auto_offset_reset, OffsetReset::Earliest | OffsetReset::None);
             self.consumers.simulated.insert(*node, (consumer.group.clone(), from_start));
-            self.want(*node, consumer.group.clone(), consumer.subscription.assigned().into());
+            self.want(*node, consumer.group.clone(), Some(consumer.subscription.assigned().into()));
             let known = consumer.client.positions().filter_map(|(partition, position)| Some((partition.clone(), position.valid_offset()?)));
             positions.extend(known.map(|(partition, offset)| (*node, consumer.group.clone(), partition, offset)));
         }
@@ -130,7 +132,7 @@ impl Recorder {
         }
         for (node, client) in world.clients.iter().filter(|(node, _)| world.is_up(**node)) {
             if let Some((group, topics)) = client.subscription() {
-                self.want(*node, Some(group.clone()), topics.iter().map(|topic| TopicPartition::new(topic, -1)).collect());
+                self.want(*node, Some(group.clone()), Some(topics.iter().map(|topic| TopicPartition::new(topic, -1)).collect()));
             }
         }
         for (node, client) in world.outside_clients().filter(|(node, _)| world.is_up(**node)) {

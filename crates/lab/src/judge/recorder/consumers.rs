@@ -34,7 +34,7 @@ impl Recorder {
         if self.is_external() { assigned() } else { self.consumers.simulated.get(&self.node())?.0.clone() }
     }
 
-    pub(super) fn want(&mut self, node: NodeId, group: Option<Group>, partitions: Rc<[TopicPartition]>) {
+    pub(super) fn want(&mut self, node: NodeId, group: Option<Group>, partitions: Option<Rc<[TopicPartition]>>) {
         let from_start = !self.external.contains(&node) && self.consumers.simulated.get(&node).is_some_and(|(_, from_start)| *from_start);
         self.add_for(node, Op::Want { group, partitions, from_start });
     }
@@ -55,20 +55,17 @@ impl Recorder {
         match fact {
             Fact::ConsumerStarted { group, assigned, resets_to_latest } => {
                 let earlier = self.consumers.simulated.insert(node, (group.clone(), !resets_to_latest));
-                earlier.into_iter().for_each(|(group, _)| self.want(node, group, [].into()));
+                earlier.into_iter().for_each(|(group, _)| self.want(node, group, Some([].into())));
                 self.consumers.terms.insert(node, number);
-                self.want(node, group.clone(), assigned[..].into());
+                self.want(node, group.clone(), Some(assigned[..].into()));
             }
             Fact::Subscribed { group, topics } => {
                 self.consumers.simulated.entry(node).or_default().0 = Some(group.clone());
-                self.want(node, Some(group.clone()), topics.iter().map(|topic| TopicPartition::new(topic, -1)).collect());
+                self.want(node, Some(group.clone()), Some(topics.iter().map(|topic| TopicPartition::new(topic, -1)).collect()));
             }
             Fact::Stopped if !self.is_external() => {
                 let Some((group, _)) = self.consumers.simulated.get(&node).cloned() else { return };
-                self.want(node, group.clone(), [].into());
-                if group.is_none() {
-                    self.add(Op::Forget { group });
-                }
+                self.want(node, group, None);
             }
             Fact::PartitionsAssigned { group, partitions, .. } => {
                 self.consumers.terms.insert(node, number);
@@ -78,7 +75,7 @@ impl Recorder {
                         groups.retain(|(other, _)| other != group);
                         groups.push((group.clone(), true));
                     }
-                    self.want(node, Some(group.clone()), partitions[..].into());
+                    self.want(node, Some(group.clone()), Some(partitions[..].into()));
                 }
             }
             Fact::RecordsRead { partition, topic_id, ranges, isolation, connection, .. } => {
@@ -111,8 +108,9 @@ impl Recorder {
                 let by = Mover::Fetch { from: *from, is_read_committed: *isolation == Isolation::LastStable };
                 self.add_move(self.group_of(partition), partition, *to, by);
             }
-            Fact::PositionReset { partition, offset } => {
-                self.consumers.terms.insert(node, number);
+            Fact::PositionReset { partition, offset } | Fact::ListedOffsetFetched { partition, offset } => {
+                // A real client reports a new position also for a seek.
+                self.consumers.terms.extend((!self.is_external()).then_some((node, number)));
                 self.add_move(self.group_of(partition), partition, *offset, Mover::Consumer);
             }
             Fact::SharePositionLoaded { group, partition, offset, .. } => {
@@ -122,12 +120,17 @@ impl Recorder {
             Fact::ResetRequested { group, offsets } => {
                 self.consumers.resets.extend(offsets.iter().map(|(partition, offset)| (group.clone(), partition.clone(), *offset)))
             }
-            Fact::OffsetsLookedUp { group } => _ = self.consumers.lookups.insert((group.clone(), node)),
+            Fact::OffsetsLookedUp { group } => {
+                self.consumers.lookups.insert((group.clone(), node));
+                self.add(Op::Lookup { group: group.clone() });
+            }
+            Fact::FetchConnectionClosed { .. } => _ = self.consumers.terms.insert(node, number),
             Fact::ReadsForGroup { group, partitions } if self.is_external() => partitions.iter().for_each(|it| self.claim(node, group, it)),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 let decided = producer_id.and_then(|id| self.producers.decided.get(&id).copied());
                 for (partition, offset) in offsets {
-                    let is_reset = decided.is_none() && self.is_reset(group, partition, *offset);
+                    // The admin client of KafkaJS joins the group, and commits a negative offset for the start of the log.
+                    let is_reset = decided.is_none() && (self.is_reset(group, partition, *offset) || *offset < 0);
                     let by = if is_reset { Mover::Operator } else { Mover::Commit(decided.map(|(_, transaction)| transaction)) };
                     // A transaction names no consumer. It is the one that has looked up the group's offsets, or has the producer's id.
                     let is_assigned =
@@ -161,9 +164,9 @@ impl Recorder {
                     groups.iter_mut().filter(|(other, _)| other == group).for_each(|(_, is_live)| *is_live = false);
                     members.extend(groups.extract_if(.., |(other, _)| is_over && other == group).map(|_| *client));
                 }
-                members.into_iter().for_each(|member| self.want(member, Some(group.clone()), [].into()));
+                members.into_iter().for_each(|member| self.want(member, Some(group.clone()), None));
                 if is_deleted {
-                    self.add(Op::Forget { group: Some(group.clone()) });
+                    self.add(Op::Forget { group: group.clone() });
                 }
             }
             _ => {}

@@ -3,6 +3,7 @@
 
 use crate::cluster::trace::TraceEntry;
 use crate::cluster::{FIRST_CLIENT, FIRST_CONTROLLER};
+use crate::judge::history::Reach;
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{Topic, TopicPartition, is_internal};
@@ -26,6 +27,9 @@ struct Leader {
 pub(super) struct Leaders {
     partitions: BTreeMap<TopicPartition, Leader>,
     network: Network,
+    /// The clients that are known, each with whether only a cut has named it. A simulated one is running then, and a real one has yet to come.
+    clients: BTreeMap<NodeId, bool>,
+    has_external_clients: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -64,10 +68,10 @@ impl Network {
 
 impl Leader {
     /// Returns the new state if it has changed.
-    fn update(&mut self, network: &Network) -> Option<bool> {
+    fn update(&mut self, network: &Network) -> Option<Reach> {
         self.broker.take_if(|_| self.is_revoked && network.is_controller_reachable());
         let is_online = self.broker.is_some_and(|broker| network.is_reachable(broker));
-        (std::mem::replace(&mut self.is_online, is_online) != is_online).then_some(is_online)
+        (std::mem::replace(&mut self.is_online, is_online) != is_online).then_some(if is_online { Reach::Online } else { Reach::Offline })
     }
 }
 
@@ -80,6 +84,7 @@ impl Leaders {
         let isolated = brokers().filter(|node| world.is_isolated(*node)).collect();
         let controller = world.nodes(&NodeName::Role(Role::ActiveController)).first().copied();
         let mut leaders = Leaders { network: Network { running, paused, cuts, isolated, controller }, ..Leaders::default() };
+        leaders.clients.extend(world.clients.keys().map(|client| (*client, false)));
         for partition in world.user_topics().flat_map(|topic| world.partitions(topic)) {
             // Until the elected broker takes office, a previous leader may still act.
             let epoch_led_by = |broker: NodeId| {
@@ -103,11 +108,26 @@ impl Leaders {
     }
 
     /// Returns the partitions that the fact brings online or takes offline.
-    pub(super) fn on_fact(&mut self, TraceEntry { node, fact, .. }: &TraceEntry) -> Vec<(TopicPartition, bool)> {
+    pub(super) fn on_fact(&mut self, entry @ TraceEntry { node, fact, .. }: &TraceEntry) -> Vec<(TopicPartition, Reach)> {
+        if *fact == Fact::Connected && !std::mem::replace(&mut self.has_external_clients, true) {
+            self.network.running.retain(|client| self.clients.get(client) != Some(&true));
+            let back = self.partitions.iter_mut().filter_map(|(partition, leader)| leader.update(&self.network).map(|_| partition.clone()));
+            let unobserved = Vec::from_iter(back.map(|partition| (partition, Reach::Unobserved)));
+            return [unobserved, self.on_fact(entry)].concat();
+        }
         let Network { running, paused, cuts, isolated, controller } = &mut self.network;
         // Only brokers report their start. A client is known from its first fact on, but the link of one that is down can fail too.
         let is_link = matches!(fact, Fact::LinkCut { .. } | Fact::LinkSlowed { .. } | Fact::LinkHealed { .. });
         let is_new_client = node.0 >= FIRST_CLIENT && !is_link && running.insert(*node);
+        self.clients.extend((node.0 >= FIRST_CLIENT && !is_link).then_some((*node, false)));
+        if let Fact::LinkCut { from, to, .. } = fact
+            && from.max(to).0 >= FIRST_CLIENT
+            && !self.has_external_clients
+            && !self.clients.contains_key(from.max(to))
+        {
+            self.clients.insert(*from.max(to), true);
+            running.insert(*from.max(to));
+        }
         match fact {
             Fact::BecameLeader { partition, leader_epoch, .. } => {
                 // A broker that was paused or cut off can learn of its election after it was deposed.
@@ -130,7 +150,7 @@ impl Leaders {
             Fact::RecordAcknowledged { partition, offset: Some(_), .. } | Fact::BatchAcknowledged { partition, .. }
                 if self.partitions.get(partition).is_some_and(|leader| leader.is_revoked && !leader.is_online) =>
             {
-                return vec![(partition.clone(), true), (partition.clone(), false)];
+                return vec![(partition.clone(), Reach::Online), (partition.clone(), Reach::Offline)];
             }
             Fact::TopicCreated { topic, partitions, .. } => return self.add_partitions(topic, 0..*partitions),
             Fact::PartitionsAdded { topic, from, to } => return self.add_partitions(topic, *from..*to),
@@ -174,7 +194,7 @@ impl Leaders {
         self.partitions.iter_mut().filter_map(|(partition, leader)| Some((partition.clone(), leader.update(&self.network)?))).collect()
     }
 
-    fn add_partitions(&mut self, topic: &Topic, indexes: Range<i32>) -> Vec<(TopicPartition, bool)> {
+    fn add_partitions(&mut self, topic: &Topic, indexes: Range<i32>) -> Vec<(TopicPartition, Reach)> {
         indexes.filter(|_| !is_internal(topic)).for_each(|index| _ = self.partitions.entry(TopicPartition::new(topic, index)).or_default());
         Vec::new()
     }
@@ -184,9 +204,9 @@ impl Leaders {
         partition: &TopicPartition,
         applies: impl Fn(&Leader) -> bool,
         new: impl Fn(&Leader) -> Leader,
-    ) -> Vec<(TopicPartition, bool)> {
+    ) -> Vec<(TopicPartition, Reach)> {
         let Some(leader) = self.partitions.get_mut(partition).filter(|leader| applies(leader)) else { return Vec::new() };
         *leader = new(leader);
-        Vec::from_iter(leader.update(&self.network).map(|is_online| (partition.clone(), is_online)))
+        Vec::from_iter(leader.update(&self.network).map(|reach| (partition.clone(), reach)))
     }
 }

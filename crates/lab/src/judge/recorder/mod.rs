@@ -80,8 +80,8 @@ impl Recorder {
             return;
         }
         self.on_log_fact(&entry.fact);
-        for (partition, is_online) in self.leaders.on_fact(entry) {
-            self.change_log(&partition, LogChange::Online(is_online));
+        for (partition, reach) in self.leaders.on_fact(entry) {
+            self.change_log(&partition, LogChange::Reach(reach));
         }
         self.on_producer_fact(&entry.fact);
         self.on_consumer_fact(&entry.fact);
@@ -173,6 +173,12 @@ impl Recorder {
             Fact::PartitionsAdded { topic, from, to } => {
                 let first = self.log(&TopicPartition::new(topic, 0));
                 self.create_logs(topic, *from..*to, self.logs[first].topic_id);
+            }
+            Fact::AdminRequestOutdated { resource } => {
+                // The resource is a topic, or else the brokers.
+                let is_topic = self.log_ids.keys().any(|partition| partition.topic == *resource);
+                let logs = self.log_ids.iter().filter(|(partition, _)| !is_topic || partition.topic == *resource).map(|(_, log)| *log);
+                Vec::from_iter(logs).into_iter().for_each(|log| self.add(Op::Log { log, change: LogChange::Outdated }));
             }
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
             Fact::TopicDeleted { topic } => {

@@ -3,7 +3,7 @@
 use super::Recorder;
 use crate::judge::history::{Contents, Failure, LogChange, LogId, Op, TransactionId, TransactionStep, Write};
 use crate::kafka::errors::Exception;
-use crate::kafka::fact::{AckSource, Fact, TransactionEndReason};
+use crate::kafka::fact::{AckSource, Fact, ShareChange, TransactionEndReason};
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{Digests, OffsetRange, RecordDigest, RecordId, TopicPartition};
 use crate::ledger::OffsetAndEpoch;
@@ -206,11 +206,11 @@ impl Recorder {
                 let write = attempt.id;
                 self.add(Op::Ack { write, position: Some(OffsetAndEpoch { epoch: *leader_epoch, offset: *base_offset }) });
             }
-            Fact::BatchAssumedStored { partition, records, is_certain: true, digests, .. } => {
+            Fact::BatchAssumedStored { partition, records, is_certain, digests, .. } => {
                 let Some(write) = self.attempt((node, partition), (*records).into(), digests, |_| false).map(|attempt| attempt.id) else {
                     return;
                 };
-                self.add(Op::Ack { write, position: None });
+                self.add(if *is_certain { Op::Ack { write, position: None } } else { Op::Fail { write, failure: Failure::Unclear } });
             }
             Fact::RequestFailed { request: Api::Produce, partition: Some(partition), error } => {
                 let mut attempts = self.producers.attempts.get_mut(&(node, partition.clone())).into_iter().flatten();
@@ -220,10 +220,12 @@ impl Recorder {
                     (attempt.id, if error.is_some_and(|error| !error.is_retriable()) { Failure::Final } else { Failure::Attempt });
                 self.add(Op::Fail { write, failure });
             }
-            Fact::Killed | Fact::Stopped if !self.is_external() => {
-                self.producers.transactional_ids.remove(&node);
-                self.producers.open.retain(|(producer, _), _| *producer != node);
+            Fact::RecordsShared { partition, change: ShareChange::DeadLetterFailed, .. } => {
+                let log = self.log(partition);
+                let write = self.add_unseen_write(node, log, Contents::Unknown { count: 1, timestamp_ms: now }, None);
+                self.add(Op::Fail { write, failure: Failure::Final });
             }
+            Fact::Killed | Fact::Stopped => _ = self.producers.transactional_ids.remove(&node),
             _ => self.on_transaction_fact(fact),
         }
     }
