@@ -1,5 +1,6 @@
 //! Tests the judge: its verdicts on labelled runs, which README.md describes, and the reports that are built on them.
 
+mod all_or_nothing;
 mod comparisons;
 mod counts;
 mod effect_once;

@@ -149,7 +149,7 @@ pub(super) enum Failure {
     Attempt,
     /// The write has failed for good.
     Final,
-    /// The write has failed, but the client may take a later ack for it.
+    /// A request has failed, and the client may or may not take a later ack for it.
     Unclear,
     /// The application has aborted its transaction.
     Withdrawn,

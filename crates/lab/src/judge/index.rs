@@ -146,6 +146,7 @@ pub(super) struct Index<'a> {
     by_content: BTreeMap<(&'a Topic, Identity), RecordNumber>,
     producers: BTreeSet<NodeId>,
     last_trouble: Option<EventId>,
+    last_failed: Option<RecordNumber>,
 }
 
 impl<'a> Index<'a> {
@@ -164,12 +165,13 @@ impl<'a> Index<'a> {
     fn of_history(history: &'a History, now: Micros, repeating: &BTreeSet<&Topic>) -> Index<'a> {
         let (records, copies, transactions, deliveries, exits, writes, written, by_content, producers, last_trouble) = Default::default();
         let logs = vec![LogIndex::default(); history.logs.len()];
-        let (ambiguous_logs, stalls, lookups) = Default::default();
+        let (ambiguous_logs, stalls, lookups, last_failed) = Default::default();
         let mut index = Index {
             history,
             now,
             stalls,
             lookups,
+            last_failed,
             ambiguous_logs,
             records,
             copies,
@@ -191,7 +193,9 @@ impl<'a> Index<'a> {
                 Op::Write(write) if !index.writes.contains_key(&write.id) => index.on_write(id, event, write, repeating),
                 Op::Ack { write, position } => index.on_ack(id, *write, *position),
                 Op::Fail { write, failure } => {
-                    index.records_of(*write).into_iter().for_each(|record| index.records[record].failed = Some((id, *failure)));
+                    for record in index.records_of(*write) {
+                        (index.records[record].failed, index.last_failed) = (Some((id, *failure)), Some(record));
+                    }
                     index.last_trouble = Some(id);
                 }
                 Op::Transaction { transaction, step } => {
@@ -202,7 +206,9 @@ impl<'a> Index<'a> {
                             transaction.producer = Some(event.node);
                         }
                         TransactionStep::Confirmed { is_commit: true } => transaction.confirmed = Some(id),
-                        TransactionStep::Aborted => (transaction.aborted, index.last_trouble) = (Some(id), Some(id)),
+                        TransactionStep::Aborted => {
+                            (transaction.aborted, index.last_trouble) = (transaction.aborted.or(Some(id)), Some(id))
+                        }
                         _ => {}
                     }
                 }
@@ -247,9 +253,11 @@ impl<'a> Index<'a> {
             let is_same = |record: &RecordNumber| {
                 let record = &self.records[*record];
                 let values_repeat = record.is_tombstone() || topic.is_some_and(|topic| repeating.contains(topic));
-                let is_alike = record.transaction.is_some() == write.transaction.is_some();
-                self.last_trouble > Some(record.last_written)
-                    && is_alike
+                let is_retrying = self
+                    .last_failed
+                    .is_some_and(|failed| self.records[failed].acked.is_none() && self.records[failed].producer == event.node);
+                (is_retrying || self.last_trouble > Some(record.last_written))
+                    && record.last_written < id
                     && ((record.wants_ack && record.acked.is_none()) || !values_repeat)
             };
             let number = equal.filter(is_same).unwrap_or(self.records.len());

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// How long a reader usually needs for its first position. With `latest`, it passes the records that are written meanwhile.
-const MAX_START_DURATION: Micros = 10 * SECOND;
+pub(super) const MAX_START_DURATION: Micros = 10 * SECOND;
 
 /// A group, or a consumer without one, in one log.
 pub(super) struct Reading {
@@ -188,7 +188,8 @@ impl Reading {
     fn find_terms(&self, index: &Index, first_in_topic: Option<EventId>) -> Vec<Term> {
         // A reader that is at work in a topic must read the whole of a partition that is added, or of a topic that is created again.
         // So must one that begins without choosing a position, because it has kept that of the deleted topic.
-        let keeps_position = self.events.first().is_some_and(|id| matches!(index.event(*id).op, Op::Deliver { .. }));
+        let keeps_position =
+            self.events.first().is_some_and(|id| matches!(index.event(*id).op, Op::Deliver { .. } | Op::Move { by: Mover::Commit(_), .. }));
         let is_running = |at: EventId| self.wants.iter().any(|want| want.events.contains(&at));
         let is_expected = |(created, is_new_topic): &(EventId, bool)| {
             first_in_topic.is_some_and(|first| first < *created) && (!is_new_topic || keeps_position || is_running(*created))
@@ -236,8 +237,10 @@ impl Reading {
                 Op::Deliver { delivery, .. } if !delivery.is_acquisition => {
                     for copy in index.deliveries.get(&id).into_iter().flatten().map(|copy| &index.copies[*copy]) {
                         let progress = delivered.entry(copy.record).or_insert(Progress::Read(id));
-                        if let Progress::Dropped { again, .. } = progress {
-                            *again = Some(id);
+                        if let Progress::Read(first) | Progress::Dropped { first, .. } = *progress
+                            && (*progress != Progress::Read(first) || uncommitted.contains(&(copy.position.offset, copy.record)))
+                        {
+                            *progress = Progress::Dropped { first, again: Some(id) };
                         }
                         // A member of a share group gets again what it does not acknowledge.
                         if index.event(id).is_external && self.is_group() && !self.is_share_group {
@@ -289,10 +292,15 @@ impl Reading {
                 return (is_wanted && copy.is_kept() && self.terms.is_empty()).then_some(Progress::Unread);
             };
             if self.is_before_start(copy) {
-                let (since, created) = (want?.events.start, index.logs[self.log].created.map_or(0, |(id, _)| id));
-                let is_late = index.event(term.events.start).at - index.event(since.max(created)).at > MAX_START_DURATION;
+                let (since, start) = (want?.events.start, term.events.start);
+                let is_late = |id: EventId| index.event(id).at - index.event(since).at > MAX_START_DURATION;
                 let was_there = copy.is_kept() && copy.removed.is_none_or(|removed| removed > since);
-                let excuse = if is_late { Progress::Skipped(Some(term.events.start)) } else { Progress::Excused(term.events.start) };
+                let excuse = match copy.removed.filter(|removed| *removed < start) {
+                    _ if want?.closed.is_some_and(|closed| closed < start) => Progress::Unread,
+                    _ if !is_late(start) => Progress::Excused(start),
+                    Some(removed) if !is_late(removed) => Progress::Unread,
+                    _ => Progress::Skipped(Some(start)),
+                };
                 return (is_wanted && was_there && !delivered.contains_key(&copy.record)).then_some(excuse);
             }
             if let Some(progress) = delivered.get(&copy.record) {
@@ -307,7 +315,7 @@ impl Reading {
             // A later record with its key replaces a compacted one. A tombstone matters to a reader that knows its key.
             let is_replaced = last_of_key.get(&record.key) != Some(&number) || !read_keys.contains(&record.key);
             if copy.state == State::Compacted && record.key.is_some() && is_replaced && passed.is_none_or(|id| Some(id) > copy.removed) {
-                return copy.removed.filter(|_| is_expected).map(Progress::Excused);
+                return passed.map(Progress::Excused).or(is_expected.then_some(Progress::Unread));
             }
             match passed {
                 Some(id) if strangers.get(&copy.record).is_some_and(|read| *read < id) => Some(Progress::ReadByStranger),

@@ -2,7 +2,7 @@
 
 use super::reads::witness;
 use crate::judge::history::{EventId, Failure, Mover, Op};
-use crate::judge::index::{CopyNumber, Identity, Index, RecordNumber, State};
+use crate::judge::index::{Copy, CopyNumber, Identity, Index, RecordNumber, State};
 use crate::judge::readings::Reading;
 use crate::judge::verdict::{Evidence, Gap, Harm};
 use std::collections::{BTreeMap, BTreeSet};
@@ -103,15 +103,18 @@ fn check_readers(index: &Index, readings: &[Reading], late: &mut BTreeSet<Record
         let mut keys: BTreeMap<_, (CopyNumber, Option<(CopyNumber, EventId)>)> = BTreeMap::new();
         for (id, reading) in events {
             let event = index.event(id);
-            let goes_back = match &event.op {
-                Op::Deliver { delivery, .. } => delivery.ranges.first().zip(delivery.ranges.last()).is_some_and(|(first, last)| {
+            let back_to = match &event.op {
+                Op::Deliver { delivery, .. } => delivery.ranges.first().zip(delivery.ranges.last()).and_then(|(first, last)| {
                     let before = positions.insert((event.node, reading.log), (delivery.term, last.to));
-                    before.is_some_and(|(term, position)| term == delivery.term && first.from < position)
+                    before.filter(|(term, position)| *term == delivery.term && first.from < *position).map(|_| first.from)
                 }),
-                op => matches!(op, Op::Move { by: Mover::Operator, .. }),
+                Op::Move { offset, by: Mover::Operator, .. } => Some(*offset),
+                _ => None,
             };
-            if goes_back {
-                keys.retain(|_, (latest, _)| index.copies[*latest].log != reading.log || !index.copies[*latest].is_kept());
+            // Going back because a record is lost is no seek.
+            if let Some(offset) = back_to {
+                let is_replayed = |it: &Copy| it.log == reading.log && it.position.offset >= offset && it.dropped.is_none_or(|at| at > id);
+                keys.retain(|_, (latest, _)| !is_replayed(&index.copies[*latest]));
             }
             for number in index.deliveries.get(&id).into_iter().flatten().copied().filter(|copy| copies.insert(*copy)) {
                 let (copy, record) = (&index.copies[number], &index.records[index.copies[number].record]);

@@ -4,7 +4,7 @@ use super::reads::{check_skips, witness};
 use super::storage::nothing_lost;
 use super::transactions::all_or_nothing;
 use crate::judge::history::{EventId, Mover, Op, TransactionId};
-use crate::judge::index::{Copy, CopyNumber, Index, Transaction};
+use crate::judge::index::{Copy, CopyNumber, Identity, Index, Transaction};
 use crate::judge::readings::Reading;
 use crate::judge::verdict::{Evidence, Gap, Harm, Witness};
 use crate::kafka::record::Topic;
@@ -64,8 +64,12 @@ fn topics<'a>(index: &Index<'a>, transaction: &Transaction) -> BTreeSet<&'a Topi
 
 /// The digests of a transaction's outputs, without tombstones, which can't be unique.
 fn contents(index: &Index, transaction: &Transaction) -> BTreeSet<u64> {
-    let copies = transaction.copies.iter().map(|copy| &index.copies[*copy]);
-    copies.filter_map(|copy| copy.content.filter(|content| Some(*content) != index.records[copy.record].key)).collect()
+    let content = |number: &usize| {
+        let (record, stored) = (&index.records[*number], index.copies_of(*number).find_map(|copy| index.copies[copy].content));
+        let sent = if let Identity::Content(content) = record.identity { Some(content) } else { None };
+        sent.or(stored).filter(|content| Some(*content) != record.key)
+    };
+    transaction.records.iter().filter_map(content).collect()
 }
 
 /// Matches the deliveries of each input with its commits. Adds each transaction that has new input to `used`, by its commit request.
@@ -79,9 +83,16 @@ fn check_inputs(
     // The deliveries of each input that no commit has used, the transaction that has committed it, and the highest commit.
     let (mut pending, mut done, mut committed) =
         (BTreeMap::<CopyNumber, Vec<EventId>>::new(), BTreeMap::<CopyNumber, &Transaction>::new(), -1);
+    let mut latest = 0;
+    let term = |id: EventId| if let Op::Deliver { delivery, .. } = &index.event(id).op { delivery.term } else { 0 };
     for id in reading.events.iter().copied() {
         let (to, transaction) = match index.event(id).op {
-            Op::Move { offset, by: Mover::Commit(transaction), .. } => (offset, transaction.and_then(|it| index.transactions.get(&it))),
+            Op::Move { offset, by: Mover::Commit(Some(transaction)), .. } => (offset, &index.transactions[&transaction]),
+            Op::Move { offset, by: Mover::Commit(None), .. } => {
+                let passed = pending.keys().next().filter(|copy| index.copies[**copy].position.offset < offset && index.is_judged(id));
+                passed.into_iter().for_each(|copy| evidence.add_gap(Gap::InsideClient, 1, witness(index, reading, *copy, None)));
+                continue;
+            }
             _ => {
                 for number in index.deliveries.get(&id).into_iter().flatten().copied() {
                     let deliveries = pending.entry(number).or_default();
@@ -92,44 +103,42 @@ fn check_inputs(
                         evidence.add_gap(Gap::InsideClient, 1, witness(index, reading, number, None));
                     }
                     deliveries.push(id);
+                    latest = id;
                 }
                 continue;
             }
         };
         committed = committed.max(to);
-        let requested = transaction.and_then(|transaction| transaction.commit_requested).unwrap_or(id);
+        let requested = transaction.commit_requested.unwrap_or(id);
         let is_covered =
             |copy: &CopyNumber, deliveries: &mut Vec<EventId>| index.copies[*copy].position.offset < to && deliveries[0] < requested;
         let covered = Vec::from_iter(pending.extract_if(.., is_covered));
         let new_count = covered.iter().filter(|(copy, _)| !done.contains_key(copy)).count();
-        used.extend(transaction.filter(|_| new_count > 0).map(|transaction| transaction.commit_requested));
-        let output = transaction.map(|transaction| contents(index, transaction)).unwrap_or_default();
+        used.extend((new_count > 0).then_some(transaction.commit_requested));
+        let output = contents(index, transaction);
         let logs = |it: &Transaction| BTreeSet::from_iter(it.copies.iter().map(|copy| index.copies[*copy].log));
         for (number, mut deliveries) in covered {
             let Some(last) = deliveries.iter().copied().rfind(|delivery| *delivery < requested) else { continue };
             // A commit uses what one client has got so far.
             deliveries.retain(|delivery| *delivery > requested || index.event(*delivery).node != index.event(last).node);
             pending.extend((!deliveries.is_empty()).then_some((number, deliveries)));
-            let earlier = transaction.and_then(|transaction| done.insert(number, transaction)).zip(transaction);
-            let is_dropped = |(_, other): (_, &&Transaction)| {
-                let is_own = transaction.is_none_or(|transaction| transaction.producer == other.producer);
-                is_own && other.confirmed.is_none() && !contents(index, other).is_subset(&output)
-            };
-            let is_twice = |(earlier, later): (&Transaction, &Transaction)| {
+            let earlier = done.insert(number, transaction);
+            let mut aborted = others.range(last..requested).map(|(_, other)| *other).filter(|other| other.confirmed.is_none());
+            let is_dropped = |other: &Transaction| transaction.producer == other.producer && !contents(index, other).is_subset(&output);
+            let is_twice = |earlier: &Transaction| {
                 let before = contents(index, earlier);
-                !logs(earlier).is_disjoint(&logs(later)) && (new_count == 0 || (!before.is_empty() && before.is_subset(&output)))
+                !logs(earlier).is_disjoint(&logs(transaction)) && (new_count == 0 || (!before.is_empty() && before.is_subset(&output)))
             };
+            // A consumer that has begun anew has forgotten what it had got.
+            let is_forgotten = term(last) != term(latest) && latest < requested;
             let count = index.records[index.copies[number].record].count;
             if !index.is_judged(id) {
                 continue;
             } else if earlier.is_some_and(is_twice) {
                 evidence.add(Harm::EffectTwice, count, witness(index, reading, number, Some(id)));
-            } else if !reading.is_external
-                && transaction.is_none_or(|it| it.records.len() < new_count)
-                && others.range(last..requested).any(is_dropped)
-            {
+            } else if !reading.is_external && transaction.records.len() < new_count && aborted.clone().any(is_dropped) {
                 evidence.add(Harm::NoEffect, count, witness(index, reading, number, Some(id)));
-            } else if transaction.is_none() || earlier.is_some() || !index.is_committed(&index.copies[number]) {
+            } else if aborted.next().is_some() || is_forgotten || earlier.is_some() || !index.is_committed(&index.copies[number]) {
                 evidence.add_gap(Gap::InsideClient, count, witness(index, reading, number, None));
             } else {
                 evidence.checked += count;

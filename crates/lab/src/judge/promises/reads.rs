@@ -1,8 +1,8 @@
 //! The promises that a group reads each record, and reads it once.
 
 use crate::judge::history::{EventId, Mover, Op};
-use crate::judge::index::{CopyNumber, Index, State};
-use crate::judge::readings::{Progress, Reading, strangers};
+use crate::judge::index::{Copy, CopyNumber, Index, State};
+use crate::judge::readings::{MAX_START_DURATION, Progress, Reading, strangers};
 use crate::judge::report::{ReportedClient, Reread};
 use crate::judge::verdict::{Evidence, Gap, Harm, Witness};
 use crate::sim::{Micros, SECOND};
@@ -51,15 +51,18 @@ fn has_unread_copy(index: &Index, reading: &Reading, copy: CopyNumber) -> bool {
     own.filter(|copy| copy.log == reading.log && copy.is_kept() && index.is_committed(copy)).any(|copy| copy.reader.is_none())
 }
 
-/// Adds a gap for each real consumer that has never got what it needs to read records that are there.
+/// Adds a gap for each real consumer that has missed records while it could not begin to read, or never has.
 pub(super) fn add_stuck_readers(index: &Index, readings: &[Reading], evidence: &mut Evidence) {
-    for stall in index.stalls.iter().filter(|stall| stall.may_read && stall.is_stuck) {
+    for stall in index.stalls.iter().filter(|stall| stall.may_read && (stall.is_stuck || stall.to - stall.from > MAX_START_DURATION)) {
         let is_meant = |log: &usize| stall.topic.as_ref().is_none_or(|topic| index.history.logs[*log].topic == *topic);
         let is_own = |reading: &Reading| match &stall.group {
             Some(group) => reading.reader == ReportedClient::Group(group.clone()),
             None => reading.events.iter().any(|id| index.event(*id).node == stall.client),
         };
-        let has_read = |log: usize| readings.iter().any(|it| it.log == log && is_own(it) && it.deliveries(index).next().is_some());
+        let is_missed = |reading: &Reading, copy: &Copy| reading.is_before_start(copy) && index.event(copy.appended).at > stall.from;
+        let is_whole = |it: &Reading| stall.is_stuck || !index.logs[it.log].copies.iter().any(|copy| is_missed(it, &index.copies[*copy]));
+        let has_read =
+            |log: usize| readings.iter().any(|it| it.log == log && is_own(it) && it.deliveries(index).next().is_some() && is_whole(it));
         let mut written = (0..index.logs.len()).filter(|log| is_meant(log) && !index.logs[*log].copies.is_empty());
         if let Some(log) = written.clone().next().filter(|_| !written.any(has_read)) {
             let client = Some(ReportedClient::Consumer(stall.client));
@@ -124,7 +127,7 @@ fn check_rereads(index: &Index, reading: &Reading, evidence: &mut Evidence) {
             Op::Deliver { delivery, .. } if !delivery.is_acquisition => delivery,
             Op::Move { offset, by, .. } => {
                 match by {
-                    Mover::Operator => replay = (*offset..if reading.is_share_group { i64::MAX } else { committed }, id),
+                    Mover::Operator => replay = (*offset..if reading.is_share_group || committed < 0 { i64::MAX } else { committed }, id),
                     Mover::Commit(_) => committed = committed.max(*offset),
                     _ => {}
                 }
@@ -161,9 +164,11 @@ fn check_rereads(index: &Index, reading: &Reading, evidence: &mut Evidence) {
             if seek.is_some_and(|(_, connection, _)| connection != delivery.connection) {
                 // That may be a second consumer with the same `client.id`.
                 evidence.add_gap(Gap::UnknownReader, count, witness);
-            } else if other.is_none() && event.is_external && may_be_dropped && !(replay.0.contains(&offset) && earlier < replay.1) {
+            } else if replay.0.contains(&offset) && earlier < replay.1 {
+                continue;
+            } else if other.is_none() && event.is_external && may_be_dropped {
                 evidence.add_gap(Gap::InsideClient, count, witness);
-            } else if other.is_some() || !(replay.0.contains(&offset) && earlier < replay.1) {
+            } else {
                 evidence.add(Harm::ReadTwice, count, witness);
                 let earlier = index.event(earlier);
                 let reread = reread.get_or_insert_with(|| Reread {

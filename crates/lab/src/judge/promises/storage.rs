@@ -51,7 +51,8 @@ fn check_kept(index: &Index, harm: Harm, told: impl Fn(CopyNumber, &Copy) -> Opt
         let Some((first_number, first, first_told)) = promised.clone().last() else { continue };
         evidence.checked += if promised.clone().any(|(.., told)| index.is_judged(told)) { record.count } else { 0 };
         // A copy that was removed before the promised one was lost can't stand in for it.
-        let stands_in = |copy: &Copy| copy.removed.zip(first.dropped).is_none_or(|(removed, dropped)| first.is_kept() || removed > dropped);
+        let stands_in =
+            |copy: &Copy| copy.removed.is_none() || first.is_kept() || (first.dropped.is_some() && copy.removed > first.dropped);
         let mut kept = copies.filter(|(_, copy)| copy.is_kept() && stands_in(copy));
         if kept.clone().next().is_none() {
             let shown = first.dropped.filter(|_| first.state == State::Lost).or(first.first_marker.map(|(id, _)| id));
@@ -61,7 +62,7 @@ fn check_kept(index: &Index, harm: Harm, told: impl Fn(CopyNumber, &Copy) -> Opt
             evidence.add(harm, record.count, index.witness(first, first.removed));
         } else if kept.all(|(_, copy)| copy.state == State::Uncertain || copy.is_hanging()) {
             evidence.add_gap(Gap::Unfinished, record.count, index.witness(first, None));
-        } else if record.is_repeated && promised.clone().any(|(_, copy, _)| !copy.is_kept()) {
+        } else if first.record != number || (record.is_repeated && promised.clone().any(|(_, copy, _)| !copy.is_kept())) {
             // Only the application knows whether it meant two records.
             evidence.add_gap(Gap::InsideClient, record.count, index.witness(first, None));
         }

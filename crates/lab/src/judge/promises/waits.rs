@@ -93,7 +93,7 @@ pub(in crate::judge) fn write_within(index: &Index, limit: Micros) -> Evidence {
     // The wait of a real client counts from its first request. It may have held the record back since its timestamp.
     for record in index.records.iter().filter(|record| record.is_external && record.created_at >= index.history.began_at.max(EPOCH)) {
         let witness = Witness { from: record.created_at, ..index.witness_in(record.log, record.acked.unwrap_or(record.written)) };
-        if witness.duration() > limit {
+        if witness.duration() > limit || matches!(record.failed, Some((_, Failure::Unclear))) {
             evidence.add_gap(
                 Gap::InsideClient,
                 record.count,
@@ -188,11 +188,16 @@ pub(in crate::judge) fn writes(index: &Index) -> Vec<Wait> {
             .into_values()
             .map(|call| commit_wait(call, index.exits.get(&index.event(call).node).map_or(End::Open, |id| End::Abandoned(*id)))),
     );
-    for record in index
+    for (number, record) in index
         .records
         .iter()
-        .filter(|record| (record.is_by_client() || record.failed.is_some()) && (record.wants_ack || !record.is_external))
+        .enumerate()
+        .filter(|(_, record)| (record.is_by_client() || record.failed.is_some()) && (record.wants_ack || !record.is_external))
     {
+        // Its ack in a transaction that is aborted is of no use to a record that was first written outside of one.
+        let is_void = record.first_transaction.is_none()
+            && record.transaction.is_some()
+            && !index.copies_of(number).any(|copy| index.is_committed(&index.copies[copy]));
         let aborted = record.first_transaction.and_then(|it| index.transactions.get(&it)?.aborted);
         let aborted = aborted.filter(|id| record.is_external && *id > record.written && record.acked.is_none_or(|acked| acked > *id));
         let exit = || {
@@ -202,7 +207,7 @@ pub(in crate::judge) fn writes(index: &Index) -> Vec<Wait> {
                 .copied()
                 .find(|exit| index.event(*exit).at >= record.created_at && (*exit > record.written || record.log.is_none()))
         };
-        let end = match (record.acked, record.failed) {
+        let end = match (record.acked.filter(|_| !is_void), record.failed) {
             (_, Some((failed, Failure::Final | Failure::Refused))) if record.acked.is_none_or(|acked| failed < acked) => {
                 End::Failed(failed)
             }

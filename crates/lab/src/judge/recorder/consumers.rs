@@ -21,6 +21,8 @@ pub(super) struct Consumers {
     terms: BTreeMap<NodeId, u64>,
     /// The real clients that have looked up a group's offsets.
     lookups: BTreeSet<(Group, NodeId)>,
+    /// The partitions in which a consumer has taken a position since they were last assigned.
+    positioned: BTreeSet<TopicPartition>,
     /// The offsets that operators have asked for.
     resets: BTreeSet<(Group, TopicPartition, i64)>,
     /// The groups whose latest member to go has left by itself, and those with a real member that has disconnected without leaving.
@@ -71,6 +73,7 @@ impl Recorder {
                 self.consumers.terms.insert(node, number);
                 if self.is_external() {
                     for partition in partitions {
+                        self.consumers.positioned.remove(partition);
                         let groups = self.consumers.assignments.entry((node, partition.clone())).or_default();
                         groups.retain(|(other, _)| other != group);
                         groups.push((group.clone(), true));
@@ -109,6 +112,7 @@ impl Recorder {
                 self.add_move(self.group_of(partition), partition, *to, by);
             }
             Fact::PositionReset { partition, offset } | Fact::ListedOffsetFetched { partition, offset } => {
+                self.consumers.positioned.insert(partition.clone());
                 // A real client reports a new position also for a seek.
                 self.consumers.terms.extend((!self.is_external()).then_some((node, number)));
                 self.add_move(self.group_of(partition), partition, *offset, Mover::Consumer);
@@ -129,8 +133,9 @@ impl Recorder {
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 let decided = producer_id.and_then(|id| self.producers.decided.get(&id).copied());
                 for (partition, offset) in offsets {
-                    // The admin client of KafkaJS joins the group, and commits a negative offset for the start of the log.
-                    let is_reset = decided.is_none() && (self.is_reset(group, partition, *offset) || *offset < 0);
+                    // The admin client of KafkaJS joins the group, and commits a negative offset for the start of the log without a fetch.
+                    let is_reset = decided.is_none()
+                        && (self.is_reset(group, partition, *offset) || (*offset < 0 && !self.consumers.positioned.contains(partition)));
                     let by = if is_reset { Mover::Operator } else { Mover::Commit(decided.map(|(_, transaction)| transaction)) };
                     // A transaction names no consumer. It is the one that has looked up the group's offsets, or has the producer's id.
                     let is_assigned =

@@ -45,7 +45,7 @@ struct LogState {
     topic_id: Option<TopicId>,
     /// The log of the deleted topic with the same name. A broker goes on with it until it learns of the deletion.
     former: Option<LogId>,
-    is_deleted: bool,
+    deleted_at: Option<Micros>,
     /// The brokers that have led it, and the latest of them with its epoch.
     leaders: BTreeSet<NodeId>,
     leader: Option<(i32, NodeId)>,
@@ -155,7 +155,7 @@ impl Recorder {
         let is_lost = indexes.start == 0 && self.lost_topics.remove(topic);
         for index in indexes.clone().filter(|_| !is_internal(topic)) {
             let partition = TopicPartition::new(topic, index);
-            let known = self.log_ids.get(&partition).copied().filter(|log| !self.logs[*log].is_deleted);
+            let known = self.log_ids.get(&partition).copied().filter(|log| self.logs[*log].deleted_at.is_none());
             let log = known.unwrap_or_else(|| self.new_log(&partition));
             self.logs[log].topic_id = topic_id;
             if is_lost {
@@ -178,6 +178,8 @@ impl Recorder {
                 // The resource is a topic, or else the brokers.
                 let is_topic = self.log_ids.keys().any(|partition| partition.topic == *resource);
                 let logs = self.log_ids.iter().filter(|(partition, _)| !is_topic || partition.topic == *resource).map(|(_, log)| *log);
+                // A new controller reports a deletion again that its predecessor has not finished.
+                let logs = logs.filter(|log| self.logs[*log].deleted_at.is_none_or(|at| at == self.current.0));
                 Vec::from_iter(logs).into_iter().for_each(|log| self.add(Op::Log { log, change: LogChange::Outdated }));
             }
             Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
@@ -186,7 +188,8 @@ impl Recorder {
                 let logs = self.log_ids.range(TopicPartition::new(topic, 0)..=TopicPartition::new(topic, i32::MAX));
                 for (partition, log) in Vec::from_iter(logs.map(|(partition, log)| (partition.clone(), *log))) {
                     let unsafe_from = if self.leaders.is_offline(&partition) { self.logs[log].replicated_to } else { i64::MAX };
-                    if !std::mem::replace(&mut self.logs[log].is_deleted, true) {
+                    if self.logs[log].deleted_at.is_none() {
+                        self.logs[log].deleted_at = Some(self.current.0);
                         self.add(Op::Log { log, change: LogChange::Delete { unsafe_from } });
                     }
                 }
@@ -194,13 +197,13 @@ impl Recorder {
             Fact::BecameLeader { partition, topic_id, leader_epoch, history, .. } => {
                 let mut log = self.log_with_id(partition, Some(*topic_id));
                 // A controller that fails at the wrong moment does not report the creation.
-                if self.logs[log].is_deleted && self.logs[log].topic_id < Some(*topic_id) {
+                if self.logs[log].deleted_at.is_some() && self.logs[log].topic_id < Some(*topic_id) {
                     log = self.new_log(partition);
                 }
                 let state = &mut self.logs[log];
                 state.leaders.insert(node);
                 // A broker that was paused can become the leader for an epoch that has ended.
-                if !state.is_deleted && state.leader.is_none_or(|(epoch, _)| epoch <= *leader_epoch) {
+                if state.deleted_at.is_none() && state.leader.is_none_or(|(epoch, _)| epoch <= *leader_epoch) {
                     (state.leader, state.topic_id) = (Some((*leader_epoch, node)), Some(*topic_id));
                     self.add(Op::Log { log, change: LogChange::Lead { epoch: *leader_epoch, ranges: history.clone() } });
                 }
@@ -219,7 +222,7 @@ impl Recorder {
                 // A deposed leader changes only its own log.
                 let log = self.log(partition);
                 match fact {
-                    _ if self.logs[log].is_deleted || self.logs[log].leader.is_none_or(|(_, leader)| leader != node) => {}
+                    _ if self.logs[log].deleted_at.is_some() || self.logs[log].leader.is_none_or(|(_, leader)| leader != node) => {}
                     Fact::HighWatermarkAdvanced { to, .. } => self.logs[log].replicated_to = *to,
                     Fact::RecordsRemoved { to, .. } => self.add(Op::Log { log, change: LogChange::Remove { to: *to } }),
                     Fact::LogCompacted { removed, .. } => self.add(Op::Log { log, change: LogChange::Compact(removed.clone()) }),

@@ -204,6 +204,9 @@ impl Recorder {
                 let Some(attempt) = self.attempt((node, partition), last_offset - base_offset + 1, digests, is_open) else { return };
                 attempt.is_answered = true;
                 let write = attempt.id;
+                if let AckSource::LaterBatch { may_be_given_up: true } = source {
+                    self.add(Op::Fail { write, failure: Failure::Unclear });
+                }
                 self.add(Op::Ack { write, position: Some(OffsetAndEpoch { epoch: *leader_epoch, offset: *base_offset }) });
             }
             Fact::BatchAssumedStored { partition, records, is_certain, digests, .. } => {
