@@ -70,6 +70,11 @@ pub fn describe_evidence(lang: Lang, verdict: &Verdict, name: impl Fn(NodeId) ->
     };
     let mut sentences = vec![fill_template(lang, template, verdict.records, verdict.witness.as_ref(), &name)];
     sentences.extend(verdict.reread.as_ref().map(|most| describe_reread(lang, most, name)));
+    if verdict.unchecked > 0 {
+        let en = "Not checked: %0 record|s written while a reader was joining, or in the last second.";
+        let ko = "컨슈머가 참여하는 동안이나 마지막 1초에 쓰인 레코드 %0개는 검사하지 않았습니다.";
+        sentences.push(say(lang, en, ko, &[Arg::Text(&verdict.unchecked)]));
+    }
     if verdict.is_after_end {
         let ko = "실행이 끝난 뒤, 복사본을 장애가 복구될 때까지 이어 돌렸을 때 드러났습니다.";
         sentences.push(say(lang, "That showed after the end, in a copy of the run that went on until its faults were healed.", ko, &[]));

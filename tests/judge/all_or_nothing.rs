@@ -1,7 +1,7 @@
-//! Judges the cases of `all-or-nothing`.
+//! Judges the cases that are mainly about `all-or-nothing`.
 
 #[test]
 fn each_case_gets_its_verdicts() {
-    // Why: a reader that sees one half of a transaction can't tell that the other is missing.
+    // Why: each file begins with its own reason.
     super::check_cases("judge/all-or-nothing");
 }

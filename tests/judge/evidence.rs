@@ -31,8 +31,12 @@ fn a_broken_promise_names_its_first_record_and_its_causes() {
 fn a_broken_time_limit_names_the_longest_wait() {
     // Why: it tells a user which limit the application can keep.
     for (case, promise, evidence) in [
-        (include_str!("read-within/member-cut-off-until-its-session-expires.txt"), "read-within 20s", "g took 43.7 s to read orders-1@6."),
-        (include_str!("read-within/stock-consumer-hangs.txt"), "read-within 5s", "worker had still not read orders-0@1 after 20 s."),
+        (
+            include_str!("read-within/member-cut-off-until-its-session-expires.txt"),
+            "read-within 20s",
+            "Group g did not get orders-1@6 for 43.7 s.",
+        ),
+        (include_str!("read-within/stock-consumer-hangs.txt"), "read-within 5s", "worker did not get orders-0@1 for 20 s."),
         // Clients have no leader from the crash on, although the controller notices only after nine seconds.
         (include_str!("online-within/only-replica-down-for-30s.txt"), "online-within 10s", "a leader of orders-0 for 30 s."),
     ] {
@@ -46,7 +50,7 @@ fn a_kept_promise_says_how_much_it_has_checked() {
     for (case, promise, evidence) in [
         (include_str!("nothing-lost/isolated-leader-waits-with-acks-all.txt"), "nothing-lost", "3 records acknowledged, none lost."),
         (include_str!("effect-once/pipeline-seeks-back-after-abort.txt"), "nothing-lost", "4 records acknowledged, none lost."),
-        (include_str!("read-all/group-has-read-topic-that-controller-loses.txt"), "read-all", "3 records read, none skipped."),
+        (include_str!("read-all/group-has-read-topic-that-controller-loses.txt"), "read-all", "3 records fetched, none skipped."),
         (include_str!("read-once/member-joins-while-reset-replicated.txt"), "read-once", "20 reads of records"),
     ] {
         assert_says(&promising(case, promise), &[evidence]);

@@ -105,9 +105,11 @@ fn check_case(file: &Path) -> Vec<String> {
         }
     }
     if !differences.is_empty() && env::var("UPDATE_VERDICTS").is_ok_and(|value| value == "1") {
-        fs::write(file, updated).expect("a writable file");
+        fs::write(file, &updated).expect("a writable file");
         differences.clear();
     }
+    let is_false_alarm = |line: &&str| line.starts_with("# harmless ") && line.contains(": broken");
+    differences.extend(updated.lines().filter(is_false_alarm).map(|line| format!("a false alarm: {line}")));
     differences
 }
 

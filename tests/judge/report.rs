@@ -84,10 +84,7 @@ fn a_record_that_reuses_a_sequence_number_is_lost() {
         server.request(1, call, produce_to("orders", -1, idempotent));
         server.run(SECOND);
     }
-    assert_says(
-        &server.open_recording(),
-        &["1 record acknowledged and never stored. The producer reused the sequence number of orders-0@0"],
-    );
+    assert_says(&server.open_recording(), &["1 record acknowledged and never stored in orders-0. A sequence number was used twice"]);
 }
 
 #[test]
@@ -165,15 +162,6 @@ fn a_report_names_the_internal_partition_that_has_lost_committed_offsets() {
 }
 
 #[test]
-fn a_kept_key_order_names_the_duplicates_that_it_leaves_out() {
-    // Why: the log read 0, 1, 2, 1, 3, and the report said only "5 records in order".
-    let lab = run("cluster brokers=3 · topic t replicas=1,2,3 · producer p enable.idempotence=false request.timeout.ms=1000 · \
-        produce p t key=k value=0 · on Produce t delay request 3s · produce p t key=k value=1 · produce p t key=k value=2 · wait 10s · \
-        produce p t key=k value=3 · promise key-order");
-    assert_says(&lab, &["Only first copies count: 1 duplicate can come after later records"]);
-}
-
-#[test]
 fn a_report_says_that_an_old_profile_runs_the_new_transaction_protocol() {
     // Why: with profile=3.4-kraft, a producer failed with an error that depends on KIP-890, and the verdict did not mention that.
     let with = |profile: &str| report(&run(&format!("cluster brokers=3 {profile} · producer p transactional.id=t · wait 3s")));
@@ -192,18 +180,12 @@ fn a_kept_promise_names_the_records_that_a_joining_group_has_passed() {
     };
     for promise in ["read-all", "read-within 5s"] {
         let text = report_with("latest", promise);
-        assert!(text.starts_with("All promises kept") && text.contains("Not checked: records such as t-0@0"), "{text}");
+        assert!(
+            text.starts_with("All promises kept") && text.contains("Not checked: 1 record written while a reader was joining"),
+            "{text}"
+        );
         assert!(!report_with("earliest", promise).contains("Not checked"));
     }
-}
-
-#[test]
-fn a_report_names_the_uncommitted_records_that_were_read_or_passed() {
-    // Why: these records were silently left out of both promises, although a `read_uncommitted` consumer processes them like any other.
-    let open = "cluster brokers=3 · topic t replicas=1 flush.messages=2 · producer p transactional.id=t · consumer c topics=t group=g · wait 10s \
-        · begin p · produce p t · commit p · wait 1s";
-    let lost = format!("{open} · begin p · produce p t · wait 1s · power-loss 1 · start 1 · wait 2m");
-    assert_says(&run(&format!("{lost} · promise nothing-read-lost")), &["Not checked: 1 record that consumers read from open or aborted"]);
 }
 
 #[test]
@@ -253,23 +235,6 @@ fn a_wait_is_blamed_on_open_connections_only_if_a_broker_stops_answering_clients
 }
 
 #[test]
-fn a_kept_promise_counts_the_records_that_are_still_on_their_way() {
-    // Why: the records of the last second were left out in silence.
-    let start = "cluster brokers=3 · topic o replicas=1,2,3 · producer p · promise read-all \
-        · consumer c topics=o group=g auto.offset.reset=earliest process=1s max.poll.records=1 · produce p o value=a · wait 10s";
-    assert_says(&run(&format!("{start} · produce p o value=b count=50")), &["All promises kept", "unread records from the last second"]);
-}
-
-#[test]
-fn a_kept_pipeline_counts_the_input_that_it_has_not_committed() {
-    // Why: that input takes effect again after the next restart, and the verdict did not say that it leaves it out.
-    let lab = run("cluster brokers=3 · topic in · topic out · producer p · producer tx transactional.id=t \
-        · consumer c topics=in group=g enable.auto.commit=false auto.offset.reset=earliest · wait 8s · produce p in value=a · wait 1s \
-        · begin tx · produce tx out value=A · offsets tx c · commit tx · produce p in value=later · wait 2s");
-    assert_says(&lab, &["Not checked: 1 record that a pipeline read and no transaction committed."]);
-}
-
-#[test]
 fn an_aborted_read_has_its_own_time_if_its_offset_was_used_before() {
     // Why: the report gave the time at which a committed record had been read at that offset, more than a minute earlier.
     let lab = run(
@@ -292,4 +257,20 @@ fn a_report_mentions_a_dead_letter_that_is_given_up() {
         · config group=g errors.deadletterqueue.topic.name=dlq.x · producer p · share s topics=t group=g share.acknowledgement.mode=explicit \
         · wait 20s · produce p t · wait 1s · on Produce dlq.x error NOT_ENOUGH_REPLICAS · acknowledge s all reject · wait 60s");
     assert_says(&lab, &["dead-letter queue"]);
+}
+
+#[test]
+fn a_default_report_says_where_a_transaction_is_committed_and_where_it_is_aborted() {
+    // Why: it said "All promises kept".
+    let lab = run(include_str!("all-or-nothing/coordinator-reports-commit-that-it-loses.txt"));
+    assert_says(&lab, &["1 of ", "committed in debit-0 and aborted in credit-0"]);
+    assert!(!lab.review().has_passed());
+}
+
+#[test]
+fn harm_that_shows_only_while_the_run_settles_is_marked_and_explained() {
+    // Why: nobody could find that loss in the run itself, which ends before the election.
+    let lab =
+        run("cluster brokers=3 · topic t replicas=1,2,3 · producer p acks=1 · wait 1s · cut 1 2 · cut 1 3 · produce p t value=a · kill 1");
+    assert_says(&lab, &["1 record lost", "That showed after the end", "What led to it", "kill 1"]);
 }

@@ -170,6 +170,8 @@ pub(super) enum TransactionStep {
     /// The transaction has failed, or its coordinator has aborted it against the producer's will.
     Failed,
     Aborted,
+    /// The client has aborted it by itself, and its application may take it for committed.
+    Unclear,
 }
 
 #[derive(Clone, Debug)]

@@ -37,7 +37,7 @@ pub(super) struct Record {
     pub(super) first_transaction: Option<TransactionId>,
     pub(super) written: EventId,
     pub(super) last_written: EventId,
-    /// Whether it was written again after a prompt ack, which only an application does.
+    /// Whether it was written again after a prompt ack or while it was in flight, which only an application does.
     pub(super) is_repeated: bool,
     /// Whether an earlier record has the same key and value, and nothing tells whether this is the same one.
     pub(super) has_double: bool,
@@ -103,6 +103,7 @@ pub(super) struct Transaction {
     pub(super) commit_requested: Option<EventId>,
     pub(super) confirmed: Option<EventId>,
     pub(super) aborted: Option<EventId>,
+    pub(super) is_unclear: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -146,7 +147,6 @@ pub(super) struct Index<'a> {
     by_content: BTreeMap<(&'a Topic, Identity), RecordNumber>,
     producers: BTreeSet<NodeId>,
     last_trouble: Option<EventId>,
-    last_failed: Option<RecordNumber>,
 }
 
 impl<'a> Index<'a> {
@@ -165,13 +165,12 @@ impl<'a> Index<'a> {
     fn of_history(history: &'a History, now: Micros, repeating: &BTreeSet<&Topic>) -> Index<'a> {
         let (records, copies, transactions, deliveries, exits, writes, written, by_content, producers, last_trouble) = Default::default();
         let logs = vec![LogIndex::default(); history.logs.len()];
-        let (ambiguous_logs, stalls, lookups, last_failed) = Default::default();
+        let (ambiguous_logs, stalls, lookups) = Default::default();
         let mut index = Index {
             history,
             now,
             stalls,
             lookups,
-            last_failed,
             ambiguous_logs,
             records,
             copies,
@@ -193,9 +192,7 @@ impl<'a> Index<'a> {
                 Op::Write(write) if !index.writes.contains_key(&write.id) => index.on_write(id, event, write, repeating),
                 Op::Ack { write, position } => index.on_ack(id, *write, *position),
                 Op::Fail { write, failure } => {
-                    for record in index.records_of(*write) {
-                        (index.records[record].failed, index.last_failed) = (Some((id, *failure)), Some(record));
-                    }
+                    index.records_of(*write).into_iter().for_each(|record| index.records[record].failed = Some((id, *failure)));
                     index.last_trouble = Some(id);
                 }
                 Op::Transaction { transaction, step } => {
@@ -206,6 +203,7 @@ impl<'a> Index<'a> {
                             transaction.producer = Some(event.node);
                         }
                         TransactionStep::Confirmed { is_commit: true } => transaction.confirmed = Some(id),
+                        TransactionStep::Unclear => transaction.is_unclear = true,
                         TransactionStep::Aborted => {
                             (transaction.aborted, index.last_trouble) = (transaction.aborted.or(Some(id)), Some(id))
                         }
@@ -253,18 +251,14 @@ impl<'a> Index<'a> {
             let is_same = |record: &RecordNumber| {
                 let record = &self.records[*record];
                 let values_repeat = record.is_tombstone() || topic.is_some_and(|topic| repeating.contains(topic));
-                let is_retrying = self
-                    .last_failed
-                    .is_some_and(|failed| self.records[failed].acked.is_none() && self.records[failed].producer == event.node);
-                (is_retrying || self.last_trouble > Some(record.last_written))
-                    && record.last_written < id
-                    && ((record.wants_ack && record.acked.is_none()) || !values_repeat)
+                self.last_trouble > Some(record.last_written) && ((record.wants_ack && record.acked.is_none()) || !values_repeat)
             };
             let number = equal.filter(is_same).unwrap_or(self.records.len());
             if let Some(record) = self.records.get_mut(number) {
+                let is_in_flight = record.failed.is_none_or(|(failed, _)| failed < record.last_written);
                 (record.last_written, record.transaction) = (id, write.transaction);
                 let delay = record.acked.map(|acked| self.history.events[acked].at - self.history.events[record.written].at);
-                record.is_repeated |= delay.is_some_and(|delay| delay <= MAX_PROMPT_ACK_DELAY);
+                record.is_repeated |= delay.map_or(is_in_flight, |delay| delay <= MAX_PROMPT_ACK_DELAY);
                 // A client can retry a record together with those that it has sent since.
                 self.last_trouble = Some(id);
             } else {
@@ -315,7 +309,7 @@ impl<'a> Index<'a> {
                 self.copies_in(record.log?, position.into()).find(is_equal).or(own)
             });
             position.iter_mut().for_each(|position| position.offset += record.count as i64);
-            if self.event(id).at - self.event(record.last_written).at > MAX_PROMPT_ACK_DELAY {
+            if record.failed.is_some() || self.event(id).at - self.event(record.last_written).at > MAX_PROMPT_ACK_DELAY {
                 self.last_trouble = Some(id);
             }
             let record = &mut self.records[number];

@@ -1,6 +1,6 @@
 //! Lets a fork of a run come to rest, so that its verdicts do not depend on the instant at which it was stopped.
 
-use super::history::{Contents, Op, Write};
+use super::history::{Contents, Event, Op, Write};
 use super::promises::waits::{self, End, Wait};
 use super::verdict::Harm;
 use super::{Judgement, Recorder};
@@ -13,7 +13,7 @@ use crate::sim::network::NetworkLink;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 
-/// The cluster counts as stuck after this long without an operation. That is longer than a write or a session lasts by default.
+/// The cluster counts as stuck after this long without progress. That is longer than a write or a session lasts by default.
 const MAX_QUIET_DURATION: Micros = 130 * SECOND;
 /// The intervals between two checks double from the first to the second, because a check takes time in proportion to the history.
 const MIN_CHECK_INTERVAL: Micros = 50 * MILLISECOND;
@@ -58,7 +58,8 @@ pub fn settle(world: World, recorder: Recorder, promises: &[Promise]) -> Settled
     run.run_while(last_step, |run| {
         // A broker that was still shutting down can be started only now.
         let is_starting = run.start_stopped_servers();
-        let progress_at = run.recorder.history.events.last().map_or(healed_at, |event| event.at.max(healed_at));
+        let is_progress = |event: &&Event| matches!(event.op, Op::Ack { .. } | Op::Fail { .. } | Op::Deliver { .. } | Op::Log { .. });
+        let progress_at = run.recorder.history.events.iter().rfind(is_progress).map_or(healed_at, |event| event.at.max(healed_at));
         (is_starting || !run.is_at_rest() || run.judgement().is_waiting()).then_some(progress_at + MAX_QUIET_DURATION)
     });
     run

@@ -129,6 +129,8 @@ pub(super) struct Case {
 pub(super) struct Evidence {
     /// How many records, transactions or partitions the promise applies to.
     pub(super) checked: u64,
+    /// The records that a reader was not expected to get: they came while it was joining, or just before the end.
+    pub(super) unchecked: u64,
     pub(super) cases: Vec<Case>,
     /// The reason that comes first, with the number of records that it concerns and the first of them.
     pub(super) gap: Option<(Gap, u64, Witness)>,
@@ -161,6 +163,8 @@ pub struct Verdict {
     pub gap: Option<Gap>,
     /// The number of records that the harm or the gap concerns. For a kept promise, the number that was checked.
     pub records: u64,
+    /// For a kept promise about reading, the records that came while a reader was joining, or just before the end.
+    pub unchecked: u64,
     /// The first record or the longest wait. A kept promise has one only if it is about a time.
     pub witness: Option<Witness>,
     /// Whether the harm showed only after the end of the run, while it settled.
@@ -192,13 +196,31 @@ impl Verdict {
         match (evidence.gap, evidence.checked) {
             (Some((gap, records, witness)), _) => Verdict { gap: Some(gap), records, witness: Some(witness), ..empty },
             (None, 0) => empty,
-            (None, records) => Verdict { outcome: Outcome::Kept, gap: None, records, witness: evidence.longest_wait, ..empty },
+            (None, records) => Verdict {
+                outcome: Outcome::Kept,
+                gap: None,
+                records,
+                unchecked: evidence.unchecked,
+                witness: evidence.longest_wait,
+                ..empty
+            },
         }
     }
 
     pub(super) fn not_tested(promise: &Promise, gap: Gap) -> Verdict {
         let (promise, outcome, gap) = (promise.clone(), Outcome::NotTested, Some(gap));
-        Verdict { promise, outcome, gap, harm: None, records: 0, witness: None, is_after_end: false, reread: None, answer: Vec::new() }
+        Verdict {
+            promise,
+            outcome,
+            gap,
+            harm: None,
+            records: 0,
+            unchecked: 0,
+            witness: None,
+            is_after_end: false,
+            reread: None,
+            answer: Vec::new(),
+        }
     }
 
     /// The instant of the harm, if the promise is broken.

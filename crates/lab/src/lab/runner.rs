@@ -3,13 +3,13 @@
 use super::Lab;
 use crate::cluster::apply::{CommandId, Refusal};
 use crate::cluster::trace::TraceEntry;
+use crate::judge::Recorder;
 use crate::language::command::{Command, When};
 use crate::language::limits::SentVolume;
 use crate::scenario::error::{LineError, ScenarioError};
 use crate::scenario::script::{Script, ScriptStep};
 use crate::sim::Micros;
 use crate::world::World;
-use crate::world::account::ClientAccounting;
 use std::collections::VecDeque;
 
 /// The default step budget of a run. Using it up takes seconds of real time, even in a browser.
@@ -224,17 +224,11 @@ impl World {
 }
 
 impl ScenarioResult {
-    /// The client accounting of the whole scenario.
-    pub fn recorder(&self) -> crate::judge::Recorder {
-        let mut recorder = crate::judge::Recorder::default();
+    /// The history of the whole scenario.
+    pub fn recorder(&self) -> Recorder {
+        let mut recorder = Recorder::default();
         recorder.on_facts(&self.world, &self.facts);
         recorder
-    }
-
-    pub fn account(&self) -> ClientAccounting {
-        let mut account = ClientAccounting::begin(&World::new());
-        account.on_facts(&self.world, &self.facts);
-        account
     }
 
     /// The world at the end of the scenario.

@@ -1,11 +1,9 @@
 //! The world: a cluster and its observers. It takes commands and emits facts.
 
-pub mod account;
 mod answers;
 pub mod canon;
 pub mod describe;
 mod later;
-pub mod promise;
 mod roles;
 pub mod store;
 

@@ -39,6 +39,8 @@ pub(in crate::judge) fn check_skips<'a>(index: &Index, readings: impl Iterator<I
                 Progress::Skipped(shown) if index.is_judged(shown) => evidence.add(Harm::Skipped, count, witness(shown)),
                 Progress::ReadByStranger => evidence.add_gap(Gap::UnknownReader, count, witness(None)),
                 Progress::Unread if !is_on_its_way(index, reading, *number) => evidence.add_gap(Gap::Unfinished, count, witness(None)),
+                Progress::Unread => evidence.unchecked += count,
+                Progress::Excused(_) if reading.is_before_start(copy) => evidence.unchecked += count,
                 _ => {}
             }
         }

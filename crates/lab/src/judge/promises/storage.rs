@@ -16,7 +16,11 @@ const MAX_FLIGHT_DURATION: Micros = SECOND;
 pub(in crate::judge) fn nothing_lost(index: &Index) -> Evidence {
     let mut evidence = check_kept(index, Harm::Lost, |_, copy| copy.acked);
     for (number, record) in index.records.iter().enumerate().filter(|(_, record)| record.wants_ack) {
-        let is_committed = record.transaction.is_none_or(|it| index.transactions.get(&it).is_some_and(|it| it.confirmed.is_some()));
+        let transaction = record.transaction.and_then(|transaction| index.transactions.get(&transaction));
+        if transaction.is_some_and(|transaction| transaction.is_unclear) {
+            evidence.add_gap(Gap::InsideClient, record.count, index.witness_in(record.log, None));
+        }
+        let is_committed = transaction.is_none_or(|transaction| transaction.confirmed.is_some());
         let is_stored = |copy: CopyNumber| index.copies[copy].is_kept() || index.copies[copy].acked.is_some();
         if !is_committed || index.copies_of(number).any(is_stored) {
             continue;

@@ -2,7 +2,7 @@
 
 use super::reads::{MAX_FETCH_DURATION, add_stuck_readers, check_skips, witness};
 use crate::judge::history::{EventId, Failure, LogChange, LogId, Op, Reach, TransactionStep};
-use crate::judge::index::Index;
+use crate::judge::index::{Index, State};
 use crate::judge::logs::Stall;
 use crate::judge::readings::{Progress, Reading};
 use crate::judge::report::ReportedClient;
@@ -141,6 +141,7 @@ pub(in crate::judge) fn read_within(index: &Index, readings: &[Reading], limit: 
     }
     let skips = check_skips(index, readings.iter().filter(|reading| reading.is_group() || !reading.is_external));
     evidence.cases.extend(skips.cases);
+    evidence.unchecked = skips.unchecked;
     skips.gap.into_iter().for_each(|(gap, count, first)| evidence.add_gap(gap, count, first));
     add_stuck_readers(index, readings, &mut evidence);
     add_stalls(index, |stall| stall.may_read && stall.group.is_none() && stall.to - stall.from > limit, &mut evidence);
@@ -240,6 +241,8 @@ pub(in crate::judge) fn reads(index: &Index, readings: &[Reading]) -> Vec<Wait> 
                 Progress::Excused(id) => End::Withdrawn(id),
                 // A real client without a group that has read to the end may be done.
                 Progress::Unread if reading.is_external && !reading.is_group() && last < Some(copy.appended) => continue,
+                // A record that the log no longer has will not come.
+                Progress::Unread if copy.state == State::Removed && reading.is_before_start(copy) => continue,
                 Progress::Unread => {
                     let exit = || last.and_then(|id| index.exits.get(&index.event(id).node)).copied();
                     let closed = wants.clone().map(|want| want.closed.unwrap_or(want.events.end)).max().or_else(exit);

@@ -244,6 +244,9 @@ impl Recorder {
                 let goes_on = is_begin && self.is_external() && self.producers.unwritten.contains_key(&key);
                 if let Some(transaction) = (!goes_on).then(|| self.producers.open.remove(&key)).flatten() {
                     self.add(Op::Transaction { transaction, step: TransactionStep::Aborted });
+                    if let Fact::EpochBumpedSilently { .. } = fact {
+                        self.add(Op::Transaction { transaction, step: TransactionStep::Unclear });
+                    }
                 }
             }
             Fact::OffsetsRequested { id, max_block } => {
