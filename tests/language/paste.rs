@@ -1,5 +1,6 @@
 //! Tests importing pasted output of Kafka's tools: every line is parsed or reported, and the simulated cluster matches the pasted one.
 
+use crate::long::short_or_long;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner;

@@ -16,7 +16,7 @@ use crate::language::grammar::client_name;
 use crate::sim::network::NO_TIMEOUT;
 use crate::sim::{EPOCH, MILLISECOND, NodeId};
 pub use node::{OutsideFailure, OutsideNode, OutsideWrite, OutsideWriteResult};
-pub(crate) use setup::{Prerequisite, SetupWait};
+pub(crate) use setup::Prerequisite;
 use std::rc::Rc;
 
 /// The shortest `delivery.timeout.ms` that a client is assumed to have. It may have reported an older record as failed.

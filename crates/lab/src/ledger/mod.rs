@@ -492,23 +492,6 @@ impl RecordLedger {
         self.deleted.iter().find(|(_, of, losses)| of == partition && losses.acknowledged.has(position)).map(|(at, ..)| *at)
     }
 
-    /// The records of a partition that are not lost, but that some replica lacks: those that were acknowledged, and those that were read.
-    pub(crate) fn unreplicated(&self, cluster: &Cluster, partition: &TopicPartition) -> [RecordSet; 2] {
-        let Some(of) = self.partitions.get(partition) else { return Default::default() };
-        let stored = of.appended.without(&of.aborted).without(&self.losses(cluster, partition).gone);
-        [&of.acknowledged, &of.read].map(|records| {
-            let kept = records.intersection(&stored);
-            let Some(registration) = cluster.metadata().and_then(|image| image.partition(partition)) else { return kept };
-            let mut missing = RecordSet::default();
-            for id in &registration.replicas {
-                missing.add_all(
-                    &cluster.brokers.get(id).and_then(|broker| broker.log(partition)).map_or(kept.clone(), |log| kept.missing_in(log)),
-                );
-            }
-            missing
-        })
-    }
-
     /// Acknowledged records that a leader lacks. `World::lost_records` adds those that no replica of a leaderless partition has.
     pub fn lost_after_ack(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).acknowledged)

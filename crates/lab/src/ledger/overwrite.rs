@@ -61,14 +61,6 @@ impl Overwrite {
         }
     }
 
-    /// The part of a range that stays, followed by its renamed part.
-    pub(crate) fn split(&self, range: OffsetRange) -> impl Iterator<Item = OffsetRange> {
-        let at = if range.epoch == self.offsets.epoch { self.offsets.from.clamp(range.from, range.to) } else { range.to };
-        [OffsetRange { to: at, ..range }, OffsetRange { epoch: self.former_epoch, from: at, ..range }]
-            .into_iter()
-            .filter(|part| part.from < part.to)
-    }
-
     pub(crate) fn rename_all(&self, records: &mut RecordSet) {
         let former = records.intersection(&RecordSet::from_iter([self.offsets]));
         records.remove(self.offsets);

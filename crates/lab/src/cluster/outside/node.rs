@@ -199,11 +199,6 @@ impl OutsideNode {
         self.reads.get(partition).map_or(self.reads.len() >= MAX_TRACKED_PARTITIONS, |read| read.departure != Some(Departure::Left))
     }
 
-    /// Whether the client read a partition to its end and has not fetched it since.
-    pub(crate) fn has_finished(&self, partition: &TopicPartition) -> bool {
-        self.reads.get(partition).is_none_or(|read| read.is_caught_up)
-    }
-
     /// The start of the client's current wait for an ack, or `None` if it is not waiting. Each ack restarts the wait.
     pub fn waiting_since(&self) -> Option<Micros> {
         let first = self.writes.values().filter_map(|write| write.waits_since).min()?;
