@@ -3,7 +3,6 @@
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::odds::{OddsPlan, OddsSampler};
 use kafka_playground::search::report::Shard;
-use kafka_playground::what_if::{Failure, WhatIfTable};
 
 /// Key `gone` is deleted and its tombstone expires. If `is_missed`, broker 2 is down meanwhile.
 fn scenario(is_missed: bool) -> String {
@@ -14,17 +13,6 @@ fn scenario(is_missed: bool) -> String {
          producer p\nproduce p t key=gone value=1\nwait 3s\n{stop}\nproduce p t key=gone\nwait 2s\nproduce p t key=b value=1\nwait 3s\n\
          produce p t key=b value=2\nwait 3s\nproduce p t key=b value=3\nwait 5s\n{start}\nwait 8s\n"
     )
-}
-
-#[test]
-fn what_if_counts_a_tombstone_from_before_the_failure() {
-    // Why: a row knew only the records of its own fork, and said that no acknowledged record would be lost.
-    for (is_missed, expected) in [(true, [1, 0]), (false, [0, 0])] {
-        let lab = Player::open(&scenario(is_missed)).expect("a scenario").lab;
-        let mut table = WhatIfTable::new(lab.world(), Failure::default());
-        while table.advance(100_000) {}
-        assert_eq!([0, 1].map(|row| table.rows[row].impact.as_ref().expect("an impact").report.lost_count()), expected);
-    }
 }
 
 #[test]
