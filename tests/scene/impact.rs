@@ -100,7 +100,8 @@ fn the_impact_of_an_outage_outlasts_the_facts_that_a_long_run_drops() {
 fn a_group_that_never_began_to_read_is_among_the_affected_clients() {
     // Why: it had neither a position nor a wait, so the page left it out.
     let lab = run_scenario(
-        "cluster brokers=1\ntopic t replicas=1\nproducer p\nproduce p t value=a\nisolate c\nconsumer c topics=t group=g\nwait 30s\n",
+        "cluster brokers=1\ntopic t replicas=1\nproducer p\nproduce p t value=a\nisolate c\n\
+         consumer c topics=t group=g auto.offset.reset=earliest\nwait 30s\n",
     );
     let report = lab.review().report;
     let group = report.top_level_clients().find(|client| &*client.name == "g").expect("the group");

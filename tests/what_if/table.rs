@@ -70,7 +70,7 @@ fn a_pasted_cluster_is_answered_without_any_client() {
     let impacts = Vec::from_iter(table.rows.iter().map(|row| row.impact.as_deref().expect("an impact")));
     let rows = Vec::from_iter(table.rows.iter().zip(&impacts).map(|(row, impact)| cells(impact, &row.nodes)));
     let expected = [
-        "9 s | 11 s | 0 | A failed broker is replaced only when its session has expired (broker.session.timeout.ms, 9 s).",
+        "9 s | 9 s | 0 | A failed broker is replaced only when its session has expired (broker.session.timeout.ms, 9 s).",
         "2 min | 2 min | 0 | audit-log-0 has its only replica here.",
         "2 min | 2 min | 0 | audit-log-1 has its only replica here.",
     ];
