@@ -19,6 +19,8 @@ const MAX_SLOW_LINKS: u64 = 3;
 /// A cluster that takes more steps than this to simulate a second gets fewer random runs, but at least `MIN_RUNS`.
 const USUAL_STEPS_PER_SECOND: u64 = 400;
 const MIN_RUNS: usize = 8;
+/// If the scenario has waiting lines, one of this many runs has no traffic.
+const RUNS_PER_SILENT_RUN: u64 = 32;
 /// Within this time, each periodic check of Kafka's defaults that can end or prolong an outage comes at least once.
 const MIN_START_WINDOW: Micros = 15 * SECOND;
 
@@ -63,6 +65,8 @@ pub(super) fn within_scope(scope: &Scope, faults: usize, number: u64) -> Schedul
     injections.sort_by_cached_key(|injection| sort_key(injection.when));
     // The usual traffic meets the periodic checks in another phase if it comes later.
     let (delay, traffic) = match has_random_traffic {
+        // A write can also prevent the harm of a waiting line, for example by causing a flush or a commit.
+        _ if number % RUNS_PER_SILENT_RUN == 1 && scope.base.world.deferred_lines().next().is_some() => (0, Vec::new()),
         true => (0, random_traffic::generate(scope, &injections, &moments, &mut rng)),
         false => (if scope.changes.is_empty() { rng.up_to(window) / MILLISECOND * MILLISECOND } else { 0 }, scope.traffic.clone()),
     };

@@ -19,11 +19,12 @@ const MAX_BURSTS: u64 = 3;
 const BURST_LENGTHS: [Micros; 4] = [1, 2, 4, 12];
 /// In some runs, each moment of a fault gets this many writes, one per second.
 const STEADY_BURST_LENGTH: Micros = 8;
-const BURST_INTERVALS: [Micros; 4] = [2 * MILLISECOND, RECORD_INTERVAL, TRANSACTION_INTERVAL, SECOND];
+const RACE_INTERVALS: [Micros; 2] = [2 * MILLISECOND, 6 * MILLISECOND];
+const BURST_INTERVALS: [Micros; 3] = [RECORD_INTERVAL, TRANSACTION_INTERVAL, SECOND];
 /// How long before or after a moment of a fault the writes can begin or end.
 const MAX_DISTANCE: Micros = 15 * SECOND;
-/// How long before or after the start of a fault a write races with it.
-const RACE_DURATION: Micros = 20 * MILLISECOND;
+/// How long before a moment of a fault a write races with it.
+const RACE_DURATION: Micros = 30 * MILLISECOND;
 /// How many partitions a producer writes to in one run.
 const MAX_DESTINATIONS: u64 = 3;
 /// The consecutive messages between a request with `acks=all` and the next one: the request, two rounds of fetches, and the response.
@@ -58,7 +59,7 @@ pub(super) fn generate(scope: &Scope, faults: &[Injection], moments: &[Micros], 
         let running = scope.base.world.client(producer).and_then(|node| scope.base.world.producer(node));
         commands.extend(if let Some(id) = &config.transactional_id {
             let may_abort = matches!(*scope.base.promise, Promise::NoAbortedRead | Promise::AllOrNothing);
-            writer.transactions(may_abort, application.longest_transactions.get(id).copied().unwrap_or(0))
+            writer.transactions(may_abort, application.longest_transactions.get(id).copied().unwrap_or(0).max(config.linger))
         } else if running.is_some_and(|it| it.rate.is_some()) || writer.rng.ratio(1, 2) {
             writer.sends()
         } else {
@@ -134,7 +135,7 @@ impl Writer<'_> {
         (1..).zip(self.burst_times(0)).map(|(number, at)| after(at, self.send(number))).collect()
     }
 
-    /// Transactions with a few records each. Some stay open for as long as one of the scenario did, or for a moment.
+    /// Transactions with a few records each. Some stay open for a moment, or for the `longest` time.
     fn transactions(&mut self, may_abort: bool, longest: Micros) -> Vec<Command> {
         let (producer, mut commands) = (self.producer, Vec::new());
         let open_for = pick(self.rng, &[0, 0, CONNECT_DURATION, longest]);
@@ -177,10 +178,15 @@ impl Writer<'_> {
             }
         } else {
             for _ in 0..=self.rng.below(MAX_BURSTS) {
-                let (moment, racing) = (pick(self.rng, self.moments), pick(self.rng, self.starts) - self.rng.up_to(RACE_DURATION));
-                let start = if self.rng.ratio(1, 3) { racing.max(0) } else { self.near(moment) };
-                let interval = pick(self.rng, &BURST_INTERVALS);
-                times.extend((0..pick(self.rng, &BURST_LENGTHS)).map(|index| start + index * interval));
+                let moment = pick(self.rng, self.moments);
+                let (start, interval, length) = if self.rng.ratio(1, 2) {
+                    // A dense burst races with the start of a fault, or with another of its moments.
+                    let moment = if self.rng.ratio(1, 2) { pick(self.rng, self.starts) } else { moment };
+                    ((moment - self.rng.up_to(RACE_DURATION)).max(0), pick(self.rng, &RACE_INTERVALS), pick(self.rng, &BURST_LENGTHS[2..]))
+                } else {
+                    (self.near(moment), pick(self.rng, &BURST_INTERVALS), pick(self.rng, &BURST_LENGTHS))
+                };
+                times.extend((0..length).map(|index| start + index * interval));
             }
         }
         times.sort_unstable();

@@ -325,12 +325,22 @@ impl SearchRun {
         };
         for _ in 0..steps {
             if !self.world.step_until(until.max(self.world.now)) {
-                return Some(halt);
+                return if halt == Halt::Over && self.extend_for_slow_traffic() { None } else { Some(halt) };
             }
             let facts = self.finish_step();
             watch(self, &facts);
         }
         None
+    }
+
+    /// Lets a run without faults go on while its clients wait, for example for `linger.ms`, because faults are tried only during that run.
+    fn extend_for_slow_traffic(&mut self) -> bool {
+        let is_extended =
+            self.injections.is_empty() && self.world.now < self.calm_at + durations::longest(&self.world) && self.judgement().is_waiting();
+        if is_extended {
+            self.min_end_at = self.world.now + (self.world.now - self.calm_at).clamp(SECOND, 10 * SECOND);
+        }
+        is_extended
     }
 
     /// Like `advance`, but ends each fault when it is due. Returns `true` once the run is over.
@@ -372,6 +382,7 @@ fn is_at_rest(world: &World, follows_readers: bool) -> bool {
         && world.deferred_lines().all(traffic::is_traffic)
         && world.servers().all(|node| world.is_running(node.0))
         && world.network.changed_links().next().is_none()
+        && world.brokers.values().all(|broker| broker.disk.latency == 0)
         && world.disturbed_links.values().all(|until| *until <= world.now)
         && world.reassigning_partitions().next().is_none()
         && !(has_stuck_follower || (follows_readers && has_absent_member))

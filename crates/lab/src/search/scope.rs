@@ -173,7 +173,7 @@ impl Scope {
 
     fn find_first_faults(&self, every_step: bool) -> Vec<FaultAt> {
         let (mut run, mut instants) = (self.with_traffic.clone(), InstantRecorder::new(self, &self.with_traffic, every_step));
-        run.advance(usize::MAX, 0, |run, facts| instants.on_facts(self, run, facts));
+        while run.advance(usize::MAX, 0, |run, facts| instants.on_facts(self, run, facts)).is_none() {}
         instants.cases(self, &run)
     }
 
@@ -235,7 +235,7 @@ fn run_trial(base: &SearchRun, traffic: &mut Vec<Command>, repeats: bool) -> Res
         let (mut trial, mut changes) = (base.clone(), Vec::new());
         trial.recorder = Recorder::begin(&trial.world);
         let mut trial = start(trial, traffic)?;
-        trial.advance(usize::MAX, 0, |run, facts| changes.extend(facts.iter().any(is_change).then_some(run.world.now)));
+        while trial.advance(usize::MAX, 0, |run, facts| changes.extend(facts.iter().any(is_change).then_some(run.world.now))).is_none() {}
         // The scenario may have closed a producer by the time of a repetition.
         let is_refused = |command: &Command| count > 0 && trial.world.unapplied_commands().any(|it| *it.line == *command);
         if traffic.iter().any(is_refused) {
