@@ -11,6 +11,5 @@ pub mod story;
 pub mod text;
 
 pub use kafka_lab::{
-    cluster, diagnosis, incident, invariants, judge, kafka, lab, language, ledger, paste, scenario, search, shell_scripts, sim, what_if,
-    world,
+    cluster, incident, invariants, judge, kafka, lab, language, ledger, paste, scenario, search, shell_scripts, sim, what_if, world,
 };

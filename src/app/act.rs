@@ -1,9 +1,9 @@
 //! The user's actions: `Act` is the single enum that every control sends up to the root component.
 
-use kafka_playground::diagnosis::Remedy;
 use kafka_playground::incident::InputFile;
 use kafka_playground::kafka::record::{Topic, TopicPartition};
 use kafka_playground::lab::change::Change;
+use kafka_playground::lab::diagnosis::Remedy;
 use kafka_playground::lab::draft::ClusterDraft;
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::why::WhyTarget;

@@ -6,12 +6,12 @@ use super::journey::{self, Journey, JourneyStep};
 use super::view::{AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, GroupView, HealthCounter, OutsideView, PartitionView};
 use super::waiting::{self, WaitReason};
 use crate::cluster::trace::TraceEntry;
-use crate::diagnosis::Cause;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::RequestFault;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{TopicPartition, is_internal};
+use crate::lab::diagnosis::Cause;
 use crate::lab::why::WhyTarget;
 use crate::ledger::{Failover, LedgerSend, OffsetAndEpoch};
 use crate::sim::{Micros, NodeId};
@@ -433,8 +433,9 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     let partitions = count_internal(HealthCounter::Offline);
     if partitions > 0 {
         let cause = view.groups.iter().find_map(|group| Cause::of_group(world, &group.name));
-        // A group that has stopped matters more than the broker that is down.
-        found.insert(if cause.is_some() { 0 } else { found.len() }, Caption::InternalOffline { partitions, cause });
+        // A group that has stopped matters more than the broker that is down, but less than the user's own offline partitions.
+        let is_first = cause.is_some() && !found.iter().any(|caption| matches!(caption, Caption::Offline { .. }));
+        found.insert(if is_first { 0 } else { found.len() }, Caption::InternalOffline { partitions, cause });
     }
     if !found.is_empty() {
         return found;

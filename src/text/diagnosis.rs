@@ -2,8 +2,8 @@
 
 use super::say::{broker_names, say};
 use super::{Arg, Lang, Rich, format_duration_us};
-use crate::diagnosis::{Cause, Remedy, replication_setting};
 use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition, is_internal};
+use crate::lab::diagnosis::{Cause, Remedy, replication_setting};
 
 /// Describes a cause. If it concerns exactly the brokers in `here`, the sentence says "here" in place of their names.
 pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {

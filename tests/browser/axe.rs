@@ -53,7 +53,7 @@ fn ensure_no_violations(lang: Lang, options: &Options) -> TestResult {
 
     press(&browser, Word::WhatIf.of(lang))?;
     browser.wait_for("return !!document.querySelector('[data-remedy]')")?;
-    browser.js("document.querySelectorAll('.search details').forEach((fold) => { fold.open = true })")?;
+    browser.js("document.querySelectorAll('aside details').forEach((fold) => { fold.open = true })")?;
     check("the search result and its options", "document.querySelector('[data-verdict=found]')")?;
     browser.press(&[key::ESCAPE])?;
 

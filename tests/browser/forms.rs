@@ -151,7 +151,7 @@ fn every_form_shows_a_refusal_and_keeps_its_input() -> TestResult {
     )?;
 
     click_tool(browser, "Can this lose my data?")?;
-    browser.wait_for("const fold = document.querySelector('.search-folds > details'); if (fold) fold.open = true; return !!fold")?;
+    browser.wait_for("const fold = document.querySelector('[data-fold=other]'); if (fold) fold.open = true; return !!fold")?;
     browser.wait_for("const own = Array.from(document.getElementsByName('promise')).at(-1); own?.click(); return !!own")?;
     refuses(browser, "document.querySelector('[name=own]')?.form", &json!({"own": "nonsense"}), "nonsense")?;
 

@@ -23,7 +23,7 @@ fn open_search(browser: &Browser) -> TestResult {
 
 fn open_form(browser: &Browser) -> TestResult {
     open_search(browser)?;
-    browser.js("document.querySelector('.search-folds > details').open = true").map(|_| ())
+    browser.js("document.querySelector('[data-fold=other]').open = true").map(|_| ())
 }
 
 /// Clicks a button of the search. The table above it can grow at any moment, so a click at its coordinates could miss.
@@ -73,7 +73,7 @@ fn the_found_run_can_be_shared() -> TestResult {
     open_search(&browser)?;
     verdict(&browser, "found")?;
     browser.js(
-        "navigator.clipboard.writeText = async (text) => { window.copied = text }; document.querySelector('.search details').open = true",
+        "navigator.clipboard.writeText = async (text) => { window.copied = text }; section('Can this lose my data?').querySelector('details').open = true",
     )?;
     press(&browser, "Copy link")?;
     let link = browser.wait_for("return window.copied")?;
@@ -111,7 +111,7 @@ fn explains_the_loss_that_it_found_and_not_an_earlier_one() -> TestResult {
     open_file(&browser, "lost", LOST_RECORD_SCENARIO)?;
     open_search(&browser)?;
     verdict(&browser, "found")?;
-    let story = browser.js("return document.querySelector('.search .chain').textContent")?.to_string();
+    let story = browser.js("return section('Can this lose my data?').querySelector('ol').textContent")?.to_string();
     ensure(story.contains("broker-2 appends") && !story.contains("broker-1 appends"), || story.clone())
 }
 
@@ -123,7 +123,8 @@ fn a_long_search_can_be_stopped_and_resumed() -> TestResult {
     browser.js(
         "document.querySelector('input[name=faults][value=\"3\"]').click(); document.querySelector('input[name=power-loss]').click()",
     )?;
-    browser.js("document.querySelector('input[name=lose-disk]').click(); document.querySelector('.search-ask').requestSubmit()")?;
+    browser
+        .js("document.querySelector('input[name=lose-disk]').click(); document.querySelector('[data-fold=other] form').requestSubmit()")?;
     browser.wait_for("return /runs so far/.test(document.querySelector('[data-verdict=searching]')?.textContent)")?;
     press(&browser, "Stop")?;
     verdict(&browser, "stopped")?;
@@ -189,7 +190,7 @@ fn says_in_korean_that_no_run_lost_anything() -> TestResult {
     super::keep_sending(&browser)?;
     browser.js("one('button', '장애 영향').focus()")?;
     browser.press(&[key::ENTER])?;
-    browser.wait_for("const fold = document.querySelector('.search-folds > details > summary'); fold?.focus(); return !!fold")?;
+    browser.wait_for("const fold = document.querySelector('[data-fold=other] > summary'); fold?.focus(); return !!fold")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("const way = one('button', '얼마나 자주 일어날까요?'); way?.focus(); return !!way")?;
     browser.press(&[key::ENTER])?;

@@ -40,8 +40,9 @@ fn a_fault_that_prolongs_an_outage_is_named() {
 #[test]
 fn a_fault_whose_effect_is_unknown_is_marked() {
     // Why: a run with external clients can't be repeated without the fault.
-    let recording = include_str!("../runs/reset-by-member.txt").replace("connect ops", "connect shop");
-    let with_fault = recording.replace("topic t replicas=1,2,3\n", "topic t replicas=1,2,3\ndisk 3 latency=1us\npromise read-once\n");
+    let recording = include_str!("../runs/restart-beside-producer.txt");
+    let with_fault =
+        recording.replace("topic orders replicas=1,2,3\n", "topic orders replicas=1,2,3\ndisk 3 latency=1us\npromise read-once\n");
     assert_causes(&with_fault, &["disk 3 latency=1us (may be unrelated)"], &[]);
 }
 
@@ -196,7 +197,7 @@ fn the_second_delivery_to_a_share_group_is_explained() {
     // Why: only a delivery count above 1 was noticed, and the new leader counts from 1.
     let scenario = "cluster brokers=3 · topic a replicas=1,2,3 · producer p · config group=g share.auto.offset.reset=earliest \
         · share s topics=a group=g · wait 15s · cut s -> 1 · produce p a · wait 100ms · kill 1 · wait 1m";
-    assert_says(&run(&format!("{scenario} · promise read-once")), &["that a share group got again is a-0@0", "What led to it"]);
+    assert_says(&run(&format!("{scenario} · promise read-once")), &["delivered again; the first is a-0@0", "What led to it"]);
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use super::{WITH_GROUP, WITH_PRODUCER, assert_says, report, run};
 use crate::stock_clients::{API_VERSIONS_REQUEST, TestServer, batch, fetch, produce, produce_to, seal};
-use kafka_playground::diagnosis::Cause;
 use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
+use kafka_playground::lab::diagnosis::Cause;
 use kafka_playground::sim::{MILLISECOND, SECOND};
 
 #[test]
@@ -19,7 +19,7 @@ fn a_report_of_an_idle_cluster_says_that_nothing_was_tested() {
 fn records_that_acks_0_loses_are_reported() {
     // Why: without acks nothing counts as acknowledged, so "no acknowledged record is lost" would always hold.
     let scenario = WITH_PRODUCER.replace("producer p1", "producer p1 acks=0")
-        + " · produce p1 orders value=a · cut p1 1 · send p1 orders value=b · wait 5s";
+        + " · produce p1 orders value=a · cut p1 1 · send p1 orders value=b · wait 5s · kill 1";
     assert_says(&run(&scenario), &["1 record sent with acks=0 went missing."]);
 }
 

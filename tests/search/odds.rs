@@ -54,8 +54,9 @@ fn odds_use_the_same_traffic_whenever_they_are_computed() {
             odds.advance(100_000);
         }
         let lab = Player::open(&odds.outcomes()[0].scenario).expect("a scenario").lab;
-        let began = lab.commands().iter().rfind(|given| given.command.to_string().starts_with("rate")).expect("a stream").when.at;
-        let expected = ((lab.now() - began) * 10 / SECOND) as u64;
+        let rates = lab.commands().iter().rev().filter(|given| given.command.to_string().starts_with("rate"));
+        let [ended, began] = Vec::from_iter(rates.take(2).map(|given| given.when.at))[..] else { panic!("no stream that ends") };
+        let expected = ((ended - began) * 10 / SECOND) as u64;
         let world = lab.world();
         let acknowledged: Vec<u64> =
             world.partitions(&"t".into()).iter().map(|partition| world.ledger.acknowledged_count(partition)).collect();

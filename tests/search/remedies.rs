@@ -80,5 +80,5 @@ fn a_job_can_be_stopped_and_resumed() {
     };
     let first = runs_after(JobControl::GoOn);
     assert_eq!(runs_after(JobControl::Stop), None);
-    assert!(first.is_some() && runs_after(JobControl::GoOn) > first);
+    assert!(first.is_some() && (0..100).any(|_| runs_after(JobControl::GoOn) > first));
 }

@@ -1,10 +1,10 @@
 //! Tests the causes of the waits and losses of a recorded run.
 
 use super::run;
-use kafka_playground::diagnosis::Waiter;
 use kafka_playground::judge::ReportedClient;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::alternatives::Alternatives;
+use kafka_playground::lab::diagnosis::Waiter;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::diagnosis::describe_cause;

@@ -1,8 +1,8 @@
 //! Tests the rows of the table, each for a cluster with one weakness.
 
 use super::run;
-use kafka_playground::diagnosis::{Cause, Remedy};
 use kafka_playground::lab::Lab;
+use kafka_playground::lab::diagnosis::{Cause, Remedy};
 use kafka_playground::paste::parse_tool_output;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;

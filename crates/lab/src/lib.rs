@@ -35,7 +35,6 @@
 #![forbid(unsafe_code)]
 
 pub mod cluster;
-pub mod diagnosis;
 pub mod incident;
 pub mod invariants;
 pub mod judge;

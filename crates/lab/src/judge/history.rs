@@ -13,6 +13,9 @@ pub(super) type EventId = usize;
 pub(super) type TransactionId = usize;
 pub(super) type Group = Rc<str>;
 
+/// The leader epoch of a log whose topic the controllers have lost. Its records are gone, although brokers may still have them.
+pub(super) const LOST_EPOCH: i32 = i32::MAX;
+
 /// Why a history is not that of the whole run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flaw {

@@ -1,6 +1,8 @@
 //! Arranges a history by record: each with its writes and its copies in the logs, and each copy with what has become of it.
 
-use super::history::{Contents, Event, EventId, Failure, Group, History, LogChange, LogId, Op, TransactionId, TransactionStep, Write};
+use super::history::{
+    Contents, Event, EventId, Failure, Group, History, LOST_EPOCH, LogChange, LogId, Op, TransactionId, TransactionStep, Write,
+};
 use super::logs::{FinalLog, Replica, Stall};
 use super::report::ReportedClient;
 use super::verdict::Witness;
@@ -439,6 +441,7 @@ impl<'a> Index<'a> {
     fn find_copies(&mut self, log: LogId, end: &FinalLog) {
         let LogIndex { copies, deleted, outdated, elections, .. } = &self.logs[log];
         let replicas = match end {
+            FinalLog::Replicas(_) if self.logs[log].epoch == LOST_EPOCH => return,
             FinalLog::Replicas(replicas) => replicas,
             FinalLog::Deleted(gone) => {
                 for number in copies {

@@ -320,6 +320,10 @@ impl Reading {
             match passed {
                 Some(id) if strangers.get(&copy.record).is_some_and(|read| *read < id) => Some(Progress::ReadByStranger),
                 Some(id) => Some(Progress::Skipped(Some(id))),
+                // A reader that is down or cut off has lost its chance.
+                None if copy.state == State::Removed && !self.is_external && want.is_some_and(|want| want.closed.is_none()) => {
+                    Some(Progress::Skipped(copy.removed))
+                }
                 None => is_expected.then_some(Progress::Unread),
             }
         };

@@ -6,8 +6,8 @@ use super::change::Change;
 use super::review::RunReview;
 use super::twin::Twin;
 use super::why::{CauseKind, CauseStep, WhyTarget, cause_chain, combined_cause_chain};
-use crate::diagnosis::Cause;
 use crate::judge::{Outcome, Verdict, Witness, settle};
+use crate::lab::diagnosis::Cause;
 use crate::language::command::Command;
 use crate::sim::Micros;
 use crate::world::World;
@@ -102,6 +102,6 @@ fn contributes(lab: &Lab, step: &CauseStep, verdict: &Verdict) -> Option<bool> {
             twin.branch();
             Some(!is_as_long(&evaluate(&twin, &before)))
         }
-        _ => Some(without.records < verdict.records),
+        _ => Some(wait(verdict) == 0 && without.records < verdict.records),
     }
 }

@@ -5,6 +5,7 @@ mod busy_clients;
 mod causes;
 pub mod change;
 pub mod comparison;
+pub mod diagnosis;
 pub mod draft;
 pub mod export;
 pub mod facts;

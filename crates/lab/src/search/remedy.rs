@@ -187,9 +187,15 @@ impl Fix {
 /// Returns the remedies to try for a promise in this cluster. Each is a fix, or several that are applied together.
 pub(super) fn remedies(world: &World, promise: &Promise) -> Vec<Vec<Fix>> {
     let applying = |fixes: &[Fix]| Vec::from_iter(fixes.iter().copied().filter(|fix| fix.applies(world, promise)));
-    let alone = |fixes: &[Fix]| Vec::from_iter(applying(fixes).into_iter().map(|fix| vec![fix]));
+    // While a leader answers before its followers have the record, no other fix keeps it, although a short search may miss that.
+    let is_about_loss = matches!(promise, Promise::NothingLost | Promise::ReadAll);
+    let needs_acks = is_about_loss && Fix::AllAcks.applies(world, promise);
+    let with_acks = |fix: Fix| Vec::from_iter((needs_acks && fix != Fix::AllAcks).then_some(Fix::AllAcks).into_iter().chain([fix]));
+    let alone = |fixes: &[Fix]| Vec::from_iter(applying(fixes).into_iter().map(with_acks));
     let together = |fixes: &[Fix]| Vec::from_iter(Some(applying(fixes)).filter(|fixes| fixes.len() > 1));
-    [alone(&Fix::DURABLE), together(&Fix::DURABLE), alone(&Fix::OTHERS), alone(&Fix::FAST), together(&Fix::FAST)].concat()
+    let mut all = [alone(&Fix::DURABLE), together(&Fix::DURABLE), alone(&Fix::OTHERS), alone(&Fix::FAST), together(&Fix::FAST)].concat();
+    all.dedup();
+    all
 }
 
 /// Returns the scenario with these fixes, or `None` if they change nothing or make it invalid.

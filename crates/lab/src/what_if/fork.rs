@@ -3,11 +3,11 @@
 use super::Failure;
 use super::probes::{Coverage, Probes};
 use crate::cluster::trace::TraceEntry;
-use crate::diagnosis::{Cause, MIN_OUTAGE_DURATION, Waiter};
 use crate::judge::{self, ClientImpactReport, ClientWait, Harm, Judgement, Recorder, ReportedClient};
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
+use crate::lab::diagnosis::{Cause, MIN_OUTAGE_DURATION, Waiter};
 use crate::language::command::Command;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;

@@ -1,10 +1,10 @@
 //! Chooses the clients that a fork adds, so that every partition that a failure can hurt is written and read.
 
 use crate::cluster::{ClientNode, ProducerNode};
-use crate::diagnosis::Cause;
 use crate::kafka::clients::producer::partitioner::KeyHash;
 use crate::kafka::group::partition_for;
 use crate::kafka::record::{OFFSETS_TOPIC, TRANSACTION_TOPIC, TopicPartition};
+use crate::lab::diagnosis::Cause;
 use crate::language::command::{Command, Configs, NodeName, Rate, SendSpec, SubscriptionSpec, Trigger};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;

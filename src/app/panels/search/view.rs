@@ -75,7 +75,7 @@ pub(super) fn SearchPanel(ViewProps { ui, view }: &ViewProps<SearchView>) -> Htm
             <div class="search-folds">
                 <div>{ answer.found.as_ref().map(|found| steps(ui, found)) }</div>
                 <div>{ ended.map(|report| tried(ui, report)) }</div>
-                <details>
+                <details data-fold="other">
                     <summary>{ ui.translate(Word::OtherQuestions) }</summary>
                     { search_form(ui, view) }
                     <div class="search-odds">

@@ -2,8 +2,8 @@
 
 use crate::app::act::{Act, RailPage, WhatIfAct};
 use crate::app::ui::{Ui, ViewProps, aria_bool, rich, selected_value};
-use kafka_playground::diagnosis::Remedy;
 use kafka_playground::judge::{Harm, Note};
+use kafka_playground::lab::diagnosis::Remedy;
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::diagnosis::{describe_cause, remedy_label};
 use kafka_playground::text::promise::describe_harm;

@@ -182,7 +182,7 @@ fn check_rereads(index: &Index, reading: &Reading, evidence: &mut Evidence) {
                     reader: event.node,
                     at: event.at,
                     is_owner: owner == delivery.term,
-                    was_committed: offset < committed,
+                    was_committed: offset < committed && owner == delivery.term,
                     fact: event.fact,
                 });
                 reread.last = offset + count as i64 - 1;

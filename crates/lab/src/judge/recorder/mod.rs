@@ -7,7 +7,7 @@ mod leaders;
 mod producers;
 mod remarks;
 
-use super::history::{Event, Flaw, History, LogChange, LogId, Op};
+use super::history::{Event, Flaw, History, LOST_EPOCH, LogChange, LogId, Op};
 use crate::cluster::FIRST_CLIENT;
 use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::Fact;
@@ -182,7 +182,14 @@ impl Recorder {
                 let logs = logs.filter(|log| self.logs[*log].deleted_at.is_none_or(|at| at == self.current.0));
                 Vec::from_iter(logs).into_iter().for_each(|log| self.add(Op::Log { log, change: LogChange::Outdated }));
             }
-            Fact::MetadataLost { topics } => self.lost_topics.extend(topics.iter().cloned()),
+            Fact::MetadataLost { topics } => {
+                self.lost_topics.extend(topics.iter().cloned());
+                let logs = self.log_ids.iter().filter(|(partition, _)| topics.contains(&partition.topic)).map(|(_, log)| *log);
+                for log in Vec::from_iter(logs) {
+                    self.logs[log].leader = Some((LOST_EPOCH, node));
+                    self.add(Op::Log { log, change: LogChange::Lead { epoch: LOST_EPOCH, ranges: [].into() } });
+                }
+            }
             Fact::TopicDeleted { topic } => {
                 self.lost_topics.remove(topic);
                 let logs = self.log_ids.range(TopicPartition::new(topic, 0)..=TopicPartition::new(topic, i32::MAX));
