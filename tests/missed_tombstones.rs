@@ -1,6 +1,5 @@
 //! Tests that "What if" and the odds see a deleted key that comes back, because a follower has missed its tombstone.
 
-use kafka_playground::lab::player::Player;
 use kafka_playground::search::odds::{OddsPlan, OddsSampler};
 use kafka_playground::search::report::Shard;
 
