@@ -169,23 +169,43 @@ fn without_coordinator(lang: Lang, partition: &TopicPartition) -> Rich {
     say(lang, en, ko, &[])
 }
 
+/// What a remedy does, as an instruction.
+fn remedy_name(lang: Lang, remedy: &Remedy) -> String {
+    use Arg::{Broker, Text};
+    let name = match remedy {
+        Remedy::Start { broker } => say(lang, "Start %0", "%0 시작", &[Broker(*broker)]),
+        Remedy::Replicate { topic, replicas } => say(lang, "Give %0 %1 replicas", "%0의 복제본을 %1개로 변경", &[Text(topic), Text(replicas)]),
+        Remedy::Move { topic } => say(lang, "Spread the replicas of %0", "%0의 복제본 분산", &[Text(topic)]),
+        Remedy::ConfigureTopic { topic, name, value } => say(lang, "Set %1=%2 for %0", "%0에 %1=%2 설정", &[Text(topic), Text(name), Text(value)]),
+        Remedy::AcksAll => say(lang, "Set acks=all", "acks=all 설정", &[]),
+    };
+    name.text()
+}
+
 /// The label of the button that applies a remedy and repeats the question.
 pub fn remedy_label(lang: Lang, remedy: &Remedy) -> String {
-    let label = match remedy {
-        Remedy::Replicate { topic, replicas } => say(
-            lang,
-            "Give %0 %1 replicas and ask again",
-            "%0의 복제본을 %1개로 늘리고 다시 묻기",
-            &[Arg::Text(topic), Arg::Text(replicas)],
+    remedy_name(lang, remedy) + lang.pick(" and ask again", " 후 다시 묻기")
+}
+
+/// Says that the table is that of the cluster with a remedy.
+pub fn applied_remedy_label(lang: Lang, remedy: &Remedy) -> String {
+    format!("{}: {}.", lang.pick("Applied", "적용됨"), remedy_name(lang, remedy))
+}
+
+/// The price of a remedy.
+pub fn remedy_cost(lang: Lang, remedy: &Remedy) -> &'static str {
+    match remedy {
+        Remedy::Start { .. } => lang.pick("It must first copy what it has missed.", "먼저 놓친 레코드를 복사해야 합니다."),
+        Remedy::Replicate { .. } => lang.pick("Each replica needs its own disk space.", "복제본마다 디스크 공간이 필요합니다."),
+        Remedy::Move { .. } => lang.pick("Their records are copied over the network.", "레코드를 네트워크로 복사해야 합니다."),
+        Remedy::AcksAll => lang.pick("Each write then waits for the followers.", "쓰기마다 팔로워를 기다리게 됩니다."),
+        Remedy::ConfigureTopic { name: "flush.messages", .. } => lang.pick("Each write then waits for the disk.", "쓰기마다 디스크를 기다리게 됩니다."),
+        Remedy::ConfigureTopic { name: "min.insync.replicas", .. } => lang.pick(
+            "A write then needs that many replicas in sync, and may be on no more.",
+            "그만큼의 복제본이 동기화되어 있어야 쓸 수 있고, 레코드는 그만큼의 복제본에만 있을 수도 있습니다.",
         ),
-        Remedy::Move { topic } => {
-            say(lang, "Spread the replicas of %0 and ask again", "%0의 복제본을 분산하고 다시 묻기", &[Arg::Text(topic)])
+        Remedy::ConfigureTopic { .. } => {
+            lang.pick("A partition then stays offline until an in-sync replica is back.", "동기화된 복제본이 돌아올 때까지 파티션이 오프라인으로 남습니다.")
         }
-        Remedy::ConfigureTopic { topic, name, value } => {
-            let args = [Arg::Text(topic), Arg::Text(name), Arg::Text(value)];
-            say(lang, "Set %1=%2 for %0 and ask again", "%0에 %1=%2 적용하고 다시 묻기", &args)
-        }
-        Remedy::AcksAll => say(lang, "Set acks=all and ask again", "acks=all 적용하고 다시 묻기", &[]),
-    };
-    label.text()
+    }
 }

@@ -240,6 +240,10 @@ pub fn describe_risk(lang: Lang, risk: &Risk) -> Rich {
         RiskKind::OneReplica => {
             ("With one replica (%0), a record is on a single disk.", "복제본이 하나(%0)이면 레코드가 디스크 하나에만 있습니다.")
         }
+        RiskKind::OneInternalReplica => (
+            "With one replica (%0), committed offsets or the state of transactions are on a single disk.",
+            "복제본이 하나(%0)이면 커밋된 오프셋이나 트랜잭션 상태가 디스크 하나에만 있습니다.",
+        ),
         RiskKind::OneRack => ("All replicas of a partition (%0) are in one rack.", "한 파티션(%0)의 복제본이 모두 같은 랙에 있습니다."),
         RiskKind::UncleanElections => (
             "With unclean elections (%0), a replica that lacks records can become the leader.",

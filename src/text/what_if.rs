@@ -3,11 +3,14 @@
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, broker_names, format_list};
 use crate::judge::ClientStats;
+use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, SECOND};
 use crate::what_if::{Coverage, Failure, FailureMode, FailureScope, Finding, WhatIfRow};
+use std::collections::BTreeSet;
+use std::fmt::Display;
 
-/// How many partitions a note names.
-const MAX_LISTED_PARTITIONS: usize = 3;
+/// How many partitions or topics a note names.
+const MAX_LISTED_NAMES: usize = 3;
 
 /// The words of the question for what fails.
 pub fn failure_scope_label(lang: Lang, scope: FailureScope) -> &'static str {
@@ -97,13 +100,29 @@ pub fn describe_coverage(lang: Lang, coverage: &Coverage) -> Rich {
 
 /// Names the partitions that are left out because they take no writes even without a failure.
 pub fn describe_unwritable(lang: Lang, coverage: &Coverage) -> Option<Rich> {
-    let (all, more) = (&coverage.unwritable, if coverage.unwritable.len() > MAX_LISTED_PARTITIONS { ", …" } else { "" });
-    let args = [Arg::Text(&all.len()), Arg::Code(&(format_list(all.iter().take(MAX_LISTED_PARTITIONS)) + more))];
+    let all = &coverage.unwritable;
+    let args = [Arg::Text(&all.len()), Arg::Code(&first_few(all))];
     let (en, ko) = (
         "The waits leave out %0 partition|s that can't be written with `acks=all` even now: %1.",
         "지금도 `acks=all`로 쓸 수 없는 파티션 %0개는 대기 시간에서 뺐습니다: %1.",
     );
     (!all.is_empty()).then(|| say(lang, en, ko, &args))
+}
+
+/// Says how far an outage reaches, if that is beyond the partition that its cause names.
+pub fn describe_stopped(lang: Lang, stopped: &[TopicPartition]) -> Option<Rich> {
+    let topics = Vec::from_iter(BTreeSet::from_iter(stopped.iter().map(|partition| &partition.topic)));
+    let args = [Arg::Text(&stopped.len()), Arg::Text(&first_few(&topics))];
+    (stopped.len() > 1).then(|| say(lang, "In all, %0 partitions stop (%1).", "모두 %0개 파티션이 멈춥니다(%1).", &args))
+}
+
+/// Names the brokers that have no row, because they are down.
+pub fn describe_down(lang: Lang, brokers: &[i32]) -> Option<Rich> {
+    (!brokers.is_empty()).then(|| say(lang, "Down already: %0.", "이미 중단됨: %0.", &[Arg::Text(&broker_names(lang, brokers))]))
+}
+
+fn first_few(names: &[impl Display]) -> String {
+    format_list(names.iter().take(MAX_LISTED_NAMES)) + if names.len() > MAX_LISTED_NAMES { ", …" } else { "" }
 }
 
 /// The progress label of the table: "3 of 10 measured".

@@ -82,9 +82,9 @@ fn earlier_harm_is_not_held_against_a_changed_cluster() {
 #[test]
 fn unsafe_settings_are_named_from_the_configuration() {
     // Why: most of them need two faults, so a search with single faults finds no loss.
-    let scenario = "cluster brokers=4 racks=a,a,b,b\ntopic safe replicas=1,3,4 min.insync.replicas=2\ntopic alone replicas=1\n\
+    let scenario = "cluster brokers=4 racks=a,a,b,b offsets.topic.replication.factor=1\ntopic safe replicas=1,3,4 min.insync.replicas=2\ntopic alone replicas=1\n\
         topic local replicas=1,2 min.insync.replicas=2\ntopic lax replicas=1,3 unclean.leader.election.enable=true\n\
-        producer all\nproducer one acks=1\nproducer none acks=0\n";
+        producer all\nproducer one acks=1\nproducer none acks=0\nconsumer c topics=safe group=g\nwait 1s\n";
     let found = Vec::from_iter(
         risks::find(&World::from_scenario(scenario).expect("a scenario")).into_iter().map(|it| (it.kind, it.names.join(","))),
     );
@@ -92,7 +92,8 @@ fn unsafe_settings_are_named_from_the_configuration() {
         (RiskKind::NoAcks, "none"),
         (RiskKind::LeaderAcks, "one"),
         (RiskKind::OneReplica, "alone"),
-        (RiskKind::OneRack, "local"),
+        (RiskKind::OneInternalReplica, "__consumer_offsets"),
+(RiskKind::OneRack, "local"),
         (RiskKind::UncleanElections, "lax"),
         (RiskKind::MinIsrOfOne, "lax"),
     ];

@@ -41,14 +41,14 @@ fn each_weakness_gets_its_remedy_and_the_remedy_holds() {
 }
 
 #[test]
-fn a_setting_that_does_not_help_is_said_not_to() {
-    // Why: min.insync.replicas has no effect on writes with acks=1, but users raise it anyway.
+fn no_remedy_for_a_loss_leaves_acks_at_1() {
+    // Why: min.insync.replicas has no effect on writes with acks=1, although a short search can miss the loss.
     let report = search(search_spec("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\nwait 2s\n", &[FaultKind::Stop], 1));
     let mut trials = RemedyTrials::new(&report, Shard::ALL);
     while trials.results().len() < 2 && trials.advance(100_000) {}
     let lines = Vec::from_iter(trials.results().iter().map(|remedy| describe_remedy(Lang::En, &Promise::NothingLost, remedy).text()));
     assert!(lines[0].starts_with("acks=all lost nothing in") && lines[0].contains("A write then takes"), "{lines:?}");
-    assert_eq!(lines[1], "min.insync.replicas=2 is not enough.");
+    assert!(lines[1].starts_with("acks=all min.insync.replicas=2 lost nothing in"), "{lines:?}");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use kafka_playground::paste::parse_tool_output;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::diagnosis::describe_cause;
-use kafka_playground::text::what_if::{describe_coverage, outage_label};
+use kafka_playground::text::what_if::{describe_coverage, describe_stopped, outage_label};
 use kafka_playground::what_if::{Failure, FailureImpact, FailureMode, FailureScope, Fork, WhatIfTable};
 
 const PASTED: &str = "\
@@ -156,6 +156,24 @@ fn a_replica_that_is_out_of_sync_does_not_help() {
     assert_row(&paste(&text(""), ""), CRASH, &[1], "2 min | 2 min | 0 | a-0 has no other replica in sync, so broker-2 may not take over.");
     let unclean = paste(&text("unclean.leader.election.enable=true"), "");
     assert!(assert_row(&unclean, CRASH, &[1], "…unclean.leader.election.enable lets broker-2 lead a-0").lost.amount > 0);
+}
+
+#[test]
+fn a_broker_that_is_down_already_is_the_remedy() {
+    // Why: with one of three brokers down, every row was bad, and none said what to do.
+    let lab = run("cluster brokers=3 · topic t partitions=4 replication=3 min.insync.replicas=2 · stop 3 · wait 2s");
+    let impact = assert_row(&lab, CRASH, &[1], "2 min |…has 1 of 3 replicas in sync");
+    assert_eq!(describe_stopped(Lang::En, &impact.stopped).expect("a sentence").text(), "In all, 4 partitions stop (t).");
+    assert_eq!(assert_cured(lab, CRASH, &[1], &impact), Remedy::Start { broker: 3 });
+}
+
+#[test]
+fn records_that_a_group_skips_count_as_lost() {
+    // Why: the row showed 0 above a sentence about hundreds of skipped records.
+    let lab = run("cluster brokers=3 offsets.topic.replication.factor=1 · topic t replicas=1,2,3 · consumer c topics=t group=g · wait 8s");
+    let coordinator = [lab.world().coordinator("g").expect("a coordinator")];
+    let impact = measure(&lab, Failure { mode: FailureMode::DiskLoss, ..CRASH }, &coordinator);
+    assert!(impact.report.lost_count() == 0 && impact.lost.amount > 0, "{}", cells(&impact, &coordinator));
 }
 
 #[test]

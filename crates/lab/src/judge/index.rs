@@ -432,9 +432,10 @@ impl<'a> Index<'a> {
     /// Opens the transactions again whose markers the leader lacks, for the records that it still has.
     fn drop_markers(&mut self, log: LogId, is_dropped: impl Fn(&OffsetAndEpoch) -> bool) {
         let LogIndex { markers, unmarked, .. } = &mut self.logs[log];
-        for (_, (producer_id, ended)) in markers.extract_if(.., |position, _| is_dropped(position)) {
-            unmarked.entry(producer_id).or_default().extend(ended.into_iter().filter(|copy| self.copies[*copy].removed.is_none()));
+        for (_, (producer_id, ended)) in markers.iter().filter(|(position, _)| is_dropped(position)) {
+            unmarked.entry(*producer_id).or_default().extend(ended.iter().filter(|copy| self.copies[**copy].removed.is_none()));
         }
+        markers.retain(|position, _| !is_dropped(position));
     }
 
     /// Looks for each copy in the final logs.

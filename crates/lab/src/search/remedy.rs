@@ -100,7 +100,7 @@ impl Fix {
     pub fn removes(self, risk: RiskKind) -> bool {
         self == match risk {
             RiskKind::NoAcks | RiskKind::LeaderAcks => Fix::AllAcks,
-            RiskKind::OneReplica => Fix::ThreeReplicas,
+            RiskKind::OneReplica | RiskKind::OneInternalReplica => Fix::ThreeReplicas,
             RiskKind::OneRack => Fix::SecondRack,
             RiskKind::UncleanElections => Fix::CleanElections,
             RiskKind::MinIsrOfOne => Fix::MinIsrOfTwo,

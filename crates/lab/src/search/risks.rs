@@ -1,6 +1,7 @@
 //! Names the settings that are unsafe by themselves. They follow from the configuration alone, whatever the runs of a search show.
 
 use crate::kafka::metadata::registration::PartitionRegistration;
+use crate::kafka::record::is_internal;
 use crate::sim::NodeId;
 use crate::world::World;
 use serde::{Deserialize, Serialize};
@@ -15,6 +16,8 @@ pub enum RiskKind {
     /// `acks=1`.
     LeaderAcks,
     OneReplica,
+    /// An internal topic has one replica, although the cluster has several brokers.
+    OneInternalReplica,
     /// All replicas of a partition are in one rack, although the cluster has several.
     OneRack,
     UncleanElections,
@@ -40,12 +43,15 @@ pub fn find(world: &World) -> Vec<Risk> {
         let has_risk = |topic: &&Rc<str>| partitions(topic).into_iter().flatten().any(|partition| is_unsafe(topic, partition));
         Vec::from_iter(world.user_topics().filter(has_risk).map(ToString::to_string))
     };
+    let internal = world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| is_internal(name) && world.brokers.len() > 1);
+    let unreplicated = internal.filter(|(_, topic)| topic.partitions.iter().any(|partition| partition.replicas.len() == 1));
     let has_racks = world.racks().len() > 1;
     let all = [
         (RiskKind::NoAcks, producers(0)),
         (RiskKind::LeaderAcks, producers(1)),
         (RiskKind::OneReplica, topics(&|_, it| it.replicas.len() == 1)),
-        (RiskKind::OneRack, topics(&|_, it| has_racks && it.replicas.len() > 1 && is_in_one_rack(world, &it.replicas))),
+        (RiskKind::OneInternalReplica, unreplicated.map(|(name, _)| name.to_string()).collect()),
+ (RiskKind::OneRack, topics(&|_, it| has_racks && it.replicas.len() > 1 && is_in_one_rack(world, &it.replicas))),
         (RiskKind::UncleanElections, topics(&|topic, it| it.replicas.len() > 1 && world.allows_unclean_elections(topic))),
         (RiskKind::MinIsrOfOne, topics(&|topic, it| it.replicas.len() > 1 && world.min_insync_replicas(topic) == 1)),
     ];

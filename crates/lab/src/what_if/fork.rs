@@ -1,7 +1,7 @@
 //! Measures one failure: starts the traffic, strikes at the worst instant, and runs until the traffic flows again.
 
 use super::Failure;
-use super::probes::{Coverage, Probes};
+use super::probes::{Coverage, Probes, is_stuck};
 use crate::cluster::trace::TraceEntry;
 use crate::judge::{self, ClientImpactReport, ClientWait, Harm, Judgement, Recorder, ReportedClient};
 use crate::kafka::fact::{Fact, FactKind};
@@ -46,8 +46,10 @@ pub struct FailureImpact {
     pub no_writes: Finding,
     /// The longest time in which a partition had no leader, or in which a reader got none of its stored records.
     pub no_reads: Finding,
-    /// The records that were acknowledged, or sent with `acks=0`, and that are gone.
+    /// The records that were acknowledged, or sent with `acks=0`, and that are gone or that a reader has skipped.
     pub lost: Finding,
+    /// The partitions that take no write with `acks=all` until the nodes are back, whether or not they were probed.
+    pub stopped: Vec<TopicPartition>,
     /// What kept the coordinator of a group from working for most of the failure. Its members may go on reading, but can't commit.
     pub no_commits: Option<Cause>,
     pub coverage: Coverage,
@@ -297,7 +299,13 @@ impl Fork {
         let missing = report.count(Harm::MissingWithoutAck);
         let cause = report.lost.iter().find_map(|(partition, position)| Cause::of_loss(end, self.facts.iter(), partition, *position));
         let cause = cause.or((missing > 0).then_some(Cause::NoAck));
-        let lost = Finding { amount: (report.lost_count() + missing) as i64, is_ongoing: false, cause };
+        // A lost record counts as skipped too.
+        let lost = Finding { amount: (report.lost_count() + missing).max(report.count(Harm::Skipped)) as i64, is_ongoing: false, cause };
+        // The nodes are still down after a third of the time that a failure is watched.
+        let stopped = self.samples.get(SAMPLES_PER_FAILURE as usize / 3).map(|world| {
+            let all = world.user_topics().flat_map(|topic| world.partitions(topic));
+            Vec::from_iter(all.filter(|partition| is_stuck(world, partition) && !self.probes.coverage.unwritable.contains(partition)))
+        });
         let mut groups = self.world.consumers().filter(|(node, _)| self.world.is_up(**node)).filter_map(|(_, it)| it.group.as_ref());
         let no_commits = groups.find_map(|group| {
             let causes = Vec::from_iter(self.samples.iter().filter_map(|world| Cause::of_group(world, group)));
@@ -307,6 +315,7 @@ impl Fork {
             no_writes,
             no_reads,
             lost,
+            stopped: stopped.unwrap_or_default(),
             no_commits,
             coverage: self.probes.coverage.clone(),
             report,

@@ -57,6 +57,11 @@ fn exposure(world: &World, nodes: &[i32], partition: &TopicPartition) -> Option<
     Some((counts, world.min_insync_replicas(topic), world.allows_unclean_elections(topic), flushes_late))
 }
 
+/// Whether a partition takes no write with `acks=all`, and no timeout will change that.
+pub(super) fn is_stuck(world: &World, partition: &TopicPartition) -> bool {
+    Cause::of_partition(world, partition).is_some_and(|cause| !matches!(cause, Cause::Failover { .. } | Cause::LaggingFollower { .. }))
+}
+
 /// The producers whose settings apply to a topic: those that write to it, or else all.
 fn producers_of<'a>(world: &'a World, topic: &Rc<str>) -> Vec<&'a ProducerNode> {
     let writes = |node: NodeId, producer: &ProducerNode| {
@@ -102,11 +107,7 @@ impl Probes {
                 .filter(|(node, client)| world.is_up(**node) && matches!(client, ClientNode::Consumer(_) | ClientNode::Share(_))),
         );
         let all = world.user_topics().flat_map(|topic| world.partitions(topic));
-        let is_stuck = |partition: &TopicPartition| {
-            let cause = Cause::of_partition(world, partition);
-            cause.is_some_and(|cause| !matches!(cause, Cause::Failover { .. } | Cause::LaggingFollower { .. }))
-        };
-        let (unwritable, mut chosen): (Vec<_>, Vec<_>) = all.partition(is_stuck);
+        let (unwritable, mut chosen): (Vec<_>, Vec<_>) = all.partition(|partition| is_stuck(world, partition));
         let (count, mut seen) = (chosen.len(), BTreeSet::new());
         chosen.retain(|partition| {
             let writers = Vec::from_iter(producers_of(world, &partition.topic).into_iter().map(|producer| &producer.name));

@@ -39,6 +39,7 @@ pub(crate) fn InOut(props: &InOutProps) -> Html {
                     <span class="dim">{ rich(&in_out::describe_supported_outputs(ui.lang)) }</span>
                 </header>
                 { paste_field(ui, text, place) }
+                { load_button(ui, paste, *is_scenario, refused.as_deref()) }
                 if !paste.lines.is_empty() {
                     { parsed_lines(ui, paste) }
                     <div class="understood">
@@ -46,7 +47,6 @@ pub(crate) fn InOut(props: &InOutProps) -> Html {
                         { summary(ui, paste) }
                     </div>
                 }
-                { load_button(ui, paste, *is_scenario, refused.as_deref()) }
             </section>
             <section class="view-part" aria-labelledby="take-out">
                 <header>

@@ -7,9 +7,11 @@ use crate::app::browser::frames::run_within_budget;
 use crate::app::screen::Screen;
 use crate::app::stage::supposed::WhatIfOverlay;
 use crate::app::ui::{Ui, set_if_changed};
-use kafka_playground::lab::Lab;
+use kafka_playground::lab::diagnosis::Remedy;
+use kafka_playground::lab::{CommandPrefix, Lab};
 use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
+use kafka_playground::sim::NodeId;
 use kafka_playground::text::what_if::partition_impact_label;
 use kafka_playground::what_if::{Failure, FailureScope, WhatIfRow, WhatIfTable};
 use std::rc::Rc;
@@ -28,6 +30,8 @@ pub(crate) struct WhatIfState {
     basis: Basis,
     /// The expanded row, which the scene also illustrates.
     selected: Option<usize>,
+    /// The latest remedy, and the commands of the run once it was applied.
+    applied: Option<(Remedy, CommandPrefix)>,
     view: Rc<WhatIfView>,
 }
 
@@ -49,7 +53,11 @@ impl WhatIfState {
             WhatIfAct::Watch(row) => self.watch(row, screen),
             WhatIfAct::Remedy(remedy) => {
                 let Some(table) = self.table.take() else { return };
-                change_run(screen, &table, |lab| remedy.apply(lab));
+                let commands = change_run(screen, &table, |lab| {
+                    remedy.apply(lab);
+                    CommandPrefix::from_commands(lab.commands())
+                });
+                self.applied = Some((remedy, commands));
                 screen.run.session.borrow_mut().player.playing = false;
             }
         }
@@ -98,7 +106,10 @@ impl WhatIfState {
         let table = self.table.get_or_insert_with(|| WhatIfTable::new(lab.world(), self.failure));
         let world = &table.world;
         let remedy = |row: &WhatIfRow| row.impact.as_ref()?.causes().into_iter().find_map(|cause| cause.remedy(world));
+        let applied = self.applied.as_ref().filter(|(_, commands)| *commands == CommandPrefix::from_commands(&lab.commands()[..lab.applied_count()]));
         let view = WhatIfView {
+            applied: applied.map(|(remedy, _)| remedy.clone()),
+            down: world.member_brokers().filter(|id| !world.is_up(NodeId(*id))).collect(),
             failure: self.failure,
             remedies: table.rows.iter().map(remedy).collect(),
             rows: table.rows.clone(),

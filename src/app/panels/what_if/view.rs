@@ -1,15 +1,15 @@
 //! Renders the "What if" panel: the question as a sentence, and a table of what each failure costs and why.
 
-use crate::app::act::{Act, RailPage, WhatIfAct};
+use crate::app::act::{Act, MainView, RailPage, WhatIfAct};
 use crate::app::ui::{Ui, ViewProps, aria_bool, rich, selected_value};
 use kafka_playground::judge::{Harm, Note};
 use kafka_playground::lab::diagnosis::Remedy;
 use kafka_playground::sim::{Micros, SECOND};
-use kafka_playground::text::diagnosis::{describe_cause, remedy_label};
+use kafka_playground::text::diagnosis::{applied_remedy_label, describe_cause, remedy_cost, remedy_label};
 use kafka_playground::text::promise::describe_harm;
 use kafka_playground::text::report::describe_note;
 use kafka_playground::text::what_if::{
-    describe_controllers_elsewhere, describe_coverage, describe_unwritable, failing_nodes_label, failure_duration_label,
+    describe_controllers_elsewhere, describe_coverage, describe_down, describe_stopped, describe_unwritable, failing_nodes_label, failure_duration_label,
     failure_mode_label, failure_scope_label, outage_label, rows_measured_label,
 };
 use kafka_playground::text::{Lang, Rich, Word, format_duration_us};
@@ -26,6 +26,10 @@ pub(crate) struct WhatIfView {
     pub(crate) rows: Vec<WhatIfRow>,
     /// The remedy for each row.
     pub(crate) remedies: Vec<Option<Remedy>>,
+    /// The remedy with which the cluster has just been changed.
+    pub(crate) applied: Option<Remedy>,
+    /// The brokers that are down without any failure.
+    pub(crate) down: Vec<i32>,
     /// The expanded row.
     pub(crate) selected: Option<usize>,
     pub(crate) has_topics: bool,
@@ -48,6 +52,12 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
     html! {
         <section class="panel what-if" aria-label={ui.translate(Word::WhatIf)}>
             <header>{ question(ui, view) }{ ui.icon_button("x", Word::Close, Act::Open(RailPage::None)) }</header>
+            if let Some(remedy) = &view.applied {
+                <p role="status">{ applied_remedy_label(ui.lang, remedy) }</p>
+            }
+            if let Some(down) = describe_down(ui.lang, &view.down) {
+                <p>{ rich(&down) }</p>
+            }
             if view.rows.is_empty() {
                 <p class="note">{ ui.translate(if view.has_topics { Word::TooFewBrokers } else { Word::NoTopicToHurt }) }</p>
             } else {
@@ -75,6 +85,12 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             }
             if view.has_outside_clients {
                 <p class="note">{ ui.translate(Word::WhatIfOutside) }</p>
+            } else {
+                <p>
+                    <button type="button" class="link-button" onclick={ui.callback(Act::ShowView(MainView::InOut))}>
+                        { ui.translate(Word::PasteOwnCluster) }
+                    </button>
+                </p>
             }
         </section>
     }
@@ -151,6 +167,7 @@ fn explanation(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow, impact: &
     let first = sentences.first().map(Rich::text).unwrap_or_default();
     sentences.retain(|sentence| first == sentence.text() || !first.starts_with(&sentence.text()));
     sentences.dedup();
+    sentences.extend(describe_stopped(ui.lang, &impact.stopped));
     // Harm that has no column. A record that comes twice is usual after a failure, so only an expanded row mentions that.
     let harms = if is_open { &[Harm::Skipped, Harm::StoredTwice, Harm::OutOfOrder, Harm::ReadTwice][..] } else { &[Harm::Skipped] };
     sentences.extend(harms.iter().filter_map(|harm| describe_harm(ui.lang, &impact.report, *harm)));
@@ -172,6 +189,7 @@ fn explanation(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow, impact: &
                         <button type="button" class="button" onclick={ui.callback(Act::WhatIf(WhatIfAct::Remedy(remedy.clone())))}>
                             { remedy_label(ui.lang, remedy) }
                         </button>
+                        <p class="dim">{ remedy_cost(ui.lang, remedy) }</p>
                     }
                 </td>
             </tr>

@@ -110,9 +110,9 @@ fn check_inputs(
         };
         committed = committed.max(to);
         let requested = transaction.commit_requested.unwrap_or(id);
-        let is_covered =
-            |copy: &CopyNumber, deliveries: &mut Vec<EventId>| index.copies[*copy].position.offset < to && deliveries[0] < requested;
-        let covered = Vec::from_iter(pending.extract_if(.., is_covered));
+        let covered = pending.iter().filter(|(copy, deliveries)| index.copies[**copy].position.offset < to && deliveries[0] < requested);
+        let covered = Vec::from_iter(covered.map(|(copy, _)| *copy));
+        let covered = Vec::from_iter(covered.iter().filter_map(|copy| pending.remove_entry(copy)));
         let new_count = covered.iter().filter(|(copy, _)| !done.contains_key(copy)).count();
         used.extend((new_count > 0).then_some(transaction.commit_requested));
         let output = contents(index, transaction);

@@ -155,7 +155,7 @@ pub(in crate::judge) fn online_within(index: &Index, limit: Micros) -> Evidence 
 
 /// The waits of all writes and commits.
 pub(in crate::judge) fn writes(index: &Index) -> Vec<Wait> {
-    let (mut exits, mut calls, mut waits) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new(), Vec::new());
+    let (mut exits, mut calls, mut waits) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, EventId>::new(), Vec::new());
     let commit_wait = |call: EventId, end| {
         let (event, harm) = (index.event(call), Harm::CommitDelay);
         let (client, is_external) = (Some(ReportedClient::Producer(event.node)), event.is_external);
@@ -171,8 +171,9 @@ pub(in crate::judge) fn writes(index: &Index) -> Vec<Wait> {
         match event.op {
             Op::Exit => {
                 exits.entry(event.node).or_default().push(id);
-                let own = calls.extract_if(.., |_, call: &mut EventId| index.event(*call).node == event.node && !event.is_external);
-                waits.extend(own.map(|(_, call)| commit_wait(call, End::Abandoned(id))));
+                let is_own = |call: &EventId| index.event(*call).node == event.node && !event.is_external;
+                waits.extend(calls.values().copied().filter(is_own).map(|call| commit_wait(call, End::Abandoned(id))));
+                calls.retain(|_, call| !is_own(call));
             }
             Op::Transaction { transaction, step } => match (step, calls.remove(&transaction)) {
                 (TransactionStep::Call { .. }, call) => _ = calls.insert(transaction, call.unwrap_or(id)),

@@ -4,7 +4,7 @@ use super::{Cause, replication_setting};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::lab::Lab;
 use crate::lab::change::Change;
-use crate::language::command::{Command, ConfigResource};
+use crate::language::command::{Command, ConfigResource, NodeName};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::world::World;
 use std::rc::Rc;
@@ -17,6 +17,10 @@ const MAX_REMEDY_DURATION: Micros = 60 * SECOND;
 /// A change to a running cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Remedy {
+    /// Starts a broker that is down, and lets it catch up.
+    Start {
+        broker: i32,
+    },
     /// Gives each partition of a topic this many replicas on running brokers, in as many racks as possible.
     Replicate {
         topic: Rc<str>,
@@ -44,15 +48,15 @@ impl Cause {
             value: value.to_string().into(),
         };
         match self {
-            Cause::ReplicasDown { partition, .. } | Cause::InSyncReplicasDown { partition, .. } => reassignment(world, partition),
+            Cause::ReplicasDown { partition, .. } | Cause::InSyncReplicasDown { partition, .. } => more_replicas(world, partition),
             // With a minimum of 1, a write could be acknowledged with a single copy.
-            Cause::BelowMinIsr { partition, replicas, min, .. } => reassignment(world, partition)
+            Cause::BelowMinIsr { partition, replicas, min, .. } => more_replicas(world, partition)
                 .or_else(|| (min >= replicas && *replicas > 2).then(|| configure(partition, "min.insync.replicas", &(replicas - 1)))),
             Cause::EarlyAck { .. } | Cause::NoAck => Some(Remedy::AcksAll),
             Cause::UncleanElection { partition, is_enabled: true, .. } => {
                 Some(configure(partition, "unclean.leader.election.enable", &false))
             }
-            Cause::CopiesDestroyed { partition, brokers, replicas, is_disk_lost } => reassignment(world, partition).or_else(|| {
+            Cause::CopiesDestroyed { partition, brokers, replicas, is_disk_lost } => more_replicas(world, partition).or_else(|| {
                 let is_unguarded = brokers.len() == 1 && *replicas > 1 && world.min_insync_replicas(&partition.topic) < 2;
                 let guard = is_unguarded.then(|| configure(partition, "min.insync.replicas", &2));
                 guard.or_else(|| (!is_disk_lost).then(|| configure(partition, "flush.messages", &1)))
@@ -90,9 +94,12 @@ impl Cause {
     }
 }
 
-/// The reassignment of a topic, if it improves this partition of it.
-fn reassignment(world: &World, partition: &TopicPartition) -> Option<Remedy> {
+/// The start of a replica that is down, or else the reassignment of the topic, if that improves this partition of it.
+fn more_replicas(world: &World, partition: &TopicPartition) -> Option<Remedy> {
     let (present, topic) = (&world.metadata()?.partition(partition)?.replicas, partition.topic.clone());
+    if let Some(broker) = present.iter().copied().find(|id| world.brokers.contains_key(id) && !world.is_up(NodeId(*id))) {
+        return Some(Remedy::Start { broker });
+    }
     let better = place(world, partition, present, USUAL_REPLICATION_FACTOR);
     match better.len().cmp(&present.len()) {
         std::cmp::Ordering::Greater => Some(Remedy::Replicate { topic, replicas: better.len() }),
@@ -128,6 +135,7 @@ impl Remedy {
             changed.collect()
         };
         match self {
+            Remedy::Start { broker } => vec![Command::Start { node: NodeName::Node(*broker), configs: Vec::new() }],
             Remedy::Replicate { topic, replicas } => reassign(topic, *replicas),
             Remedy::Move { topic } => reassign(topic, 0),
             Remedy::ConfigureTopic { topic, name, value } => {
@@ -161,6 +169,11 @@ impl Remedy {
                 run_while(lab, &|world| world.is_pending(id));
             }
         }
-        run_while(lab, &|world| world.reassigning_partitions().next().is_some());
+        let is_behind = |world: &World| {
+            let Remedy::Start { broker } = self else { return false };
+            let mut partitions = world.metadata().into_iter().flat_map(|image| image.topics.values()).flat_map(|topic| &topic.partitions);
+            partitions.any(|partition| partition.replicas.contains(broker) && !partition.isr.contains(broker))
+        };
+        run_while(lab, &|world| world.reassigning_partitions().next().is_some() || is_behind(world));
     }
 }
