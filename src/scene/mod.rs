@@ -12,6 +12,7 @@ pub mod health;
 pub mod inside;
 pub mod journey;
 pub mod layout;
+pub mod losses;
 pub mod measure;
 pub mod memory;
 pub mod metrics;

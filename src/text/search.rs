@@ -103,8 +103,8 @@ pub fn found_run_name(lang: Lang, steps: &[FaultStep]) -> String {
 }
 
 /// Lists at most three names.
-fn first_few(names: &[String]) -> String {
-    format_list(names.iter().take(3).map(String::as_str).chain((names.len() > 3).then_some("…")))
+pub(super) fn first_few(names: &[impl ToString]) -> String {
+    format_list(names.iter().take(3).map(ToString::to_string).chain((names.len() > 3).then(|| "…".to_owned())))
 }
 
 /// Says how long a fault lasts: "for 15 s" or "for good".

@@ -1,16 +1,16 @@
 //! The texts of "What if": the question, the cells of its table, and what was measured.
 
 use super::say::say;
-use super::{Arg, Lang, Rich, Word, broker_names, format_list};
+use super::search::first_few;
+use super::{Arg, Lang, Rich, Word, broker_names};
 use crate::judge::ClientStats;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, SECOND};
 use crate::what_if::{Coverage, Failure, FailureMode, FailureScope, Finding, WhatIfRow};
 use std::collections::BTreeSet;
-use std::fmt::Display;
 
-/// How many partitions or topics a note names.
-const MAX_LISTED_NAMES: usize = 3;
+
+
 
 /// The words of the question for what fails.
 pub fn failure_scope_label(lang: Lang, scope: FailureScope) -> &'static str {
@@ -121,9 +121,7 @@ pub fn describe_down(lang: Lang, brokers: &[i32]) -> Option<Rich> {
     (!brokers.is_empty()).then(|| say(lang, "Down already: %0.", "이미 중단됨: %0.", &[Arg::Text(&broker_names(lang, brokers))]))
 }
 
-fn first_few(names: &[impl Display]) -> String {
-    format_list(names.iter().take(MAX_LISTED_NAMES)) + if names.len() > MAX_LISTED_NAMES { ", …" } else { "" }
-}
+
 
 /// The progress label of the table: "3 of 10 measured".
 pub fn rows_measured_label(lang: Lang, measured: usize, all: usize) -> String {

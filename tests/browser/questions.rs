@@ -305,7 +305,7 @@ fn a_question_opens_again_without_a_network() -> TestResult {
     browser.wait_for(OPTION_COUNT_SCRIPT)?;
     drop(site);
     browser.reload()?;
-    browser.wait_for(IS_READY_SCRIPT)?;
+    browser.wait_for("return !!window.playground")?;
     open_question_list(&browser)?;
     ensure(text(&browser, "document.querySelector('[data-folder]')")?.ends_with("waiting"), || {
         "the question is not marked as waiting".into()

@@ -20,11 +20,12 @@ mod simulation;
 mod stored_once;
 mod write_within;
 
-use kafka_playground::judge::Outcome;
+use kafka_playground::judge::{Judgement, Outcome};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::language::command::{Command, Promise};
+use kafka_playground::scene::losses::LossCounter;
 use kafka_playground::text::Lang;
 use kafka_playground::text::report::format_report;
 use kafka_playground::world::World;
@@ -108,6 +109,10 @@ fn check_case(file: &Path) -> Vec<String> {
         fs::write(file, &updated).expect("a writable file");
         differences.clear();
     }
+    let mut counter = LossCounter::default();
+    counter.catch_up(&lab);
+    let lost = Judgement::new(&lab.recorder_since(&World::new()), lab.world()).lost_records();
+    differences.extend((counter.lost() != lost).then(|| format!("the page counts {:?}, but {lost:?} are lost", counter.lost())));
     let is_false_alarm = |line: &&str| line.starts_with("# harmless ") && line.contains(": broken");
     differences.extend(updated.lines().filter(is_false_alarm).map(|line| format!("a false alarm: {line}")));
     differences

@@ -5,6 +5,7 @@ use crate::app::act::{Act, RailPage, Selected};
 use crate::app::ui::{Ui, aria_bool, icon, rich_with_tooltips};
 use kafka_playground::kafka::record::is_internal;
 use kafka_playground::scene::health::counted_partitions;
+use kafka_playground::scene::losses::LossCounter;
 use kafka_playground::scene::view::{ClusterView, HealthCounter, HealthCounts};
 use kafka_playground::text::{Lang, Rich, Word, format_ids};
 use kafka_playground::world::World;
@@ -46,7 +47,7 @@ pub(crate) fn health_counters(ui: &Ui, health: Option<HealthCounts>, page: RailP
 }
 
 /// Renders the partitions, records or consumers that a counter counts.
-pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterView, world: &World) -> Html {
+pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterView, losses: &LossCounter, world: &World) -> Html {
     let entry = |selected: Selected, name: String, detail: String| {
         html! {
             <li>
@@ -70,7 +71,7 @@ pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterVie
         let selected = reader.consumer.map_or_else(|| Selected::Group(reader.name.clone()), Selected::Consumer);
         entry(selected, reader.name.to_string(), format!("{} {}", ui.translate(Word::Lag), reader.lag))
     });
-    let records = world.lost_records().into_iter().filter(|_| counter == HealthCounter::LostAfterAck).map(|(partition, position)| {
+    let records = losses.lost().iter().cloned().filter(|_| counter == HealthCounter::LostAfterAck).map(|(partition, position)| {
         let epoch = format!("{} {}", ui.translate(Word::LeaderEpoch), position.epoch);
         entry(Selected::Record(partition.clone(), position), format!("{partition}@{}", position.offset), epoch)
     });

@@ -110,7 +110,7 @@ impl Panels {
             RailPage::Topics => html! { <topics::TopicPicker {ui} view={&run.scene.view} is_automatic={run.picked_topics.is_none()} /> },
             RailPage::Clients => clients::panel(ui, &run.scene.view),
             RailPage::Counted(counter) => {
-                let list = counter_list(ui, counter, &run.scene.view, session.player.lab.world());
+                let list = counter_list(ui, counter, &run.scene.view, &run.scene.losses, session.player.lab.world());
                 html! { <>{ list }{ (counter == HealthCounter::LostAfterAck).then(|| search::entry_button(ui)) }</> }
             }
             RailPage::Menu => menu(screen, self.health(screen)),

@@ -248,15 +248,16 @@ impl Judge<'_> {
     /// Whether only groups of the test are behind, and one of its consumers has read nothing since a request for its position failed.
     fn has_stuck_test_consumer(&self) -> bool {
         let report = &self.test.review.report;
-        let mut waiting = report.top_level_clients().filter(|of| of.tally.unread.as_ref().is_some_and(|wait| wait.is_ongoing));
-        let is_application_behind = waiting.any(|of| matches!(of.client, ReportedClient::Group(_)) && !self.is_spared(&of.client));
-        let behind = self.gap(&Promise::ReadAll, Gap::Unfinished).and_then(|case| case.client.as_ref()).filter(|_| !is_application_behind);
+        let waiting = report.top_level_clients().filter(|of| of.tally.unread.as_ref().is_some_and(|wait| wait.is_ongoing));
+        let groups = waiting.map(|of| &of.client).filter(|client| matches!(client, ReportedClient::Group(_)));
+        let stalled = self.gap(&Promise::ReadAll, Gap::Unfinished).and_then(|case| case.client.as_ref());
+        let behind = Vec::from_iter(groups.chain(stalled.filter(|client| matches!(client, ReportedClient::Group(_)))));
         let is_stuck = |failed: &TraceEntry| {
             matches!(failed.fact, Fact::RequestFailed { request: Api::OffsetFetch | Api::ListOffsets, .. })
                 && !self.is_application(failed.node)
                 && !self.has_after(failed.at, |later| later.node == failed.node && matches!(later.fact, Fact::RecordsRead { .. }))
         };
-        behind.is_some_and(|group| self.is_spared(group)) && self.facts().iter().any(is_stuck)
+        !behind.is_empty() && behind.iter().all(|group| self.is_spared(group)) && self.facts().iter().any(is_stuck)
     }
 
     /// Why a correct application could not have passed the test by the time it ended, if the cluster can tell.

@@ -72,11 +72,8 @@ impl Judgement<'_> {
                 Harm::ReadTwice => tally.read_twice += count,
                 _ => {}
             });
-            if let (Harm::Lost, Some(partition), Some(first)) = (harm, &witness.partition, witness.position) {
-                report.lost.extend((0..*count as i64).map(|at| (partition.clone(), OffsetAndEpoch { offset: first.offset + at, ..first })));
             }
-        }
-        report.lost.sort();
+        report.lost = lost_positions(&cases);
         cases.extend(self.count_waits(&mut tallies, &mut report));
         for harm in BTreeSet::from_iter(cases.iter().map(|case| case.harm)) {
             let own = || cases.iter().filter(move |case| case.harm == harm);
@@ -114,6 +111,11 @@ impl Judgement<'_> {
                 .count() as u64,
             ..report
         }
+    }
+
+    /// The acknowledged records that a log has dropped. This takes less time than the report, which lists the same.
+    pub fn lost_records(&self) -> Vec<(TopicPartition, OffsetAndEpoch)> {
+        lost_positions(&storage::nothing_lost(&self.index).cases)
     }
 
     /// Counts the writes and the reads. Returns the consumers that have read for a group.
@@ -203,6 +205,16 @@ impl Judgement<'_> {
         }
         cases
     }
+}
+
+fn lost_positions(cases: &[Case]) -> Vec<(TopicPartition, OffsetAndEpoch)> {
+    let mut lost = Vec::new();
+    for Case { count, witness, .. } in cases.iter().filter(|case| case.harm == Harm::Lost) {
+        let Some((partition, first)) = witness.partition.as_ref().zip(witness.position) else { continue };
+        lost.extend((0..*count as i64).map(|at| (partition.clone(), OffsetAndEpoch { offset: first.offset + at, ..first })));
+    }
+    lost.sort();
+    lost
 }
 
 /// Joins the intervals that overlap, and splits them at each instant at which one was served.

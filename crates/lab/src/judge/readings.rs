@@ -53,7 +53,7 @@ pub(super) enum Progress {
     },
     /// The reader has passed the record, or it was lost. Without an event, only the final logs show that loss.
     Skipped(Option<EventId>),
-    /// The reader has passed the record, but a real client with an unknown group has read it.
+    /// The reader has passed the record, but a real client with an unknown group has read it, or may have had to.
     ReadByStranger,
     /// The record has waited until it was no longer needed: compaction has replaced it, or it lay before the first position.
     Excused(EventId),
@@ -73,6 +73,8 @@ pub(super) fn collect(index: &Index) -> Vec<Reading> {
             let first = first_in_topic.get(&(readings[place].reader.clone(), topic(&readings[place]))).copied();
             readings[place].terms = readings[place].find_terms(index, first);
             readings[place].due = readings[place].follow(index, &strangers(index, &readings, &readings[place]));
+            let missed = missed_by_strangers(index, &readings, &readings[place]);
+            readings[place].due.extend(missed.into_iter().map(|copy| (copy, Progress::ReadByStranger)));
         }
     }
     readings
@@ -94,6 +96,16 @@ pub(super) fn strangers(index: &Index, readings: &[Reading], reading: &Reading) 
         }
     }
     records
+}
+
+/// The records before the first position of a group without members that came after a real client without a known group had taken a
+/// position, and that it has not read. That client may have been the group's first consumer.
+fn missed_by_strangers(index: &Index, readings: &[Reading], reading: &Reading) -> Vec<CopyNumber> {
+    let alone = readings.iter().rev().take_while(|other| !other.is_group()).filter(|other| other.is_external && other.log == reading.log);
+    let since = alone.filter_map(|other| other.events.first()).min().filter(|_| reading.is_group() && reading.wants.is_empty());
+    let is_missed = |copy: &Copy| copy.reader.is_none() && copy.is_kept() && index.is_committed(copy) && reading.is_before_start(copy);
+    let copies = since.into_iter().flat_map(|since| index.logs[reading.log].copies.iter().filter(|copy| index.copies[**copy].appended > *since));
+    copies.copied().filter(|copy| is_missed(&index.copies[*copy])).collect()
 }
 
 /// Sorts the events of consumers by reader and log.

@@ -70,9 +70,27 @@ pub(in crate::judge) fn key_order(index: &Index, readings: &[Reading]) -> Eviden
             }
         }
     }
+    check_successors(index, &mut evidence);
     has_repeated_key |= check_readers(index, readings, &mut late, &mut evidence);
     evidence.checked = if has_repeated_key { stored_count } else { 0 };
     evidence
+}
+
+/// Adds a gap for each key that ends with a duplicate, after a later record of another real client. That may be the same application.
+fn check_successors(index: &Index, evidence: &mut Evidence) {
+    let mut latest = BTreeMap::new();
+    for copy in index.copies.iter().filter(|copy| copy.is_kept() && index.is_committed(copy)) {
+        let record = &index.records[copy.record];
+        if let Some(key) = record.key.filter(|_| record.is_external) {
+            let (newest, last) = latest.entry((copy.log, key)).or_insert((copy.record, copy));
+            (*newest, *last) = (copy.record.max(*newest), copy);
+        }
+    }
+    for (newest, last) in latest.into_values() {
+        if index.records[newest].producer != index.records[last.record].producer && index.copies_of(last.record).count() > 1 {
+            evidence.add_gap(Gap::InsideClient, 1, index.witness(last, None));
+        }
+    }
 }
 
 /// Adds a copy that follows the record `later`.

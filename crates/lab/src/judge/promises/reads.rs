@@ -33,7 +33,7 @@ pub(in crate::judge) fn check_skips<'a>(index: &Index, readings: impl Iterator<I
                     evidence.add_gap(Gap::InsideClient, count, witness(None))
                 }
                 Progress::Read(id) | Progress::Dropped { first: id, .. } => evidence.checked += if index.is_judged(id) { count } else { 0 },
-                Progress::Skipped(_) if is_ambiguous || (record.has_double && copy.is_kept()) => {
+                Progress::Skipped(_) if is_ambiguous || (record.has_double && !record.is_tombstone() && copy.is_kept()) => {
                     evidence.add_gap(Gap::InsideClient, count, witness(None))
                 }
                 Progress::Skipped(shown) if index.is_judged(shown) => evidence.add(Harm::Skipped, count, witness(shown)),
@@ -56,7 +56,10 @@ fn has_unread_copy(index: &Index, reading: &Reading, copy: CopyNumber) -> bool {
 /// Adds a gap for each real consumer that has missed records while it could not begin to read, or never has.
 pub(super) fn add_stuck_readers(index: &Index, readings: &[Reading], evidence: &mut Evidence) {
     for stall in index.stalls.iter().filter(|stall| stall.may_read && (stall.is_stuck || stall.to - stall.from > MAX_START_DURATION)) {
-        let is_meant = |log: &usize| stall.topic.as_ref().is_none_or(|topic| index.history.logs[*log].topic == *topic);
+        let is_meant = |log: &usize| {
+            stall.topic.as_ref().is_none_or(|topic| index.history.logs[*log].topic == *topic)
+                && index.logs[*log].deleted.is_none_or(|(id, _)| index.event(id).at > stall.from)
+        };
         let is_own = |reading: &Reading| match &stall.group {
             Some(group) => reading.reader == ReportedClient::Group(group.clone()),
             None => reading.events.iter().any(|id| index.event(*id).node == stall.client),
@@ -123,6 +126,8 @@ fn check_rereads(index: &Index, reading: &Reading, evidence: &mut Evidence) {
     let (mut delivered, mut committed, mut crashed, mut owner) = (BTreeMap::<CopyNumber, EventId>::new(), -1, None, 0);
     // The offsets that the group is to read again, and since when. Then each client's term, connection and position.
     let (mut replay, mut clients) = ((0..0, 0), BTreeMap::new());
+    // The position at which each real client last began to fetch, with the number of that fact.
+    let mut starts = BTreeMap::new();
     for id in reading.events.iter().copied() {
         let event = index.event(id);
         let delivery = match &event.op {
@@ -131,8 +136,13 @@ fn check_rereads(index: &Index, reading: &Reading, evidence: &mut Evidence) {
                 match by {
                     Mover::Operator => replay = (*offset..if reading.is_share_group || committed < 0 { i64::MAX } else { committed }, id),
                     Mover::Commit(_) => committed = committed.max(*offset),
+                    Mover::Consumer if event.is_external => _ = starts.insert(event.node, (event.fact, *offset)),
                     _ => {}
                 }
+                continue;
+            }
+            Op::Forget { .. } => {
+                clients.clear();
                 continue;
             }
             Op::Crash { .. } => {
@@ -144,7 +154,9 @@ fn check_rereads(index: &Index, reading: &Reading, evidence: &mut Evidence) {
         let Some((first, last)) = delivery.ranges.first().zip(delivery.ranges.last()) else { continue };
         let before = clients.insert(event.node, (delivery.term, delivery.connection, last.to));
         let before = before.filter(|(term, ..)| *term == delivery.term && !reading.is_share_group);
-        let seek = before.filter(|(.., position)| first.from < *position && first.from < committed);
+        let start = starts.remove(&event.node).filter(|(fact, _)| *fact > delivery.term);
+        let seek = before.or(start.map(|(_, offset)| (delivery.term, delivery.connection, offset)));
+        let seek = seek.filter(|(.., position)| first.from < *position && first.from < committed);
         replay = seek.map_or(replay, |(.., position)| (first.from..position, id));
         owner = owner.max(delivery.term);
         let mut reread: Option<Reread> = None;

@@ -135,6 +135,11 @@ pub(in crate::judge) fn read_within(index: &Index, readings: &[Reading], limit: 
             Progress::Dropped { again: Some(id), .. } => index.event(*id).at - index.event(index.copies[*copy].appended).at > limit,
             // A real client without a group can mean to leave records out.
             Progress::Skipped(_) => reading.is_external && !reading.is_group(),
+            // Nor does the wire show whether it is done or held up, as long as it is connected.
+            Progress::Unread if reading.is_external && !reading.is_group() => {
+                let exit = reading.events.last().and_then(|id| index.exits.get(&index.event(*id).node));
+                exit.map_or(index.end(), |id| index.event(*id).at) - index.event(index.copies[*copy].appended).at > limit
+            }
             _ => false,
         };
         is_open.then(|| evidence.add_gap(Gap::InsideClient, 1, witness(index, reading, *copy, None)));

@@ -4,8 +4,9 @@
 
 use super::Recorder;
 use crate::judge::history::{Delivery, Group, Mover, Op};
+use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
-use crate::kafka::protocol::Isolation;
+use crate::kafka::protocol::{Api, Isolation};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -128,7 +129,9 @@ impl Recorder {
                 self.consumers.lookups.insert((group.clone(), node));
                 self.add(Op::Lookup { group: group.clone() });
             }
-            Fact::FetchConnectionClosed { .. } => _ = self.consumers.terms.insert(node, number),
+            Fact::FetchConnectionClosed { .. } | Fact::RequestFailed { request: Api::Fetch, error: Some(ErrorCode::OffsetOutOfRange), .. } => {
+                self.consumers.terms.insert(node, number);
+            }
             Fact::ReadsForGroup { group, partitions } if self.is_external() => partitions.iter().for_each(|it| self.claim(node, group, it)),
             Fact::OffsetsCommitted { group, offsets, producer_id } => {
                 let decided = producer_id.and_then(|id| self.producers.decided.get(&id).copied());
