@@ -5,6 +5,7 @@ use kafka_playground::lab::Lab;
 use kafka_playground::scene::compose::{Composer, DisplayList, FrameInput, MessageKind, NodeIndex};
 use kafka_playground::scene::flight::{FlightView, messages_in_flight};
 use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, SceneCounts};
+use kafka_playground::scene::losses::LossCounter;
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::path::Point;
 use kafka_playground::scene::pulse::{leader_change_arrow, pulses};
@@ -27,6 +28,7 @@ const MIN_VISIBLE_FLIGHT_DURATION: Micros = 100 * MILLISECOND;
 pub(crate) struct Scene {
     pub(crate) view: Rc<ClusterView>,
     pub(crate) memory: SceneHistory,
+    pub(crate) losses: LossCounter,
     pub(crate) layout: Rc<Layout>,
     /// The stage's size in CSS pixels.
     size: (f64, f64),
@@ -61,6 +63,7 @@ impl Scene {
         Scene {
             view: Rc::default(),
             memory: SceneHistory::default(),
+            losses: LossCounter::default(),
             layout: Rc::default(),
             size: (1116.0, 556.0),
             node_index: NodeIndex::default(),
@@ -87,8 +90,10 @@ impl Scene {
     /// per replica, the cluster is read a second time.
     pub(crate) fn refresh(&mut self, lab: &Lab, fold: LayoutMode, options: ViewOptions) {
         self.memory.catch_up(lab.facts());
+        self.losses.catch_up(lab);
         let slots = self.layout.slots;
-        let view = build_cluster_view(lab.world(), &self.memory, &ViewOptions { slots: slots.max(2), ..options.clone() });
+        let mut view = build_cluster_view(lab.world(), &self.memory, &ViewOptions { slots: slots.max(2), ..options.clone() });
+        view.health.lost_after_ack = self.losses.lost().len();
         if *self.view != view {
             self.view = Rc::new(view);
             self.node_index = NodeIndex::from_view(&self.view);

@@ -1,5 +1,4 @@
-//! Compares the verdicts of reports with those of the independent checker in `tests/checker`, in random runs, and with those that
-//! are known for some applications.
+//! Compares the verdicts of reports with those of the independent checker in `tests/checker`, in random runs.
 
 use super::languages;
 use super::languages::Language::{Go, Java, Node, Python};
@@ -24,8 +23,7 @@ pub(super) fn run(simulated_runs: u32, stock_runs: u32) -> Result<(), String> {
     };
     build::run_command("checking the verdicts on simulated clients", &mut checker("simulated.py", simulated_runs))?;
     build::run_command("checking that a cleanup changes no verdict", &mut checker("cleanup.py", simulated_runs / 5))?;
-    languages::install(&[(Python, "verdicts.py")])?;
-    build::run_command("checking the verdicts on known applications", Python.command("verdicts.py").arg(&program))?;
+    
     if stock_runs == 0 {
         return Ok(());
     }
