@@ -174,9 +174,13 @@ fn remedy_name(lang: Lang, remedy: &Remedy) -> String {
     use Arg::{Broker, Text};
     let name = match remedy {
         Remedy::Start { broker } => say(lang, "Start %0", "%0 시작", &[Broker(*broker)]),
-        Remedy::Replicate { topic, replicas } => say(lang, "Give %0 %1 replicas", "%0의 복제본을 %1개로 변경", &[Text(topic), Text(replicas)]),
+        Remedy::Replicate { topic, replicas } => {
+            say(lang, "Give %0 %1 replicas", "%0의 복제본을 %1개로 변경", &[Text(topic), Text(replicas)])
+        }
         Remedy::Move { topic } => say(lang, "Spread the replicas of %0", "%0의 복제본 분산", &[Text(topic)]),
-        Remedy::ConfigureTopic { topic, name, value } => say(lang, "Set %1=%2 for %0", "%0에 %1=%2 설정", &[Text(topic), Text(name), Text(value)]),
+        Remedy::ConfigureTopic { topic, name, value } => {
+            say(lang, "Set %1=%2 for %0", "%0에 %1=%2 설정", &[Text(topic), Text(name), Text(value)])
+        }
         Remedy::AcksAll => say(lang, "Set acks=all", "acks=all 설정", &[]),
     };
     name.text()
@@ -199,13 +203,16 @@ pub fn remedy_cost(lang: Lang, remedy: &Remedy) -> &'static str {
         Remedy::Replicate { .. } => lang.pick("Each replica needs its own disk space.", "복제본마다 디스크 공간이 필요합니다."),
         Remedy::Move { .. } => lang.pick("Their records are copied over the network.", "레코드를 네트워크로 복사해야 합니다."),
         Remedy::AcksAll => lang.pick("Each write then waits for the followers.", "쓰기마다 팔로워를 기다리게 됩니다."),
-        Remedy::ConfigureTopic { name: "flush.messages", .. } => lang.pick("Each write then waits for the disk.", "쓰기마다 디스크를 기다리게 됩니다."),
+        Remedy::ConfigureTopic { name: "flush.messages", .. } => {
+            lang.pick("Each write then waits for the disk.", "쓰기마다 디스크를 기다리게 됩니다.")
+        }
         Remedy::ConfigureTopic { name: "min.insync.replicas", .. } => lang.pick(
             "A write then needs that many replicas in sync, and may be on no more.",
             "그만큼의 복제본이 동기화되어 있어야 쓸 수 있고, 레코드는 그만큼의 복제본에만 있을 수도 있습니다.",
         ),
-        Remedy::ConfigureTopic { .. } => {
-            lang.pick("A partition then stays offline until an in-sync replica is back.", "동기화된 복제본이 돌아올 때까지 파티션이 오프라인으로 남습니다.")
-        }
+        Remedy::ConfigureTopic { .. } => lang.pick(
+            "A partition then stays offline until an in-sync replica is back.",
+            "동기화된 복제본이 돌아올 때까지 파티션이 오프라인으로 남습니다.",
+        ),
     }
 }

@@ -9,9 +9,6 @@ use crate::sim::{Micros, SECOND};
 use crate::what_if::{Coverage, Failure, FailureMode, FailureScope, Finding, WhatIfRow};
 use std::collections::BTreeSet;
 
-
-
-
 /// The words of the question for what fails.
 pub fn failure_scope_label(lang: Lang, scope: FailureScope) -> &'static str {
     match scope {
@@ -120,8 +117,6 @@ pub fn describe_stopped(lang: Lang, stopped: &[TopicPartition]) -> Option<Rich> 
 pub fn describe_down(lang: Lang, brokers: &[i32]) -> Option<Rich> {
     (!brokers.is_empty()).then(|| say(lang, "Down already: %0.", "이미 중단됨: %0.", &[Arg::Text(&broker_names(lang, brokers))]))
 }
-
-
 
 /// The progress label of the table: "3 of 10 measured".
 pub fn rows_measured_label(lang: Lang, measured: usize, all: usize) -> String {

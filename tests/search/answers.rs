@@ -93,7 +93,7 @@ fn unsafe_settings_are_named_from_the_configuration() {
         (RiskKind::LeaderAcks, "one"),
         (RiskKind::OneReplica, "alone"),
         (RiskKind::OneInternalReplica, "__consumer_offsets"),
-(RiskKind::OneRack, "local"),
+        (RiskKind::OneRack, "local"),
         (RiskKind::UncleanElections, "lax"),
         (RiskKind::MinIsrOfOne, "lax"),
     ];

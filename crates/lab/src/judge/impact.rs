@@ -72,7 +72,7 @@ impl Judgement<'_> {
                 Harm::ReadTwice => tally.read_twice += count,
                 _ => {}
             });
-            }
+        }
         report.lost = lost_positions(&cases);
         cases.extend(self.count_waits(&mut tallies, &mut report));
         for harm in BTreeSet::from_iter(cases.iter().map(|case| case.harm)) {

@@ -104,7 +104,8 @@ fn missed_by_strangers(index: &Index, readings: &[Reading], reading: &Reading) -
     let alone = readings.iter().rev().take_while(|other| !other.is_group()).filter(|other| other.is_external && other.log == reading.log);
     let since = alone.filter_map(|other| other.events.first()).min().filter(|_| reading.is_group() && reading.wants.is_empty());
     let is_missed = |copy: &Copy| copy.reader.is_none() && copy.is_kept() && index.is_committed(copy) && reading.is_before_start(copy);
-    let copies = since.into_iter().flat_map(|since| index.logs[reading.log].copies.iter().filter(|copy| index.copies[**copy].appended > *since));
+    let copies =
+        since.into_iter().flat_map(|since| index.logs[reading.log].copies.iter().filter(|copy| index.copies[**copy].appended > *since));
     copies.copied().filter(|copy| is_missed(&index.copies[*copy])).collect()
 }
 

@@ -43,7 +43,8 @@ pub fn find(world: &World) -> Vec<Risk> {
         let has_risk = |topic: &&Rc<str>| partitions(topic).into_iter().flatten().any(|partition| is_unsafe(topic, partition));
         Vec::from_iter(world.user_topics().filter(has_risk).map(ToString::to_string))
     };
-    let internal = world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| is_internal(name) && world.brokers.len() > 1);
+    let internal =
+        world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| is_internal(name) && world.brokers.len() > 1);
     let unreplicated = internal.filter(|(_, topic)| topic.partitions.iter().any(|partition| partition.replicas.len() == 1));
     let has_racks = world.racks().len() > 1;
     let all = [
@@ -51,7 +52,7 @@ pub fn find(world: &World) -> Vec<Risk> {
         (RiskKind::LeaderAcks, producers(1)),
         (RiskKind::OneReplica, topics(&|_, it| it.replicas.len() == 1)),
         (RiskKind::OneInternalReplica, unreplicated.map(|(name, _)| name.to_string()).collect()),
- (RiskKind::OneRack, topics(&|_, it| has_racks && it.replicas.len() > 1 && is_in_one_rack(world, &it.replicas))),
+        (RiskKind::OneRack, topics(&|_, it| has_racks && it.replicas.len() > 1 && is_in_one_rack(world, &it.replicas))),
         (RiskKind::UncleanElections, topics(&|topic, it| it.replicas.len() > 1 && world.allows_unclean_elections(topic))),
         (RiskKind::MinIsrOfOne, topics(&|topic, it| it.replicas.len() > 1 && world.min_insync_replicas(topic) == 1)),
     ];

@@ -8,8 +8,8 @@ use crate::app::screen::Screen;
 use crate::app::stage::supposed::WhatIfOverlay;
 use crate::app::ui::{Ui, set_if_changed};
 use kafka_playground::lab::diagnosis::Remedy;
-use kafka_playground::lab::{CommandPrefix, Lab};
 use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
+use kafka_playground::lab::{CommandPrefix, Lab};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::what_if::partition_impact_label;
@@ -106,7 +106,8 @@ impl WhatIfState {
         let table = self.table.get_or_insert_with(|| WhatIfTable::new(lab.world(), self.failure));
         let world = &table.world;
         let remedy = |row: &WhatIfRow| row.impact.as_ref()?.causes().into_iter().find_map(|cause| cause.remedy(world));
-        let applied = self.applied.as_ref().filter(|(_, commands)| *commands == CommandPrefix::from_commands(&lab.commands()[..lab.applied_count()]));
+        let applied =
+            self.applied.as_ref().filter(|(_, commands)| *commands == CommandPrefix::from_commands(&lab.commands()[..lab.applied_count()]));
         let view = WhatIfView {
             applied: applied.map(|(remedy, _)| remedy.clone()),
             down: world.member_brokers().filter(|id| !world.is_up(NodeId(*id))).collect(),

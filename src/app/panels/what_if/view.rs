@@ -9,8 +9,8 @@ use kafka_playground::text::diagnosis::{applied_remedy_label, describe_cause, re
 use kafka_playground::text::promise::describe_harm;
 use kafka_playground::text::report::describe_note;
 use kafka_playground::text::what_if::{
-    describe_controllers_elsewhere, describe_coverage, describe_down, describe_stopped, describe_unwritable, failing_nodes_label, failure_duration_label,
-    failure_mode_label, failure_scope_label, outage_label, rows_measured_label,
+    describe_controllers_elsewhere, describe_coverage, describe_down, describe_stopped, describe_unwritable, failing_nodes_label,
+    failure_duration_label, failure_mode_label, failure_scope_label, outage_label, rows_measured_label,
 };
 use kafka_playground::text::{Lang, Rich, Word, format_duration_us};
 use kafka_playground::what_if::{Failure, FailureImpact, FailureMode, FailureScope, Finding, WhatIfRow};

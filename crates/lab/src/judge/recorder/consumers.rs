@@ -129,7 +129,8 @@ impl Recorder {
                 self.consumers.lookups.insert((group.clone(), node));
                 self.add(Op::Lookup { group: group.clone() });
             }
-            Fact::FetchConnectionClosed { .. } | Fact::RequestFailed { request: Api::Fetch, error: Some(ErrorCode::OffsetOutOfRange), .. } => {
+            Fact::FetchConnectionClosed { .. }
+            | Fact::RequestFailed { request: Api::Fetch, error: Some(ErrorCode::OffsetOutOfRange), .. } => {
                 self.consumers.terms.insert(node, number);
             }
             Fact::ReadsForGroup { group, partitions } if self.is_external() => partitions.iter().for_each(|it| self.claim(node, group, it)),
