@@ -170,8 +170,9 @@ fn a_broker_that_is_down_already_is_the_remedy() {
 #[test]
 fn records_that_a_group_skips_count_as_lost() {
     // Why: the row showed 0 above a sentence about hundreds of skipped records.
-    let lab = run("cluster brokers=3 offsets.topic.replication.factor=1 · topic t replicas=1,2,3 · consumer c topics=t group=g · wait 8s");
-    let coordinator = [lab.world().coordinator("g").expect("a coordinator")];
+    let lab = run("cluster brokers=3 combined=1,2,3 offsets.topic.replication.factor=1 group.initial.rebalance.delay.ms=0 \
+        · topic orders partitions=3 replication=3 · producer p1 · consumer c1 topics=orders group=billing · wait 8s");
+    let coordinator = [lab.world().coordinator("billing").expect("a coordinator")];
     let impact = measure(&lab, Failure { mode: FailureMode::DiskLoss, ..CRASH }, &coordinator);
     assert!(impact.report.lost_count() == 0 && impact.lost.amount > 0, "{}", cells(&impact, &coordinator));
 }

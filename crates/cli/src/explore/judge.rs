@@ -248,7 +248,7 @@ impl Judge<'_> {
     /// Whether only groups of the test are behind, and one of its consumers has read nothing since a request for its position failed.
     fn has_stuck_test_consumer(&self) -> bool {
         let report = &self.test.review.report;
-        let waiting = report.top_level_clients().filter(|of| of.tally.unread.as_ref().is_some_and(|wait| wait.is_ongoing));
+        let waiting = report.top_level_clients().filter(|of| of.tally.unread.as_ref().is_some_and(|wait| wait.to >= report.until));
         let groups = waiting.map(|of| &of.client).filter(|client| matches!(client, ReportedClient::Group(_)));
         let stalled = self.gap(&Promise::ReadAll, Gap::Unfinished).and_then(|case| case.client.as_ref());
         let behind = Vec::from_iter(groups.chain(stalled.filter(|client| matches!(client, ReportedClient::Group(_)))));

@@ -58,7 +58,7 @@ pub(super) fn add_stuck_readers(index: &Index, readings: &[Reading], evidence: &
     for stall in index.stalls.iter().filter(|stall| stall.may_read && (stall.is_stuck || stall.to - stall.from > MAX_START_DURATION)) {
         let is_meant = |log: &usize| {
             stall.topic.as_ref().is_none_or(|topic| index.history.logs[*log].topic == *topic)
-                && index.logs[*log].deleted.is_none_or(|(id, _)| index.event(id).at > stall.from)
+                && index.logs[*log].deleted.is_none_or(|(id, _)| index.event(id).at > stall.to)
         };
         let is_own = |reading: &Reading| match &stall.group {
             Some(group) => reading.reader == ReportedClient::Group(group.clone()),

@@ -99,6 +99,11 @@ impl Recorder {
         self.flaw.or((world.omitted_stream_records > self.omitted_before).then_some(Flaw::StreamShortened))
     }
 
+    /// Whether any fault has struck.
+    pub fn has_faults(&self) -> bool {
+        !self.remarks.faults.is_empty()
+    }
+
     /// Whether clients can't reach a leader of some partition.
     pub fn has_offline_partition(&self) -> bool {
         self.leaders.has_offline()
