@@ -76,7 +76,7 @@ def compare(promise, found, outcome, text, prefetches=False):
         return False, "kept, but the log has committed an aborted record"
     if outcome == "kept" and found.unread:
         return prefetches, "kept, but the application had not got every record when the run ended"
-    if outcome == "kept" and not found.checked and not found.unseen:
+    if outcome == "kept" and not found.checked and not found.unseen and not found.undecided:
         return False, "kept, but there was nothing to check"
     if outcome == "BROKEN" and found.unread and not found.harmed:
         return True, "BROKEN, the checker can't decide: a group has not read a record, nor any later one"

@@ -23,7 +23,7 @@ class Scenario:
         self.lines = cluster.create()
         self.producers = [self.start_producer() for _ in range(random.choice([0, 1, 1, 1, 2, 2]))]
         self.transactional = self.start_transactional() if not self.producers or random.random() < 0.4 else None
-        self.in_transaction, self.consumers, self.groups = False, {}, {}
+        self.in_transaction, self.consumers, self.groups, self.killed = False, {}, {}, {}
         self.lines.append("producer calm")
         if random.random() < 0.4:
             self.lines.append(f"produce calm t partition=0 value=old count={random.randint(2, 3)}")
@@ -67,8 +67,8 @@ class Scenario:
         self.lines.append(f"producer {name} transactional.id=x transaction.timeout.ms={self.random.choice([3000, 60000])} {TIMEOUTS}")
         return name
 
-    def start_consumer(self, group):
-        name = self.name("c")
+    def start_consumer(self, group, name=None):
+        name = name or self.name("c")
         self.consumers[name] = group
         self.lines.append(f"share {name} topics=t group=s" if group == "s" else f"consumer {name} {self.groups[group]}")
 
@@ -149,6 +149,8 @@ class Scenario:
             self.send()
             if action == "reset":
                 self.lines.append(f"reset {self.consumers[name]} t-{random.choice(self.cluster.partitions)}@{random.randrange(10)}")
+            if action == "kill":
+                self.killed[name] = self.consumers[name]
             self.start_consumer(self.consumers.pop(name))
 
     def delete(self):
@@ -170,7 +172,13 @@ class Scenario:
         self.read()
         if self.random.random() < 0.85:  # A last record shows how far each group has come.
             self.lines += [f"produce calm t partition={partition} value=last{partition}" for partition in partitions]
-        self.lines += ["wait 4s", *(f"read {name}" for name in self.consumers), *(f"describe log t-{partition}" for partition in partitions)]
+        # The judge restarts killed consumers and waits for sessions and locks to expire. The checker must see what they read then.
+        for name, group in self.killed.items():
+            self.start_consumer(group, name)
+        for wait in "4s", "30s", "30s":
+            self.lines.append(f"wait {wait}")
+            self.read()
+        self.lines += [f"describe log t-{partition}" for partition in partitions]
 
 
 def when_failed(following, sent, error):
