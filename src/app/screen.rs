@@ -90,6 +90,10 @@ impl Screen {
         if self.open.page == RailPage::Menu {
             self.open.show_page(RailPage::None);
         }
+        if self.open.page == RailPage::WhatIf {
+            // On a small screen, that page covers the stage.
+            self.open.sheet = if main == MainView::Cluster { SheetSize::Full } else { SheetSize::Peek };
+        }
         if main == MainView::SpaceTime && self.open.page != RailPage::Question {
             // The space-time diagram highlights the selected item, so make sure that an item is selected.
             let latest = || {

@@ -44,8 +44,11 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
                 "%0의 복제본 %2개 중 %1개만 동기화되어 있는데, `min.insync.replicas`는 %3개를 요구합니다.",
                 &[Code(partition), Text(in_sync), Text(replicas), Text(min)],
             );
-            let (en, ko) = ("Its coordinator can store nothing.", "그래서 코디네이터가 아무것도 저장하지 못합니다.");
-            Rich::join_sentences([state].into_iter().chain(is_internal(&partition.topic).then(|| say(en, ko, &[]))))
+            let (en, ko) = match is_internal(&partition.topic) {
+                true => ("Its coordinator can store nothing.", "그래서 코디네이터가 아무것도 저장하지 못합니다."),
+                false => ("Only its older records can be read.", "이전 레코드만 읽을 수 있습니다."),
+            };
+            Rich::join_sentences([state, say(en, ko, &[])])
         }
         Cause::Failover { setting, timeout } => say(
             "A failed broker is replaced only when its session has expired (%0, %1).",
@@ -174,6 +177,7 @@ fn remedy_name(lang: Lang, remedy: &Remedy) -> String {
     use Arg::{Broker, Text};
     let name = match remedy {
         Remedy::Start { broker } => say(lang, "Start %0", "%0 시작", &[Broker(*broker)]),
+        Remedy::Restart { broker } => say(lang, "Restart %0", "%0 재시작", &[Broker(*broker)]),
         Remedy::Replicate { topic, replicas } => {
             say(lang, "Give %0 %1 replicas", "%0의 복제본을 %1개로 변경", &[Text(topic), Text(replicas)])
         }
@@ -200,6 +204,10 @@ pub fn applied_remedy_label(lang: Lang, remedy: &Remedy) -> String {
 pub fn remedy_cost(lang: Lang, remedy: &Remedy) -> &'static str {
     match remedy {
         Remedy::Start { .. } => lang.pick("It must first copy what it has missed.", "먼저 놓친 레코드를 복사해야 합니다."),
+        Remedy::Restart { .. } => lang.pick(
+            "Its other replicas are out meanwhile, and a real broker that is too slow falls behind again.",
+            "그동안 이 브로커의 다른 복제본도 빠지며, 실제 브로커가 느린 것이 원인이면 다시 뒤처집니다.",
+        ),
         Remedy::Replicate { .. } => lang.pick("Each replica needs its own disk space.", "복제본마다 디스크 공간이 필요합니다."),
         Remedy::Move { .. } => lang.pick("Their records are copied over the network.", "레코드를 네트워크로 복사해야 합니다."),
         Remedy::AcksAll => lang.pick("Each write then waits for the followers.", "쓰기마다 팔로워를 기다리게 됩니다."),

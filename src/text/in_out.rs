@@ -128,8 +128,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         }
         ImportNote::OutOfIsr { partition, brokers } => say(
             lang,
-            "%0: alive but not in the ISR: %1. The simulation keeps it that way until a restart",
-            "%0: 살아 있지만 ISR에 없는 브로커: %1. 여기서는 재시작할 때까지 그대로 유지",
+            "%0: alive but not in the ISR: %1. The simulation keeps it that way until a restart or a new leader",
+            "%0: 살아 있지만 ISR에 없는 브로커: %1. 여기서는 재시작하거나 리더가 바뀔 때까지 그대로 유지",
             &[Arg::Text(partition), Arg::Name(&broker_names(lang, brokers))],
         ),
         ImportNote::Reassigning { partition } => say(

@@ -113,9 +113,25 @@ pub fn describe_stopped(lang: Lang, stopped: &[TopicPartition]) -> Option<Rich> 
     (stopped.len() > 1).then(|| say(lang, "In all, %0 partitions stop (%1).", "모두 %0개 파티션이 멈춥니다(%1).", &args))
 }
 
-/// Names the brokers that have no row, because they are down.
-pub fn describe_down(lang: Lang, brokers: &[i32]) -> Option<Rich> {
-    (!brokers.is_empty()).then(|| say(lang, "Down already: %0.", "이미 중단됨: %0.", &[Arg::Text(&broker_names(lang, brokers))]))
+/// Names the brokers that are down, and those that are out of sync, before any failure.
+pub fn describe_weak_brokers(lang: Lang, down: &[i32], lagging: &[i32]) -> Option<Rich> {
+    let kinds = [(down, "Down already: %0.", "이미 중단됨: %0."), (lagging, "Out of sync already: %0.", "이미 ISR에서 빠짐: %0.")];
+    let present = kinds.into_iter().filter(|(brokers, ..)| !brokers.is_empty());
+    let sentences = Vec::from_iter(present.map(|(brokers, en, ko)| say(lang, en, ko, &[Arg::Text(&broker_names(lang, brokers))])));
+    (!sentences.is_empty()).then(|| Rich::join_sentences(sentences))
+}
+
+/// Says whether a remedy has held, given how many of the rows are still bad.
+pub fn describe_remaining(lang: Lang, bad: usize, all: usize) -> Rich {
+    match bad {
+        0 => say(lang, "No failure below costs more than a failover.", "아래 장애는 모두 페일오버 시간만큼만 영향을 줍니다.", &[]),
+        _ => say(
+            lang,
+            "That is not enough for %0 of %1 failure|s.",
+            "장애 %1개 중 %0개에는 이것으로 부족합니다.",
+            &[Arg::Text(&bad), Arg::Text(&all)],
+        ),
+    }
 }
 
 /// The progress label of the table: "3 of 10 measured".

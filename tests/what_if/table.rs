@@ -168,6 +168,33 @@ fn a_broker_that_is_down_already_is_the_remedy() {
 }
 
 #[test]
+fn a_follower_that_is_out_of_sync_is_named_and_restarted() {
+    // Why: the rows were bad, and neither named the broker nor offered a remedy.
+    let lab = paste(&PASTED.replacen("Isr: 1,2,3", "Isr: 1,2", 1), "");
+    assert_eq!(WhatIfTable::new(lab.world(), CRASH).lagging_brokers(), [3]);
+    let impact = assert_row(&lab, CRASH, &[2], "2 min |");
+    let remedy = Cause::BelowMinIsr {
+        partition: impact.stopped.iter().find(|it| &*it.topic == "orders").expect("a partition").clone(),
+        in_sync: 1,
+        replicas: 3,
+        min: 2,
+    }
+    .remedy(lab.world());
+    assert_eq!(remedy, Some(Remedy::Restart { broker: 3 }));
+    let mut cured = lab.clone();
+    Remedy::Restart { broker: 3 }.apply(&mut cured);
+    assert_eq!(WhatIfTable::new(cured.world(), CRASH).lagging_brokers(), [0; 0]);
+    assert!(measure(&cured, CRASH, &[2]).stopped.iter().all(|partition| &*partition.topic == "audit-log"));
+}
+
+#[test]
+fn an_outage_after_a_failure_for_good_has_no_end() {
+    // Why: it seemed to end after two minutes, when the producer gave up.
+    let row = assert_row(&paste(PASTED, ""), Failure { duration: None, ..CRASH }, &[2], "> 2 min | > 2 min |");
+    assert!(!row.is_routine());
+}
+
+#[test]
 fn records_that_a_group_skips_count_as_lost() {
     // Why: the row showed 0 above a sentence about hundreds of skipped records.
     let lab = run("cluster brokers=3 combined=1,2,3 offsets.topic.replication.factor=1 group.initial.rebalance.delay.ms=0 \

@@ -34,7 +34,7 @@ impl Cluster {
 
     /// The ids of all brokers that have not been unregistered. ZooKeeper cannot tell an unregistered broker from one that is down, so all
     /// brokers are included in ZooKeeper mode.
-    pub fn member_brokers(&self) -> impl Iterator<Item = i32> {
+    pub(crate) fn member_brokers(&self) -> impl Iterator<Item = i32> {
         let registered = self.metadata().filter(|_| self.zookeeper.is_none());
         self.brokers.keys().copied().filter(move |id| registered.is_none_or(|image| image.brokers.contains_key(id)))
     }

@@ -541,6 +541,11 @@ impl<'a> Index<'a> {
         }
     }
 
+    /// Whether a copy is committed, if only by a marker that its producer has not asked for.
+    pub(super) fn is_readable(&self, copy: &Copy) -> bool {
+        self.is_committed(copy) || (copy.is_kept() && copy.marker == Some(true))
+    }
+
     /// Shows a harm to a copy. Without an event, the harm is that of the final logs.
     pub(super) fn witness(&self, copy: &Copy, shown: impl Into<Option<EventId>>) -> Witness {
         let client = Some(ReportedClient::Producer(self.records[copy.record].producer));

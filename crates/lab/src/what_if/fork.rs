@@ -65,6 +65,11 @@ impl FailureImpact {
         all.iter().enumerate().filter(|(at, cause)| !all[..*at].contains(cause)).map(|(_, cause)| *cause).collect()
     }
 
+    /// Whether the failure costs no more than it would in any cluster.
+    pub fn is_routine(&self) -> bool {
+        self.lost.amount == 0 && !self.no_writes.is_ongoing && !self.no_reads.is_ongoing && self.causes().into_iter().all(Cause::is_routine)
+    }
+
     /// Repeats the fork in the run that it was made of, up to the instant of the failure. Returns the index of the first command of the
     /// failure. The playhead must be at the instant of the table.
     pub fn replay(&self, lab: &mut Lab) -> usize {
@@ -294,7 +299,9 @@ impl Fork {
                 Cause::of_long_wait(Waiter { client: *client, partition: wait.partition.as_ref() }, samples)
             });
             let is_ongoing = waits.iter().any(|(_, wait)| wait.is_ongoing && wait.duration() == longest && longest >= MIN_OUTAGE_DURATION);
-            Finding { amount: longest, is_ongoing, cause }
+            // A wait also ends when its producer gives up, but the next record then fares no better.
+            let is_final = self.failure.duration.is_none() && longest > PERMANENT_FAILURE_DURATION / 2;
+            Finding { amount: longest, is_ongoing: is_ongoing || is_final, cause }
         });
         let missing = report.count(Harm::MissingWithoutAck);
         let cause = report.lost.iter().find_map(|(partition, position)| Cause::of_loss(end, self.facts.iter(), partition, *position));

@@ -8,6 +8,7 @@ mod probes;
 pub use fork::{FailureImpact, Finding, Fork};
 pub use probes::Coverage;
 
+use crate::lab::diagnosis::is_out_of_sync;
 use crate::language::command::{Command, NodeName};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
@@ -121,6 +122,16 @@ impl WhatIfTable {
         };
         rows.retain(|row| !row.nodes.is_empty() && world.user_topics().next().is_some());
         WhatIfTable { failure, rows, world: world.clone(), fork: None }
+    }
+
+    /// The brokers that are down without any failure.
+    pub fn down_brokers(&self) -> Vec<i32> {
+        self.world.member_brokers().filter(|id| !self.world.is_up(NodeId(*id))).collect()
+    }
+
+    /// The running brokers that are missing from an ISR without any failure.
+    pub fn lagging_brokers(&self) -> Vec<i32> {
+        self.world.member_brokers().filter(|id| self.world.is_up(NodeId(*id)) && is_out_of_sync(&self.world, *id)).collect()
     }
 
     /// Simulates about `steps` steps. Returns false if all rows were measured before.

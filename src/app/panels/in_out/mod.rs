@@ -5,6 +5,7 @@ mod picture;
 mod shell_scripts;
 pub(crate) mod view;
 
+use crate::app::act::MainView;
 use crate::app::screen::Screen;
 use crate::app::session::runs::RunSource;
 use crate::app::ui::{Ui, focus};
@@ -48,7 +49,10 @@ impl InOutState {
         let started = scenario.map(|scenario| screen.start(&scenario, RunSource::Cluster));
         match started {
             // Start paused: without traffic, minutes pass in seconds, and the controller would move leaders before the user saw them.
-            Some(Ok(())) => screen.run.session.borrow_mut().player.playing = false,
+            Some(Ok(())) => {
+                screen.run.session.borrow_mut().player.playing = false;
+                screen.show_view(MainView::Cluster);
+            }
             Some(Err(ScenarioError { line, cause: error })) => {
                 self.error = Some(format!("{line}: {}", describe_line_error(screen.ui.lang, &error).text()).into())
             }

@@ -11,7 +11,7 @@ use kafka_playground::lab::diagnosis::Remedy;
 use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
 use kafka_playground::lab::{CommandPrefix, Lab};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
-use kafka_playground::sim::NodeId;
+
 use kafka_playground::text::what_if::partition_impact_label;
 use kafka_playground::what_if::{Failure, FailureScope, WhatIfRow, WhatIfTable};
 use std::rc::Rc;
@@ -110,7 +110,8 @@ impl WhatIfState {
             self.applied.as_ref().filter(|(_, commands)| *commands == CommandPrefix::from_commands(&lab.commands()[..lab.applied_count()]));
         let view = WhatIfView {
             applied: applied.map(|(remedy, _)| remedy.clone()),
-            down: world.member_brokers().filter(|id| !world.is_up(NodeId(*id))).collect(),
+            down: table.down_brokers(),
+            lagging: table.lagging_brokers(),
             failure: self.failure,
             remedies: table.rows.iter().map(remedy).collect(),
             rows: table.rows.clone(),

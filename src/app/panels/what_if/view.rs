@@ -9,8 +9,8 @@ use kafka_playground::text::diagnosis::{applied_remedy_label, describe_cause, re
 use kafka_playground::text::promise::describe_harm;
 use kafka_playground::text::report::describe_note;
 use kafka_playground::text::what_if::{
-    describe_controllers_elsewhere, describe_coverage, describe_down, describe_stopped, describe_unwritable, failing_nodes_label,
-    failure_duration_label, failure_mode_label, failure_scope_label, outage_label, rows_measured_label,
+    describe_controllers_elsewhere, describe_coverage, describe_remaining, describe_stopped, describe_unwritable, describe_weak_brokers,
+    failing_nodes_label, failure_duration_label, failure_mode_label, failure_scope_label, outage_label, rows_measured_label,
 };
 use kafka_playground::text::{Lang, Rich, Word, format_duration_us};
 use kafka_playground::what_if::{Failure, FailureImpact, FailureMode, FailureScope, Finding, WhatIfRow};
@@ -28,8 +28,9 @@ pub(crate) struct WhatIfView {
     pub(crate) remedies: Vec<Option<Remedy>>,
     /// The remedy with which the cluster has just been changed.
     pub(crate) applied: Option<Remedy>,
-    /// The brokers that are down without any failure.
+    /// The brokers that are down without any failure, and those that are out of sync.
     pub(crate) down: Vec<i32>,
+    pub(crate) lagging: Vec<i32>,
     /// The expanded row.
     pub(crate) selected: Option<usize>,
     pub(crate) has_topics: bool,
@@ -53,10 +54,15 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
         <section class="panel what-if" aria-label={ui.translate(Word::WhatIf)}>
             <header>{ question(ui, view) }{ ui.icon_button("x", Word::Close, Act::Open(RailPage::None)) }</header>
             if let Some(remedy) = &view.applied {
-                <p role="status">{ applied_remedy_label(ui.lang, remedy) }</p>
+                <p role="status">
+                    { applied_remedy_label(ui.lang, remedy) }{ " " }
+                    if !is_busy {
+                        { rich(&describe_remaining(ui.lang, impacts.iter().filter(|it| !it.is_routine()).count(), impacts.len())) }
+                    }
+                </p>
             }
-            if let Some(down) = describe_down(ui.lang, &view.down) {
-                <p>{ rich(&down) }</p>
+            if let Some(weak) = describe_weak_brokers(ui.lang, &view.down, &view.lagging) {
+                <p>{ rich(&weak) }</p>
             }
             if view.rows.is_empty() {
                 <p class="note">{ ui.translate(if view.has_topics { Word::TooFewBrokers } else { Word::NoTopicToHurt }) }</p>
@@ -170,7 +176,9 @@ fn explanation(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow, impact: &
     sentences.extend(describe_stopped(ui.lang, &impact.stopped));
     // Harm that has no column. A record that comes twice is usual after a failure, so only an expanded row mentions that.
     let harms = if is_open { &[Harm::Skipped, Harm::StoredTwice, Harm::OutOfOrder, Harm::ReadTwice][..] } else { &[Harm::Skipped] };
-    sentences.extend(harms.iter().filter_map(|harm| describe_harm(ui.lang, &impact.report, *harm)));
+    // A lost record counts as skipped too.
+    let is_new = |harm: &&Harm| **harm != Harm::Skipped || impact.report.count(Harm::Skipped) > impact.report.lost_count();
+    sentences.extend(harms.iter().filter(is_new).filter_map(|harm| describe_harm(ui.lang, &impact.report, *harm)));
     let lost_state = impact.report.notes.iter().filter(|note| matches!(note, Note::CoordinatorStateLost(_)));
     sentences.extend(lost_state.map(|note| describe_note(ui.lang, note)));
     // One button is enough for the rows that share a remedy.

@@ -108,8 +108,8 @@ fn add_out_of_order(index: &Index, evidence: &mut Evidence, copy: CopyNumber, la
 }
 
 /// Finds the records that a reader first got after a later one, and the old values that it got last, other than after a seek or a reset.
-/// Only a simulated producer is known to be one process, so only its keys are followed across partitions. Returns whether any two records
-/// were compared.
+/// Only a simulated producer is known to be one process, so only its keys are followed across partitions. Returns whether two stored
+/// records were compared.
 fn check_readers(index: &Index, readings: &[Reading], late: &mut BTreeSet<RecordNumber>, evidence: &mut Evidence) -> bool {
     let mut has_compared = false;
     for of_reader in readings.chunk_by(|one, other| one.reader == other.reader) {
@@ -143,7 +143,7 @@ fn check_readers(index: &Index, readings: &[Reading], late: &mut BTreeSet<Record
                 let log = Some(copy.log).filter(|_| record.is_external || record.key.is_none());
                 let key = (record.producer, record.producer_id, &index.history.logs[copy.log].topic, log, record.key);
                 let ((latest, stale), is_first) = (keys.entry(key).or_insert((number, None)), records.insert(copy.record));
-                has_compared |= *latest != number && index.is_judged(id);
+                has_compared |= *latest != number && index.is_judged(id) && copy.is_kept() && index.copies[*latest].is_kept();
                 if index.copies[*latest].record <= copy.record {
                     (*latest, *stale) = (number, None);
                 } else if !is_first {

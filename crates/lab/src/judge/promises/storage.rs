@@ -50,7 +50,8 @@ fn check_kept(index: &Index, harm: Harm, told: impl Fn(CopyNumber, &Copy) -> Opt
     let mut evidence = Evidence::default();
     let undone = undone_by_compaction(index, &told);
     for (number, record) in index.records.iter().enumerate() {
-        let copies = index.copies_of(number).map(|copy| (copy, &index.copies[copy])).filter(|(_, copy)| index.is_committed(copy));
+        let counts = |copy: &Copy| if harm == Harm::Lost { index.is_committed(copy) } else { index.is_readable(copy) };
+        let copies = index.copies_of(number).map(|copy| (copy, &index.copies[copy])).filter(|(_, copy)| counts(copy));
         let promised = copies.clone().filter_map(|(number, copy)| Some((number, copy, told(number, copy)?)));
         let Some((first_number, first, first_told)) = promised.clone().last() else { continue };
         evidence.checked += if promised.clone().any(|(.., told)| index.is_judged(told)) { record.count } else { 0 };
@@ -112,7 +113,7 @@ pub(in crate::judge) fn stored_once(index: &Index) -> Evidence {
         index.deliveries.values().flatten().copied().filter(|copy| !index.copies[*copy].is_kept()).collect();
     let counts = |number: CopyNumber| {
         let copy = &index.copies[number];
-        index.is_committed(copy) && (copy.is_kept() || (copy.state == State::Lost && delivered.contains(&number)))
+        index.is_readable(copy) && (copy.is_kept() || (copy.state == State::Lost && delivered.contains(&number)))
     };
     for (number, copy) in index.copies.iter().enumerate().filter(|(number, copy)| counts(*number) && index.is_judged(copy.appended)) {
         let record = &index.records[copy.record];

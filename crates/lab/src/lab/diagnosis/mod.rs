@@ -8,6 +8,7 @@ mod remedy;
 mod wait;
 
 pub use remedy::Remedy;
+pub(crate) use remedy::is_out_of_sync;
 pub use wait::replication_setting;
 
 use crate::judge::{ClientImpactReport, ClientReport, ClientWait, Harm, ReportedClient, Witness};

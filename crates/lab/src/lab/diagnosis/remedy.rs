@@ -21,6 +21,10 @@ pub enum Remedy {
     Start {
         broker: i32,
     },
+    /// Restarts a running broker that does not fetch one of its partitions.
+    Restart {
+        broker: i32,
+    },
     /// Gives each partition of a topic this many replicas on running brokers, in as many racks as possible.
     Replicate {
         topic: Rc<str>,
@@ -94,11 +98,15 @@ impl Cause {
     }
 }
 
-/// The start of a replica that is down, or else the reassignment of the topic, if that improves this partition of it.
+/// The repair of a replica that is down or out of sync, or else the reassignment of the topic, if that improves this partition of it.
 fn more_replicas(world: &World, partition: &TopicPartition) -> Option<Remedy> {
-    let (present, topic) = (&world.metadata()?.partition(partition)?.replicas, partition.topic.clone());
+    let (state, topic) = (world.metadata()?.partition(partition)?, partition.topic.clone());
+    let present = &state.replicas;
     if let Some(broker) = present.iter().copied().find(|id| world.brokers.contains_key(id) && !world.is_up(NodeId(*id))) {
         return Some(Remedy::Start { broker });
+    }
+    if let Some(broker) = present.iter().copied().find(|id| world.is_running(*id) && !state.isr.contains(id)) {
+        return Some(Remedy::Restart { broker });
     }
     let better = place(world, partition, present, USUAL_REPLICATION_FACTOR);
     match better.len().cmp(&present.len()) {
@@ -106,6 +114,12 @@ fn more_replicas(world: &World, partition: &TopicPartition) -> Option<Remedy> {
         std::cmp::Ordering::Equal if better.iter().any(|id| !present.contains(id)) => Some(Remedy::Move { topic }),
         _ => None,
     }
+}
+
+/// Whether a broker has a replica that is not in its ISR.
+pub(crate) fn is_out_of_sync(world: &World, broker: i32) -> bool {
+    let mut partitions = world.metadata().into_iter().flat_map(|image| image.topics.values()).flat_map(|topic| &topic.partitions);
+    partitions.any(|partition| partition.replicas.contains(&broker) && !partition.isr.contains(&broker))
 }
 
 /// Chooses at least `count` running brokers for a partition, if there are so many. It prefers another rack, and then a present replica.
@@ -136,6 +150,9 @@ impl Remedy {
         };
         match self {
             Remedy::Start { broker } => vec![Command::Start { node: NodeName::Node(*broker), configs: Vec::new() }],
+            Remedy::Restart { broker } => {
+                [vec![Command::Stop { node: NodeName::Node(*broker) }], Remedy::Start { broker: *broker }.commands(world)].concat()
+            }
             Remedy::Replicate { topic, replicas } => reassign(topic, *replicas),
             Remedy::Move { topic } => reassign(topic, 0),
             Remedy::ConfigureTopic { topic, name, value } => {
@@ -169,11 +186,8 @@ impl Remedy {
                 run_while(lab, &|world| world.is_pending(id));
             }
         }
-        let is_behind = |world: &World| {
-            let Remedy::Start { broker } = self else { return false };
-            let mut partitions = world.metadata().into_iter().flat_map(|image| image.topics.values()).flat_map(|topic| &topic.partitions);
-            partitions.any(|partition| partition.replicas.contains(broker) && !partition.isr.contains(broker))
-        };
+        let is_behind =
+            |world: &World| matches!(self, Remedy::Start { broker } | Remedy::Restart { broker } if is_out_of_sync(world, *broker));
         run_while(lab, &|world| world.reassigning_partitions().next().is_some() || is_behind(world));
     }
 }
