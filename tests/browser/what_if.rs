@@ -1,6 +1,6 @@
 //! Tests the "What if" panel.
 
-use super::{TestResult, ensure, open_paused, time};
+use super::{Options, TestResult, ensure, open, open_paused, time};
 use serde_json::json;
 
 #[test]
@@ -27,6 +27,21 @@ fn a_pasted_cluster_gets_its_answer_and_a_remedy_that_holds() -> TestResult {
     browser.click("one('button', 'Give audit-log 3 replicas')")?;
     browser.wait_for(&format!("return {table}?.ariaBusy === 'false' && !{table}.textContent.includes('audit-log')"))?;
     ensure(browser.js(&minutes)? == json!([false, false, false]), || "the remedy does not hold".into())
+}
+
+#[test]
+fn the_panel_makes_way_for_a_paste_and_comes_back() -> TestResult {
+    // Why: on a small screen, the form opened behind the panel.
+    let (browser, _site) = open(&Options { size: (768, 1024), ..Options::default() })?;
+    browser.click("one('button', 'What if')")?;
+    browser.wait_for("return one('table', '', one('region', 'What if'))?.ariaBusy === 'false'")?;
+    browser.click("one('button', 'Paste your own cluster')")?;
+    browser.click("one('textbox', 'Pasted text')")?;
+    let paste = "const field = one('textbox', 'Pasted text'); field.value = arguments[0]; field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
+    browser.js_with(paste, &[json!("Topic: a Partition: 0 Leader: 7 Replicas: 7,8 Isr: 7,8")])?;
+    browser.wait_for("return one('button', 'Load this cluster').ariaDisabled === 'false'")?;
+    browser.click("one('button', 'Load this cluster')")?;
+    browser.click("one('button', 'broker-8', one('region', 'What if'))")
 }
 
 #[test]
