@@ -228,7 +228,12 @@ impl Recorder {
                 let write = self.add_unseen_write(node, log, Contents::Unknown { count: 1, timestamp_ms: now }, None);
                 self.add(Op::Fail { write, failure: Failure::Final });
             }
-            Fact::Killed | Fact::Stopped => _ = self.producers.transactional_ids.remove(&node),
+            Fact::Killed | Fact::Stopped | Fact::ProcessKilled | Fact::Disconnected => {
+                self.producers.transactional_ids.remove(&node);
+                // No response will come, so an equal batch of the next process must not be taken for one of these.
+                let own = self.producers.attempts.iter_mut().filter(|((client, _), _)| *client == node);
+                own.flat_map(|(_, attempts)| attempts).for_each(|attempt| attempt.is_answered = true);
+            }
             _ => self.on_transaction_fact(fact),
         }
     }
