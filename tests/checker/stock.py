@@ -61,6 +61,7 @@ class Driver:
                 # `answered` stays 0, so the checker looks for no gaps: the cluster can't see what a client gives up.
                 send = self.sends[words[0]]
                 send.failed = send.unseen_ack = verb == "failed"
+                send.answered = 2  # After each `sent`, because the order of a failure and the next request is not known.
                 send.offset = int(words[1]) if verb == "acked" and self.acks != "0" else send.offset
                 self.waiting.discard(send.value)
             else:

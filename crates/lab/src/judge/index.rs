@@ -253,7 +253,10 @@ impl<'a> Index<'a> {
             let is_same = |record: &RecordNumber| {
                 let record = &self.records[*record];
                 let values_repeat = record.is_tombstone() || topic.is_some_and(|topic| repeating.contains(topic));
-                self.last_trouble > Some(record.last_written) && ((record.wants_ack && record.acked.is_none()) || !values_repeat)
+                let is_pending = record.wants_ack && record.acked.is_none();
+                // The timeout of a client is not on the wire.
+                let may_have_timed_out = is_pending && event.at - self.event(record.last_written).at > MAX_PROMPT_ACK_DELAY;
+                may_have_timed_out || (self.last_trouble > Some(record.last_written) && (is_pending || !values_repeat))
             };
             let number = equal.filter(is_same).unwrap_or(self.records.len());
             if let Some(record) = self.records.get_mut(number) {

@@ -180,13 +180,14 @@ impl Verdict {
         let empty = Verdict::not_tested(promise, Gap::NothingToCheck);
         if let Some(harm) = evidence.cases.iter().map(|case| case.harm).min() {
             let cases = || evidence.cases.iter().filter(|case| case.harm == harm);
+            let is_counted = |other: Harm| other == harm || (harm, other) == (Harm::Lost, Harm::Unstored);
             let witness = worst(cases()).cloned();
             let rereads = evidence.rereads.iter().map(|(_, reread)| reread);
             return Verdict {
                 outcome: Outcome::Broken,
                 harm: Some(harm),
                 gap: None,
-                records: cases().map(|case| case.count).sum(),
+                records: evidence.cases.iter().filter(|case| is_counted(case.harm)).map(|case| case.count).sum(),
                 is_after_end: witness.as_ref().zip(ended_at).is_some_and(|(witness, end)| witness.to > end),
                 witness,
                 reread: rereads.min_by_key(|reread| reread.first - reread.last).cloned(),

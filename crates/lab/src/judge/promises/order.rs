@@ -60,6 +60,8 @@ pub(in crate::judge) fn key_order(index: &Index, readings: &[Reading]) -> Eviden
                 continue;
             };
             match record.failed {
+                // Two equal records may be one.
+                _ if index.records[later.record].has_double => evidence.add_gap(Gap::InsideClient, 1, index.witness(later, None)),
                 Some((failed, Failure::Final | Failure::Attempt | Failure::Unclear)) if index.records[later.record].written < failed => {
                     evidence.add(Harm::MissingInBetween, 1, index.witness(later, later.acked.max(Some(failed))))
                 }
@@ -98,6 +100,7 @@ fn add_out_of_order(index: &Index, evidence: &mut Evidence, copy: CopyNumber, la
     let (copy, record) = (&index.copies[copy], &index.records[index.copies[copy].record]);
     // An application can mean to write an old value again, and two producer ids can be two processes.
     if record.has_double
+        || (index.records[later].has_double && !index.records[later].is_tombstone())
         || record.producer_id != index.records[later].producer_id
         || (record.is_repeated && record.last_copy.is_some_and(|last| index.copies[last].appended == copy.appended))
     {
