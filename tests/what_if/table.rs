@@ -181,7 +181,7 @@ fn a_follower_that_is_out_of_sync_is_named_and_restarted() {
     }
     .remedy(lab.world());
     assert_eq!(remedy, Some(Remedy::Restart { broker: 3 }));
-    let mut cured = lab.clone();
+    let mut cured = lab;
     Remedy::Restart { broker: 3 }.apply(&mut cured);
     assert_eq!(WhatIfTable::new(cured.world(), CRASH).lagging_brokers(), [0; 0]);
     assert!(measure(&cured, CRASH, &[2]).stopped.iter().all(|partition| &*partition.topic == "audit-log"));

@@ -71,9 +71,9 @@ pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterVie
         let selected = reader.consumer.map_or_else(|| Selected::Group(reader.name.clone()), Selected::Consumer);
         entry(selected, reader.name.to_string(), format!("{} {}", ui.translate(Word::Lag), reader.lag))
     });
-    let records = losses.lost().iter().filter(|_| counter == HealthCounter::LostAfterAck).cloned().map(|(partition, position)| {
+    let records = losses.lost().iter().filter(|_| counter == HealthCounter::LostAfterAck).map(|(partition, position)| {
         let epoch = format!("{} {}", ui.translate(Word::LeaderEpoch), position.epoch);
-        entry(Selected::Record(partition.clone(), position), format!("{partition}@{}", position.offset), epoch)
+        entry(Selected::Record(partition.clone(), *position), format!("{partition}@{}", position.offset), epoch)
     });
     let found = counters(cluster.health).into_iter().find(|(other, ..)| *other == counter);
     let Some((_, count, name, why)) = found else { return Html::default() };
