@@ -46,7 +46,7 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
             );
             let (en, ko) = match is_internal(&partition.topic) {
                 true => ("Its coordinator can store nothing.", "그래서 코디네이터가 아무것도 저장하지 못합니다."),
-                false => ("Only its older records can be read.", "이전 레코드만 읽을 수 있습니다."),
+                false => ("Its committed records can still be read.", "이미 커밋된 레코드는 계속 읽을 수 있습니다."),
             };
             Rich::join_sentences([state, say(en, ko, &[])])
         }
@@ -215,7 +215,7 @@ pub fn remedy_cost(lang: Lang, remedy: &Remedy) -> &'static str {
             lang.pick("Each write then waits for the disk.", "쓰기마다 디스크를 기다리게 됩니다.")
         }
         Remedy::ConfigureTopic { name: "min.insync.replicas", .. } => lang.pick(
-            "A write then needs that many replicas in sync, and may be on no more.",
+            "A write then needs that many replicas in sync, and no further copy is guaranteed.",
             "그만큼의 복제본이 동기화되어 있어야 쓸 수 있고, 레코드는 그만큼의 복제본에만 있을 수도 있습니다.",
         ),
         Remedy::ConfigureTopic { .. } => lang.pick(

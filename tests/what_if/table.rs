@@ -192,6 +192,18 @@ fn an_outage_after_a_failure_for_good_has_no_end() {
     // Why: it seemed to end after two minutes, when the producer gave up.
     let row = assert_row(&paste(PASTED, ""), Failure { duration: None, ..CRASH }, &[2], "> 2 min | > 2 min |");
     assert!(!row.is_routine());
+    // A client that waits for a silent broker for over a minute does get on in the end.
+    let lab = run("cluster brokers=3 · topic t replicas=1,2,3 · producer p request.timeout.ms=90000");
+    let row = measure(&lab, Failure { mode: FailureMode::PowerLoss, duration: None, ..CRASH }, &[1]);
+    assert!(row.no_writes.amount > 80 * SECOND && !row.no_writes.is_ongoing, "{}", cells(&row, &[1]));
+}
+
+#[test]
+fn a_row_without_traffic_is_no_all_clear() {
+    // Why: after a remedy, the page says that it has held if every row is routine.
+    let lab = run("cluster brokers=2 · topic t replicas=2 · stop 2 · wait 2s");
+    assert!(!measure(&lab, CRASH, &[1]).is_routine());
+    assert!(measure(&run("cluster brokers=3 · topic t replicas=1,2,3"), CRASH, &[1]).is_routine());
 }
 
 #[test]

@@ -65,9 +65,13 @@ impl FailureImpact {
         all.iter().enumerate().filter(|(at, cause)| !all[..*at].contains(cause)).map(|(_, cause)| *cause).collect()
     }
 
-    /// Whether the failure costs no more than it would in any cluster.
+    /// Whether partitions were measured, nothing was lost, and each outage was a failover.
     pub fn is_routine(&self) -> bool {
-        self.lost.amount == 0 && !self.no_writes.is_ongoing && !self.no_reads.is_ongoing && self.causes().into_iter().all(Cause::is_routine)
+        let is_explained = |wait: &Finding| !wait.is_ongoing && (wait.cause.is_some() || wait.amount < MIN_OUTAGE_DURATION);
+        self.coverage.probed > 0
+            && self.lost.amount == 0
+            && [&self.no_writes, &self.no_reads].into_iter().all(is_explained)
+            && self.causes().into_iter().all(Cause::is_routine)
     }
 
     /// Repeats the fork in the run that it was made of, up to the instant of the failure. Returns the index of the first command of the
@@ -294,14 +298,15 @@ impl Fork {
             let about_as_long = waits.iter().filter(|(_, wait)| wait.duration() >= MIN_OUTAGE_DURATION.max(longest - longest / 10));
             let mut explained = Vec::from_iter(about_as_long);
             explained.sort_by_cached_key(|(_, wait)| (wait.partition.is_none(), wait.partition.clone()));
-            let cause = explained.into_iter().find_map(|(client, wait)| {
+            let found = explained.into_iter().find_map(|(client, wait)| {
                 let samples = self.samples.iter().filter(|world| (wait.from..wait.to).contains(&world.now));
-                Cause::of_long_wait(Waiter { client: *client, partition: wait.partition.as_ref() }, samples)
+                let waiter = Waiter { client: *client, partition: wait.partition.as_ref() };
+                Some((waiter, Cause::of_long_wait(waiter, samples)?))
             });
             let is_ongoing = waits.iter().any(|(_, wait)| wait.is_ongoing && wait.duration() == longest && longest >= MIN_OUTAGE_DURATION);
-            // A wait also ends when its producer gives up, but the next record then fares no better.
-            let is_final = self.failure.duration.is_none() && longest > PERMANENT_FAILURE_DURATION / 2;
-            Finding { amount: longest, is_ongoing: is_ongoing || is_final, cause }
+            // A wait also ends when its producer gives up. The outage goes on if its cause is still there.
+            let persists = |(waiter, cause): &(Waiter, Cause)| self.failure.duration.is_none() && Cause::of_wait(end, *waiter).as_ref() == Some(cause);
+            Finding { amount: longest, is_ongoing: is_ongoing || found.as_ref().is_some_and(persists), cause: found.map(|(_, cause)| cause) }
         });
         let missing = report.count(Harm::MissingWithoutAck);
         let cause = report.lost.iter().find_map(|(partition, position)| Cause::of_loss(end, self.facts.iter(), partition, *position));

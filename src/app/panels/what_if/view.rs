@@ -56,7 +56,7 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             if let Some(remedy) = &view.applied {
                 <p role="status">
                     { applied_remedy_label(ui.lang, remedy) }{ " " }
-                    if !is_busy {
+                    if !is_busy && !impacts.is_empty() {
                         { rich(&describe_remaining(ui.lang, impacts.iter().filter(|it| !it.is_routine()).count(), impacts.len())) }
                     }
                 </p>
