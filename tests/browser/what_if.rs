@@ -3,6 +3,8 @@
 use super::{Options, TestResult, ensure, open, open_paused, time};
 use serde_json::json;
 
+const PASTE_SCRIPT: &str = "const field = one('textbox', 'Pasted text'); field.value = arguments[0]; field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
+
 #[test]
 fn a_pasted_cluster_gets_its_answer_and_a_remedy_that_holds() -> TestResult {
     // Why: an operator wants to know what each broker's failure costs and why, without setting up a client first.
@@ -11,8 +13,7 @@ fn a_pasted_cluster_gets_its_answer_and_a_remedy_that_holds() -> TestResult {
         "Topic: orders Partition: 0 Leader: 1 Replicas: 1,2,3 Isr: 1,2,3\nTopic: audit-log Partition: 0 Leader: 2 Replicas: 2 Isr: 2";
     browser.press(&["i"])?;
     browser.wait_for("return !!one('textbox', 'Pasted text')")?;
-    let paste = "const field = one('textbox', 'Pasted text'); field.value = arguments[0]; field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
-    browser.js_with(paste, &[json!(pasted)])?;
+    browser.js_with(PASTE_SCRIPT, &[json!(pasted)])?;
     browser.wait_for("return one('button', 'Load this cluster').ariaDisabled === 'false'")?;
     browser.click("one('button', 'Load this cluster')")?;
     let before = time(&browser)?;
@@ -37,8 +38,7 @@ fn the_panel_makes_way_for_a_paste_and_comes_back() -> TestResult {
     browser.wait_for("return one('table', '', one('region', 'What if'))?.ariaBusy === 'false'")?;
     browser.click("one('button', 'Paste your own cluster')")?;
     browser.click("one('textbox', 'Pasted text')")?;
-    let paste = "const field = one('textbox', 'Pasted text'); field.value = arguments[0]; field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
-    browser.js_with(paste, &[json!("Topic: a Partition: 0 Leader: 7 Replicas: 7,8 Isr: 7,8")])?;
+    browser.js_with(PASTE_SCRIPT, &[json!("Topic: a Partition: 0 Leader: 7 Replicas: 7,8 Isr: 7,8")])?;
     browser.wait_for("return one('button', 'Load this cluster').ariaDisabled === 'false'")?;
     browser.click("one('button', 'Load this cluster')")?;
     browser.click("one('button', 'broker-8', one('region', 'What if'))")

@@ -58,8 +58,9 @@ fn assert_merge_equals_full_search(folder: &Path, files: &str) {
     let (merged, full) =
         (report(&format!("kafka-playground search merge {files}")), report("kafka-playground search scenario.txt --faults 2"));
     assert_eq!(merged["shares"].as_array().unwrap().len(), SHARD_COUNT);
-    assert!(full["found"]["kinds"].is_array());
-    assert_eq!(merged["found"]["kinds"], full["found"]["kinds"]);
+    // A search stops at its first loss. The shards must have reached the same one, at the same place in the order of the runs.
+    assert!(full["found"]["position"].is_array());
+    assert_eq!([&merged["found"]["position"], &merged["found"]["steps"]], [&full["found"]["position"], &full["found"]["steps"]]);
 }
 
 #[test]

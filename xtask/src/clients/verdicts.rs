@@ -23,7 +23,6 @@ pub(super) fn run(simulated_runs: u32, stock_runs: u32) -> Result<(), String> {
     };
     build::run_command("checking the verdicts on simulated clients", &mut checker("simulated.py", simulated_runs))?;
     build::run_command("checking that a cleanup changes no verdict", &mut checker("cleanup.py", simulated_runs / 5))?;
-
     if stock_runs == 0 {
         return Ok(());
     }

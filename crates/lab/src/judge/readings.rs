@@ -85,9 +85,7 @@ pub(super) fn collect(index: &Index) -> Vec<Reading> {
 pub(super) fn strangers(index: &Index, readings: &[Reading], reading: &Reading) -> BTreeMap<RecordNumber, EventId> {
     let mut records = BTreeMap::new();
     let ReportedClient::Group(group) = &reading.reader else { return records };
-    // Consumers without a group come last.
-    let alone = readings.iter().rev().take_while(|other| !other.is_group());
-    for other in alone.filter(|other| other.is_external && other.log == reading.log) {
+    for other in without_group(readings, reading.log) {
         let first = other.deliveries(index).find_map(|(.., copies)| copies.first().copied());
         let has_looked_up = matches!(other.reader, ReportedClient::Consumer(node) if index.lookups.contains(&(node, group)));
         let is_audit = !has_looked_up && first == index.logs[other.log].copies.first().copied();
@@ -98,11 +96,19 @@ pub(super) fn strangers(index: &Index, readings: &[Reading], reading: &Reading) 
     records
 }
 
-/// The records before the first position of a group without members that came after a real client without a known group had taken a
-/// position, and that it has not read. That client may have been the group's first consumer.
+/// The readings of a log by real clients whose group is unknown.
+fn without_group(readings: &[Reading], log: LogId) -> impl Iterator<Item = &Reading> {
+    // Consumers without a group come last.
+    readings.iter().rev().take_while(|other| !other.is_group()).filter(move |other| other.is_external && other.log == log)
+}
+
+/// A client whose group is unknown may have been the first consumer of a group that uses `assign`. Returns the unread records between
+/// that client's first position and the group's.
 fn missed_by_strangers(index: &Index, readings: &[Reading], reading: &Reading) -> Vec<CopyNumber> {
-    let alone = readings.iter().rev().take_while(|other| !other.is_group()).filter(|other| other.is_external && other.log == reading.log);
-    let since = alone.filter_map(|other| other.events.first()).min().filter(|_| reading.is_group() && reading.wants.is_empty());
+    let since = without_group(readings, reading.log)
+        .filter_map(|other| other.events.first())
+        .min()
+        .filter(|_| reading.is_group() && reading.wants.is_empty());
     let is_missed = |copy: &Copy| copy.reader.is_none() && copy.is_kept() && index.is_committed(copy) && reading.is_before_start(copy);
     let copies =
         since.into_iter().flat_map(|since| index.logs[reading.log].copies.iter().filter(|copy| index.copies[**copy].appended > *since));

@@ -81,18 +81,13 @@ fn random_fault(scope: &Scope, earlier: &[Injection], rng: &mut Rng) -> Rc<Candi
     pick(rng, &Vec::from_iter(faults.iter().filter(|fault| fault.kind == kind))).clone()
 }
 
-/// One of the scope's durations, and often one that outlasts the promised time. Unless the user has chosen them, some faults end close to
-/// a timeout instead.
+/// One of the scope's durations. Unless the user has chosen them, some faults end close to a timeout instead.
 fn random_duration(scope: &Scope, fault: &CandidateFault, rng: &mut Rng) -> FaultDuration {
     if scope.has_default_durations && rng.ratio(1, 4) {
         let timeout = pick(rng, &scope.timeouts);
         return FaultDuration::For(((timeout * 3 / 4 + rng.up_to(timeout / 2)) / MILLISECOND).max(1) * MILLISECOND);
     }
-    let all = Vec::from_iter(scope.durations_of(fault));
-    let outlasts = |lasts: &FaultDuration| scope.base.promise.time_limit().is_some_and(|(_, limit)| *lasts > FaultDuration::For(limit));
-    let long = Vec::from_iter(all.iter().copied().filter(outlasts));
-    let choices = if !long.is_empty() && rng.ratio(1, 2) { long } else { all };
-    pick(rng, &choices)
+    pick(rng, &Vec::from_iter(scope.durations_of(fault)))
 }
 
 /// Generates the random schedule beyond the scope for the seed `number`.

@@ -305,8 +305,13 @@ impl Fork {
             });
             let is_ongoing = waits.iter().any(|(_, wait)| wait.is_ongoing && wait.duration() == longest && longest >= MIN_OUTAGE_DURATION);
             // A wait also ends when its producer gives up. The outage goes on if its cause is still there.
-            let persists = |(waiter, cause): &(Waiter, Cause)| self.failure.duration.is_none() && Cause::of_wait(end, *waiter).as_ref() == Some(cause);
-            Finding { amount: longest, is_ongoing: is_ongoing || found.as_ref().is_some_and(persists), cause: found.map(|(_, cause)| cause) }
+            let persists =
+                |(waiter, cause): &(Waiter, Cause)| self.failure.duration.is_none() && Cause::of_wait(end, *waiter).as_ref() == Some(cause);
+            Finding {
+                amount: longest,
+                is_ongoing: is_ongoing || found.as_ref().is_some_and(persists),
+                cause: found.map(|(_, cause)| cause),
+            }
         });
         let missing = report.count(Harm::MissingWithoutAck);
         let cause = report.lost.iter().find_map(|(partition, position)| Cause::of_loss(end, self.facts.iter(), partition, *position));

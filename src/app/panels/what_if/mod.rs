@@ -11,7 +11,6 @@ use kafka_playground::lab::diagnosis::Remedy;
 use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
 use kafka_playground::lab::{CommandPrefix, Lab};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
-
 use kafka_playground::text::what_if::partition_impact_label;
 use kafka_playground::what_if::{Failure, FailureScope, WhatIfRow, WhatIfTable};
 use std::rc::Rc;

@@ -1,5 +1,6 @@
 //! The promises that a group reads each record, and reads it once.
 
+use super::storage::is_unstored;
 use crate::judge::history::{EventId, Mover, Op};
 use crate::judge::index::{Copy, CopyNumber, Index, Record, State};
 use crate::judge::readings::{MAX_START_DURATION, Progress, Reading, strangers};
@@ -21,11 +22,8 @@ pub(in crate::judge) fn read_all(index: &Index, readings: &[Reading]) -> Evidenc
 
 pub(in crate::judge) fn check_skips<'a>(index: &Index, readings: impl Iterator<Item = &'a Reading>) -> Evidence {
     let mut evidence = Evidence::default();
-    let is_unstored = |record: &&Record| {
-        let is_committed = record.transaction.is_none_or(|it| index.transactions.get(&it).is_some_and(|it| it.confirmed.is_some()));
-        record.wants_ack && record.acked.is_some() && record.last_copy.is_none() && is_committed && index.is_judged(record.acked)
-    };
-    let unstored = Vec::from_iter(index.records.iter().filter(is_unstored));
+    let acked = index.records.iter().enumerate().filter(|(_, record)| record.acked.is_some() && index.is_judged(record.acked));
+    let unstored = Vec::from_iter(acked.filter(|(number, _)| is_unstored(index, *number)).map(|(_, record)| record));
     for reading in readings {
         let has_begun = |record: &Record| reading.events.first().is_some_and(|first| Some(*first) < record.acked);
         for record in unstored.iter().filter(|record| record.log == Some(reading.log) && has_begun(record)) {

@@ -1,7 +1,7 @@
 //! The promises that a record is in the log, and is there once.
 
 use crate::judge::history::{EventId, Failure};
-use crate::judge::index::{Copy, CopyNumber, Identity, Index, State};
+use crate::judge::index::{Copy, CopyNumber, Identity, Index, RecordNumber, State};
 use crate::judge::readings::Reading;
 use crate::judge::report::ReportedClient;
 use crate::judge::verdict::{Evidence, Gap, Harm, Witness};
@@ -20,9 +20,7 @@ pub(in crate::judge) fn nothing_lost(index: &Index) -> Evidence {
         if transaction.is_some_and(|transaction| transaction.is_unclear) {
             evidence.add_gap(Gap::InsideClient, record.count, index.witness_in(record.log, None));
         }
-        let is_committed = transaction.is_none_or(|transaction| transaction.confirmed.is_some());
-        let is_stored = |copy: CopyNumber| index.copies[copy].is_kept() || index.copies[copy].acked.is_some();
-        if !is_committed || index.copies_of(number).any(is_stored) {
+        if !is_unstored(index, number) {
             continue;
         }
         let witness = Witness { client: Some(ReportedClient::Producer(record.producer)), ..index.witness_in(record.log, record.acked) };
@@ -36,7 +34,15 @@ pub(in crate::judge) fn nothing_lost(index: &Index) -> Evidence {
     evidence
 }
 
-/// The same holds for each committed record that a consumer has got.
+/// Whether a record that wants an ack, and is in no unconfirmed transaction, has no copy that is kept or was acknowledged.
+pub(super) fn is_unstored(index: &Index, number: RecordNumber) -> bool {
+    let record = &index.records[number];
+    let transaction = record.transaction.and_then(|transaction| index.transactions.get(&transaction));
+    let is_stored = |copy: CopyNumber| index.copies[copy].is_kept() || index.copies[copy].acked.is_some();
+    record.wants_ack && transaction.is_none_or(|transaction| transaction.confirmed.is_some()) && !index.copies_of(number).any(is_stored)
+}
+
+/// `nothing_lost` for each committed record that a consumer has got.
 pub(in crate::judge) fn nothing_read_lost(index: &Index, readings: &[Reading]) -> Evidence {
     let mut read = vec![None; index.copies.len()];
     for (id, _, copies) in readings.iter().flat_map(|reading| reading.deliveries(index)) {

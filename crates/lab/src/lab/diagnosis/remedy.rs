@@ -52,15 +52,15 @@ impl Cause {
             value: value.to_string().into(),
         };
         match self {
-            Cause::ReplicasDown { partition, .. } | Cause::InSyncReplicasDown { partition, .. } => more_replicas(world, partition),
+            Cause::ReplicasDown { partition, .. } | Cause::InSyncReplicasDown { partition, .. } => replica_remedy(world, partition),
             // With a minimum of 1, a write could be acknowledged with a single copy.
-            Cause::BelowMinIsr { partition, replicas, min, .. } => more_replicas(world, partition)
+            Cause::BelowMinIsr { partition, replicas, min, .. } => replica_remedy(world, partition)
                 .or_else(|| (min >= replicas && *replicas > 2).then(|| configure(partition, "min.insync.replicas", &(replicas - 1)))),
             Cause::EarlyAck { .. } | Cause::NoAck => Some(Remedy::AcksAll),
             Cause::UncleanElection { partition, is_enabled: true, .. } => {
                 Some(configure(partition, "unclean.leader.election.enable", &false))
             }
-            Cause::CopiesDestroyed { partition, brokers, replicas, is_disk_lost } => more_replicas(world, partition).or_else(|| {
+            Cause::CopiesDestroyed { partition, brokers, replicas, is_disk_lost } => replica_remedy(world, partition).or_else(|| {
                 let is_unguarded = brokers.len() == 1 && *replicas > 1 && world.min_insync_replicas(&partition.topic) < 2;
                 let guard = is_unguarded.then(|| configure(partition, "min.insync.replicas", &2));
                 guard.or_else(|| (!is_disk_lost).then(|| configure(partition, "flush.messages", &1)))
@@ -99,7 +99,7 @@ impl Cause {
 }
 
 /// The repair of a replica that is down or out of sync, or else the reassignment of the topic, if that improves this partition of it.
-fn more_replicas(world: &World, partition: &TopicPartition) -> Option<Remedy> {
+fn replica_remedy(world: &World, partition: &TopicPartition) -> Option<Remedy> {
     let (state, topic) = (world.metadata()?.partition(partition)?, partition.topic.clone());
     let present = &state.replicas;
     if let Some(broker) = present.iter().copied().find(|id| world.brokers.contains_key(id) && !world.is_up(NodeId(*id))) {
