@@ -50,7 +50,7 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
     if let Some(wait) = significant_wait(tally.longest_ack_wait.as_ref()) {
         let (lasts, at) = (format_duration_us(lang, wait.duration()), partition_suffix(wait));
         let args = [Arg::Text(&lasts), Arg::Text(&at)];
-        add(wait.is_ongoing, true, "still no ack after %0%1", "%0 동안 ack가 없고, 아직도 없음%1", &args);
+        add(wait.is_ongoing, true, "still no ack after %0%1", "%0째 ack를 받지 못하고 있음%1", &args);
         add(!wait.is_ongoing, true, "no ack for up to %0%1", "최대 %0 동안 ack 없음%1", &args);
     }
     if let Some(wait) = significant_wait(tally.unread.as_ref()) {
@@ -95,7 +95,7 @@ fn undisturbed(lang: Lang, client: &ReportedClient, tally: &ClientStats) -> Rich
         _ if tally.read > 0 => say(
             lang,
             "went on reading within %0 whenever records were available",
-            "읽을 레코드가 있을 때마다 %0 안에 읽기를 이어 감",
+            "읽을 레코드가 있으면 항상 %0 안에 읽음",
             &[Arg::Text(&longest(&tally.unread))],
         ),
         _ => say(lang, "nothing to read yet", "아직 읽을 레코드 없음", &[]),

@@ -25,7 +25,10 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
                 None => say("%0 has all its replicas %1.", "%0의 복제본이 모두 %1에 있습니다.", &[Code(partition), Text(&place(brokers))]),
             };
             let setting = (is_internal(&partition.topic) && brokers.len() < 3).then(|| {
-                let (en, ko) = ("Kafka creates that topic with %0 replicas.", "Kafka는 이 토픽을 만들 때 복제본 수를 %0|로 정합니다.");
+                let (en, ko) = (
+                    "When Kafka creates that topic, %0 sets its number of replicas.",
+                    "Kafka는 이 토픽을 만들 때 복제본 수를 %0|로 정합니다.",
+                );
                 say(en, ko, &[Code(&replication_setting(&partition.topic))])
             });
             Rich::join_sentences([state, without_coordinator(lang, partition)].into_iter().chain(setting))
@@ -41,7 +44,7 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
         Cause::BelowMinIsr { partition, in_sync, replicas, min } => {
             let state = say(
                 "%0 has %1 of %2 replicas in sync, and `min.insync.replicas` demands %3.",
-                "%0의 복제본 %2개 중 %1개만 동기화되어 있는데, `min.insync.replicas`는 %3개를 요구합니다.",
+                "%0의 복제본 %2개 중 %1개만 동기화되어 있는데, `min.insync.replicas`는 %3입니다.",
                 &[Code(partition), Text(in_sync), Text(replicas), Text(min)],
             );
             let (en, ko) = match is_internal(&partition.topic) {
@@ -106,7 +109,7 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
             &[Name(group), Name(member)],
         ),
         Cause::Rebalance { group } => {
-            say("Group %0 is waiting for its members to join.", "그룹 %0|은 멤버들이 참여하기를 기다립니다.", &[Name(group)])
+            say("Group %0 is waiting for its members to join.", "그룹 %0|은 멤버들이 합류하기를 기다립니다.", &[Name(group)])
         }
         Cause::UnknownPartition { client, partition } => say(
             "%0 learns of %1 only when it refreshes its metadata (`metadata.max.age.ms`).",
@@ -115,7 +118,7 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
         ),
         Cause::OpenTransaction { partition } => say(
             "An open transaction holds back the `read_committed` consumers of %0, for up to `transaction.timeout.ms`.",
-            "열린 트랜잭션이 %0의 `read_committed` 컨슈머를 최대 `transaction.timeout.ms` 동안 막습니다.",
+            "열린 트랜잭션 때문에 %0의 `read_committed` 컨슈머가 최대 `transaction.timeout.ms` 동안 기다립니다.",
             &[Code(partition)],
         ),
         Cause::EarlyAck { partition } => say(
@@ -192,7 +195,7 @@ fn remedy_name(lang: Lang, remedy: &Remedy) -> String {
 
 /// The label of the button that applies a remedy and repeats the question.
 pub fn remedy_label(lang: Lang, remedy: &Remedy) -> String {
-    remedy_name(lang, remedy) + lang.pick(" and ask again", " 후 다시 묻기")
+    remedy_name(lang, remedy) + lang.pick(" and ask again", " 후 다시 시험")
 }
 
 /// Says that the table is that of the cluster with a remedy.

@@ -80,18 +80,22 @@ pub fn describe_link_error(lang: Lang, error: &LinkError) -> Rich {
     }
 }
 
-fn found_and_expected(lang: Lang, found: Arg, expected: Rich) -> Rich {
+/// Completes `found`, which names the mistake, with what was expected. English uses one sentence for both, and Korean uses two.
+fn found_and_expected(lang: Lang, found: Rich, expected: Rich) -> Rich {
     let end = match lang {
         Lang::En => ".".to_owned(),
-        Lang::Ko => format!("{} 와야 합니다.", particle(&expected.text(), Particle::Subject)),
+        Lang::Ko => format!("{} 필요합니다.", particle(&expected.text(), Particle::Subject)),
     };
-    say(lang, "Found %0, expected ", "%0 자리에는 ", &[found]).append(expected).append(Rich::plain(&end))
+    found.append(expected).append(Rich::plain(&end))
 }
 
 fn parse_error(lang: Lang, error: &ParseError) -> Rich {
-    let end = lang.pick("the end of the line", "줄 끝의 빈");
-    let found = if error.found.is_empty() { Arg::Text(&end) } else { Arg::Code(&error.found) };
-    found_and_expected(lang, found, expected(lang, &error.expected))
+    let (en, ko) = if error.found.is_empty() {
+        ("Found the end of the line, expected ", "줄이 중간에 끝났습니다. ")
+    } else {
+        ("Found %0, expected ", "여기에는 %0|을 쓸 수 없습니다. ")
+    };
+    found_and_expected(lang, say(lang, en, ko, &[Arg::Code(&error.found)]), expected(lang, &error.expected))
 }
 
 fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
@@ -112,7 +116,7 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
         }
         ExpectedSyntax::OneOf(words) => return say(lang, "one of %0", "%0 중 하나", &[Arg::Code(&format_list(words))]),
         ExpectedSyntax::Option(options) if options.contains(&"value") => {
-            let (en, ko) = ("an option (%0), or quotes around a value with spaces", "%0 옵션이나, 공백이 든 값이라면 따옴표로 묶은 값");
+            let (en, ko) = ("an option (%0), or quotes around a value with spaces", "%0 옵션이나, 공백이 있는 값을 묶는 따옴표");
             return say(lang, en, ko, &[Arg::Code(&format_list(*options))]);
         }
         ExpectedSyntax::Option(options) => return say(lang, "an option (%0)", "%0 옵션", &[Arg::Code(&format_list(*options))]),
@@ -138,12 +142,12 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
         ExpectedSyntax::OfThisRun => ("a command of this run, written exactly as it is there", "이 실행에 들어 있는 명령"),
         ExpectedSyntax::Change => (
             "a setting of this run, such as `acks=all` for a simulated producer, or `without` and one of its commands",
-            "이 실행에 있는 설정(예: 시뮬레이션 프로듀서의 `acks=all`)이나, `without` 뒤에 이 실행의 명령",
+            "이 실행에 있는 설정(예: 시뮬레이션 프로듀서의 `acks=all`)이나, `without`을 앞에 붙인 이 실행의 명령",
         ),
         ExpectedSyntax::Partition => ("a partition, such as `orders-0`", "`orders-0` 같은 파티션"),
-        ExpectedSyntax::Record => ("a partition and an offset, such as `orders-0@3`", "`orders-0@3`처럼 파티션과 오프셋"),
+        ExpectedSyntax::Record => ("a partition and an offset, such as `orders-0@3`", "`orders-0@3` 형식의 파티션과 오프셋"),
         ExpectedSyntax::Kept => {
-            ("a partition and how many records it keeps, such as `orders-0:3`", "`orders-0:3`처럼 파티션과 남길 레코드 수")
+            ("a partition and how many records it keeps, such as `orders-0:3`", "`orders-0:3` 형식의 파티션과 남길 레코드 수")
         }
         ExpectedSyntax::Combined => {
             ("different brokers of this cluster, at most one for each controller", "이 클러스터의 서로 다른 브로커(컨트롤러 수 이하)")
@@ -174,7 +178,7 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
             "`250ms`나 `1.5s`처럼 단위(`us`, `ms`, `s`, `m`, `h`)가 붙은 100년 이하의 시간",
         ),
         ExpectedSyntax::Rate => {
-            ("a rate of 1 to 10000 records per duration, such as `5/s`", "`5/s`처럼 단위 시간당 레코드 1~10000개의 속도")
+            ("a rate of 1 to 10000 records per duration, such as `5/s`", "`5/s` 같은 전송 속도(단위 시간당 레코드 1~10000개)")
         }
         ExpectedSyntax::Fraction => ("a fraction up to 1, such as `1/10`", "`1/10` 같은 1 이하의 분수"),
         ExpectedSyntax::Instant => ("a time, such as `@9.5` or `@9.427123+2`", "`@9.5`나 `@9.427123+2` 같은 시각"),
@@ -185,9 +189,9 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
         ),
         ExpectedSyntax::Within(limit) => {
             let limit = describe_limit(lang, *limit);
-            return Rich::plain(lang.pick("at most ", "")).append(limit).append(Rich::plain(lang.pick("", " 한도를 넘지 않는 입력")));
+            return Rich::plain(lang.pick("at most ", "한도(")).append(limit).append(Rich::plain(lang.pick("", ")를 넘지 않는 입력")));
         }
-        ExpectedSyntax::CommandAbove => ("a command directly above it", "이 구분선에 딸린 명령"),
+        ExpectedSyntax::CommandAbove => ("a command directly above it", "이 줄 바로 위에 명령"),
         ExpectedSyntax::AnswerEnd => {
             ("an empty line between the answer above and the next command", "위의 출력과 다음 명령을 나누는 빈 줄")
         }
@@ -256,7 +260,9 @@ fn unmet_requirement(lang: Lang, found: &str, expected: &Requirement) -> Rich {
         Requirement::Disk => {
             ("%0 has no disk: it is neither a broker nor a controller.", "%0|은 브로커도 컨트롤러도 아니어서 디스크가 없습니다.")
         }
-        Requirement::TwoNodes => ("A link needs two nodes, not %0 twice.", "링크에는 서로 다른 두 노드가 필요한데 둘 다 %0입니다."),
+        Requirement::TwoNodes => {
+            ("A link needs two nodes, not %0 twice.", "두 노드가 모두 %0입니다. 링크에는 서로 다른 두 노드가 필요합니다.")
+        }
         Requirement::Application => (
             "%0 runs neither in a child process of the test nor in the `--app`.",
             "%0|은 테스트의 자식 프로세스나 `--app`에서 실행 중이 아닙니다.",
@@ -290,7 +296,9 @@ fn unmet_requirement(lang: Lang, found: &str, expected: &Requirement) -> Rich {
 
 /// Explains why Kafka rejects a configuration.
 pub(super) fn invalid_config(lang: Lang, error: &ConfigError) -> Rich {
-    found_and_expected(lang, Arg::Code(&format!("{}={}", error.name, error.found)), expected_config_value(lang, error))
+    let setting = format!("{}={}", error.name, error.found);
+    let found = say(lang, "Found %0, expected ", "%0|은 잘못된 설정입니다. ", &[Arg::Code(&setting)]);
+    found_and_expected(lang, found, expected_config_value(lang, error))
 }
 
 /// Describes the values that Kafka accepts for a configuration.
@@ -301,7 +309,7 @@ pub(super) fn expected_config_value(lang: Lang, error: &ConfigError) -> Rich {
             ("a whole number of milliseconds", "밀리초 단위의 정수")
         }
         ConfigRequirement::Name { scope, .. } => {
-            return say(lang, "a %0 configuration", "%0 설정", &[Arg::Text(&scope_name(lang, *scope))]);
+            return say(lang, "a %0 configuration", "올바른 %0 설정 이름", &[Arg::Text(&scope_name(lang, *scope))]);
         }
         ConfigRequirement::Type(ConfigType::Boolean) => ("`true` or `false`", "`true`나 `false` 값"),
         ConfigRequirement::Type(ConfigType::Int) => ("a 32-bit integer", "32비트 정수"),

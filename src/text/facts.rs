@@ -182,7 +182,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         }
         Fact::OffsetsSkipped { partition, from, to, .. } => consumer(
             "skips %0: markers, or records that were aborted or compacted",
-            "%0 건너뜀: 마커이거나, 중단됐거나 컴팩션으로 지워진 레코드",
+            "%0 건너뜀: 마커, 중단된 레코드 또는 컴팩션으로 지워진 레코드",
             &[Code(&format_offset_range(partition, *from, *to - 1))],
         ),
         Fact::PositionReset { partition, offset } => {
@@ -387,6 +387,9 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             controller("fences %0: no heartbeat for %1", "%0|을 차단(fence): %1 동안 하트비트 없음", &args)
         }
         Fact::BrokerFenced { broker, silent: None } => controller("fences %0", "%0|을 차단(fence)", &[Broker(*broker)]),
+        Fact::DirectoriesOffline { broker, directories: 1 } => {
+            controller("learns that a log directory of %0 failed", "%0의 로그 디렉터리 하나가 고장 났음을 확인", &[Broker(*broker)])
+        }
         Fact::DirectoriesOffline { broker, directories } => controller(
             "learns that %1 log directories of %0 failed",
             "%0의 로그 디렉터리 %1개가 고장 났음을 확인",
@@ -408,7 +411,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         }
         Fact::BrokerNodeExists { .. } => leader(
             "can't start: the ephemeral node of its previous session is still in ZooKeeper",
-            "시작할 수 없음: 이전 세션의 노드가 아직 ZooKeeper에 있음",
+            "시작할 수 없음: 이전 세션의 임시 노드가 아직 ZooKeeper에 있음",
             &[],
         ),
         Fact::ControllerElected { broker, epoch } => controller(
@@ -454,7 +457,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         ),
         Fact::AdminRequestOutdated { resource } => controller(
             "has carried out an outdated request for %0, which a later one had replaced",
-            "%0에 대해, 나중 요청으로 대체된 옛 요청을 실행",
+            "나중 요청으로 이미 대체된 %0 관련 요청을 실행",
             &[Code(resource)],
         ),
         Fact::AdminRefused { request, error, config } => {
@@ -462,7 +465,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             if let Some(wrong) = config {
                 said = said.append(Rich::plain(". ")).append(invalid_config(lang, wrong));
                 if let ConfigRequirement::Name { nearest: Some(nearest), .. } = &wrong.expected {
-                    said = said.append(say(lang, " The nearest known name is %0.", " 가장 가까운 이름은 %0입니다.", &[Code(nearest)]));
+                    said = said.append(say(lang, " The nearest known name is %0.", " 가장 비슷한 이름은 %0입니다.", &[Code(nearest)]));
                 }
             }
             (voice, said)

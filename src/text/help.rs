@@ -79,7 +79,7 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
         Command::Commit { .. } => ("Commits a consumer's positions, or a transaction.", "컨슈머의 위치나 트랜잭션을 커밋합니다."),
         Command::Abort { .. } => ("Aborts a transaction.", "트랜잭션을 중단합니다."),
         Command::Offsets { .. } => ("Adds a consumer's positions to a transaction.", "컨슈머의 위치를 트랜잭션에 넣습니다."),
-        Command::Consumer { .. } => ("Starts a consumer, which keeps polling.", "컨슈머를 시작합니다. 계속 poll합니다."),
+        Command::Consumer { .. } => ("Starts a consumer, which keeps polling.", "poll을 계속 호출하는 컨슈머를 시작합니다."),
         Command::Subscribe { .. } => ("Changes the topics that a consumer subscribes to.", "컨슈머가 구독하는 토픽을 바꿉니다."),
         Command::Poll { .. } => (
             "Stops the application's polling while heartbeats continue, or lets it poll again.",
@@ -105,7 +105,7 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
         ),
         Command::Start { .. } => (
             "Starts a stopped node with the same disk, or a client with the same settings.",
-            "정지한 노드를 같은 디스크로, 클라이언트는 같은 설정으로 시작합니다.",
+            "정지한 노드나 클라이언트를 시작합니다. 노드는 같은 디스크를, 클라이언트는 같은 설정을 씁니다.",
         ),
         Command::Pause { .. } => ("Pauses a process, as a long GC would.", "긴 GC처럼 프로세스를 일시 정지합니다."),
         Command::Resume { .. } => ("Resumes a paused process.", "일시 정지한 프로세스를 재개합니다."),

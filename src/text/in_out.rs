@@ -78,15 +78,15 @@ pub fn describe_brokers(lang: Lang, brokers: &[PastedBroker]) -> Rich {
     let racks = format_list(racks);
     let args = [Arg::Text(&brokers.len()), Arg::Text(&ids), Arg::Text(&racks)];
     if racks.is_empty() {
-        say(lang, "Brokers: %0 (%1)", "브로커 %0대: %1", &args)
+        say(lang, "%0 broker|s: %1", "브로커 %0대: %1", &args)
     } else {
-        say(lang, "Brokers: %0 (%1); racks %2", "브로커 %0대: %1 (랙 %2)", &args)
+        say(lang, "%0 broker|s: %1 (racks %2)", "브로커 %0대: %1 (랙 %2)", &args)
     }
 }
 
 /// How many voters the quorum has.
 pub fn describe_voters(lang: Lang, voters: usize) -> Rich {
-    say(lang, "Quorum voters: %0", "쿼럼 투표자: %0", &[Arg::Text(&voters)])
+    say(lang, "%0 quorum voter|s", "쿼럼 투표자 %0대", &[Arg::Text(&voters)])
 }
 
 /// How many of a topic's partitions were parsed.
@@ -141,7 +141,7 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ImportNote::Stopped { broker } => say(
             lang,
             "No leader has %0 in its ISR, so it is simulated as stopped",
-            "%0|을 ISR에 둔 리더가 없음: 종료된 상태로 재현",
+            "%0|이 어느 리더의 ISR에도 없어 종료된 상태로 재현",
             &[Arg::Broker(*broker)],
         ),
         ImportNote::Renumbered { ids } => say(
@@ -152,8 +152,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ),
         ImportNote::Undescribed { topic, partitions } => say(
             lang,
-            "%0: %1 partition|s without a readable line; simulated with as many replicas as the nearest partition, in sync where the broker runs",
-            "%0: 인식한 행이 없는 파티션 %1개. 여기서는 가장 가까운 파티션과 같은 수의 복제본으로, 실행 중인 브로커에서는 동기화된 상태로 재현",
+            "%0: no readable line describes %1 partition|s. Each gets as many replicas as the nearest partition, and those on running brokers are in sync",
+            "%0: 파티션 %1개는 인식한 행이 없음. 복제본 수는 가장 가까운 파티션과 같고, 실행 중인 브로커의 복제본은 동기화된 것으로 가정",
             &[Arg::Code(topic), Arg::Text(partitions)],
         ),
         ImportNote::Observers { partition, brokers } => say(
@@ -266,7 +266,7 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ),
         ImportNote::VoterBehind { id, is_assumed: true } => say(
             lang,
-            "At least one voter is behind. Voter %0 is assumed, and simulated as stopped. Add `describe --replication` to be exact",
+            "At least one voter is behind. It is assumed to be voter %0, which is simulated as stopped. To be sure, add the output of `describe --replication`",
             "뒤처진 투표자가 하나 이상 있음: 투표자 %0|로 가정하고 종료된 상태로 재현. 정확히 하려면 `describe --replication` 출력을 추가",
             &[Arg::Text(id)],
         ),
@@ -296,8 +296,8 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         }
         ImportNote::Combined { brokers } => say(
             lang,
-            "Broker and controller in one process: %0. Both roles fail together",
-            "한 프로세스가 브로커와 컨트롤러를 겸함: %0. 두 역할이 함께 중단됨",
+            "These nodes run a broker and a controller in one process: %0. Both roles fail together",
+            "한 프로세스가 브로커와 컨트롤러를 겸하는 노드: %0. 두 역할이 함께 중단됨",
             &[Arg::Ids(brokers)],
         ),
     }
@@ -346,8 +346,8 @@ pub fn describe_export_note(lang: Lang, note: &ExportNote) -> String {
         ExportNote::None => String::new(),
         ExportNote::OnHost(host) => say(
             lang,
-            "Kafka has no script for this: on a test cluster only, on the host of %0",
-            "Kafka 스크립트로는 안 됨: 테스트 클러스터에서만, %0의 호스트에서",
+            "Kafka has no script for this. Run it on the host of %0, in a test cluster only",
+            "Kafka 스크립트 없음. 테스트 클러스터에서만 %0의 호스트에서 실행",
             &[Arg::Text(host)],
         )
         .text(),

@@ -17,9 +17,9 @@ use crate::sim::EPOCH;
 pub fn producer_id_label(lang: Lang, identity: Option<(i64, i16)>) -> String {
     match identity {
         Some((id, epoch)) => {
-            say(lang, "producer id %0 · epoch %1", "프로듀서 id %0 · 에포크 %1", &[Arg::Text(&id), Arg::Text(&epoch)]).text()
+            say(lang, "producer id %0 · epoch %1", "프로듀서 ID %0 · 에포크 %1", &[Arg::Text(&id), Arg::Text(&epoch)]).text()
         }
-        None => lang.pick("no producer id", "프로듀서 id 없음").to_owned(),
+        None => lang.pick("no producer id", "프로듀서 ID 없음").to_owned(),
     }
 }
 
@@ -50,7 +50,7 @@ pub fn blocked_records_label(lang: Lang, records: i64) -> String {
 
 /// The number of partitions that have no row.
 pub fn other_partitions_label(lang: Lang, count: i64) -> String {
-    say(lang, "Partitions not shown: %0", "표시하지 않은 파티션: %0", &[Arg::Text(&count)]).text()
+    say(lang, "Partitions not shown: %0", "표시하지 않은 파티션: %0개", &[Arg::Text(&count)]).text()
 }
 
 /// The accessible name of a partition's row of batches.
@@ -116,8 +116,8 @@ pub fn timer_label(lang: Lang, timer: &BatchTimer, left: Option<i64>) -> String 
         Arg::Text(&format_duration_us(lang, left.unwrap_or(0))),
     ];
     match left {
-        Some(_) => say(lang, "%0 of %1: %2 left", "%0 %1: %2 남음", &args),
-        None => say(lang, "%0 of %1: not running", "%0 %1: 작동하지 않음", &args),
+        Some(_) => say(lang, "%0 is %1, with %2 left", "%0: %1 중 %2 남음", &args),
+        None => say(lang, "%0 is %1, and is not running", "%0(%1): 작동하지 않음", &args),
     }
     .text()
 }
@@ -299,8 +299,8 @@ pub fn record_state_label(lang: Lang, state: Option<RecordState>) -> &'static st
 pub fn share_record_label(lang: Lang, cell: &ShareCell, limit: i32) -> String {
     say(
         lang,
-        "%0, %1, delivered %2 of at most %3 times",
-        "%0, %1, %3번 중 %2번 전달됨",
+        "offset %0, %1, delivered %2 of at most %3 times",
+        "오프셋 %0, %1, 최대 %3번 중 %2번 전달됨",
         &[Arg::Text(&cell.at.offset), Arg::Text(&record_state_label(lang, cell.state)), Arg::Text(&cell.deliveries), Arg::Text(&limit)],
     )
     .text()
@@ -353,14 +353,14 @@ pub fn implicit_ack_note(lang: Lang, name: &str) -> Rich {
     say(
         lang,
         "%0 accepts its records when it next calls `poll()`.",
-        "%0|은 다음 `poll()`에서 받은 레코드를 모두 수락합니다.",
+        "%0|은 다음에 `poll()`을 호출할 때, 그 전에 받은 레코드를 모두 수락합니다.",
         &[Arg::Name(&name)],
     )
 }
 
 /// The number of members that have no row.
 pub fn idle_members_label(lang: Lang, count: i64) -> String {
-    say(lang, "Other members, which hold nothing here: %0", "처리 중인 레코드가 없는 다른 멤버: %0", &[Arg::Text(&count)]).text()
+    say(lang, "Other members, which hold nothing here: %0", "처리 중인 레코드가 없는 다른 멤버: %0개", &[Arg::Text(&count)]).text()
 }
 
 /// How a delivery ended.
@@ -406,7 +406,7 @@ pub fn describe_share_record(lang: Lang, story: &DeliveryHistory, limit: i32) ->
                 ),
             };
             let ko = "%3|이 %0|을 처리 중입니다. 최대 %2번 중 %1번째 전달입니다.";
-            (["%3 has %0: delivery %1 of at most %2.", why], [ko, ko_why])
+            (["%3 holds %0. This is delivery %1 of at most %2.", why], [ko, ko_why])
         }
         (None, Some(RecordState::Available)) if count > 0 => {
             (["%0 was delivered %1 time|s and is waiting for a member.", last], ["%0|은 %1번 전달됐고 다음 멤버를 기다립니다.", ko_last])

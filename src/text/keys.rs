@@ -23,7 +23,7 @@ pub fn key_count_label(lang: Lang, keys: &KeyCounts) -> String {
     let args = [Arg::Text(&keys.records), Arg::Text(&keys.rows.len()), Arg::Text(&keys.left_out)];
     match keys.left_out {
         0 => say(lang, "%0 record|s, %1 key|s", "레코드 %0개, 키 %1개", &args),
-        _ => say(lang, "%0 record|s, %1 key|s; %2 more lines are left out", "레코드 %0개, 키 %1개. 나머지 %2줄은 제외", &args),
+        _ => say(lang, "%0 record|s, %1 key|s; %2 more line|s left out", "레코드 %0개, 키 %1개. 나머지 %2줄은 제외", &args),
     }
     .text()
 }
@@ -47,14 +47,14 @@ pub fn key_row_label(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places:
     let goes = match places[0] == places[1] {
         true if names[0] == names[1] => say(lang, "%0, %1 record|s: partition %3", "%0, 레코드 %1개: 파티션 %3", &args),
         true => say(lang, "%0, %1 record|s: partition %3 with both clients", "%0, 레코드 %1개: 두 클라이언트 모두 파티션 %3", &args),
-        false => say(lang, "%0, %1 record|s: partition %3 with %2, %5 with %4", "%0, 레코드 %1개: %2|은 파티션 %3, %4|은 %5", &args),
+        false => say(lang, "%0, %1 record|s: partition %3 with %2, %5 with %4", "%0, 레코드 %1개: %2|은 파티션 %3, %4|은 파티션 %5", &args),
     };
     let count = if names[0] == names[1] { 1 } else { 2 };
     let moves = moves.iter().zip(&names).take(count).filter_map(|(to, name)| {
         let args = [Arg::Text(to.as_ref()?), Arg::Text(name)];
         Some(match count {
-            1 => say(lang, "It would move to %0", "늘리면 %0|로 이동", &args),
-            _ => say(lang, "With %1, it would move to %0", "늘리면 %1에서는 %0|로 이동", &args),
+            1 => say(lang, "It would move to partition %0", "파티션을 늘리면 파티션 %0|로 이동", &args),
+            _ => say(lang, "With %1, it would move to partition %0", "파티션을 늘리면 %1에서는 파티션 %0|로 이동", &args),
         })
     });
     [goes].into_iter().chain(moves).map(|sentence| sentence.text()).collect::<Vec<_>>().join(". ")
@@ -68,7 +68,7 @@ pub fn describe_moved_keys(lang: Lang, moved: &KeyMovement) -> Rich {
         0 => say(lang, "**No key moves.**", "**이동하는 키가 없습니다.**", &[]),
         _ => say(
             lang,
-            "**%0 of %1 keys move.** Their old records stay where they are, so their order breaks once.",
+            "**%0 of %1 keys move.** Their old records stay where they are, so each key's order is broken once.",
             "**키 %1개 중 %0개가 이동합니다.** 이미 쓴 레코드는 그대로 남으므로 순서가 한 번 깨집니다.",
             &args,
         ),
@@ -85,7 +85,7 @@ pub fn describe_agreement(lang: Lang, is_same: bool) -> (&'static str, &'static 
         "Its records are not kept in order, and a join or a compacted topic sees the key in two separate places.",
         "레코드의 순서가 보장되지 않고, 조인이나 컴팩션도 파티션마다 따로 이루어집니다.",
     );
-    (lang.pick("Two clients, two partitions", "클라이언트 둘, 파티션 둘"), why)
+    (lang.pick("Two clients, two partitions", "서로 다른 파티션"), why)
 }
 
 /// Explains how to make librdkafka-based clients partition keys as the Java client does.

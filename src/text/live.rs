@@ -12,8 +12,8 @@ pub fn time_ago_label(lang: Lang, span: &str) -> String {
 pub fn describe_live_time(lang: Lang, clock: &str) -> Rich {
     say(
         lang,
-        "Your applications are at %0 and are not affected.",
-        "애플리케이션은 %0 시점에서 실행 중이며, 영향을 받지 않습니다.",
+        "The live cluster is at %0. Your applications are not affected.",
+        "라이브 클러스터의 현재 시각은 %0입니다. 애플리케이션은 영향을 받지 않습니다.",
         &[Arg::Text(&clock)],
     )
 }

@@ -12,11 +12,11 @@ use crate::scene::memory::LAG_WINDOW_DURATION;
 use crate::sim::{EPOCH, NodeId, SECOND};
 use std::rc::Rc;
 
-/// The group's size: `members: 198 · partitions: 200 · topics: 3`.
+/// The group's size: `198 members · 200 partitions · 3 topics`.
 pub fn group_size_label(lang: Lang, view: &MembersInside) -> String {
     let members = view.tiles.iter().filter(|tile| tile.up).count();
     let args = [Arg::Text(&members), Arg::Text(&view.partitions), Arg::Text(&view.topics)];
-    say(lang, "members: %0 · partitions: %1 · topics: %2", "멤버 %0개 · 파티션 %1개 · 토픽 %2개", &args).text()
+    say(lang, "%0 member|s · %1 partition|s · %2 topic|s", "멤버 %0개 · 파티션 %1개 · 토픽 %2개", &args).text()
 }
 
 /// The accessible name of a member's tile.
@@ -25,8 +25,10 @@ pub fn tile_label(lang: Lang, tile: &MemberTile) -> String {
     match tile {
         tile if !tile.up => say(lang, "%0 has stopped", "%0 종료됨", &args),
         tile if tile.reads.is_empty() => say(lang, "%0 has no partition", "%0|은 맡은 파티션이 없음", &args),
-        tile if tile.is_lag_growing() => say(lang, "%0, partitions: %1, lag %2 and growing", "%0: 파티션 %1개, lag %2, 늘어나는 중", &args),
-        _ => say(lang, "%0, partitions: %1, lag %2", "%0: 파티션 %1개, lag %2", &args),
+        tile if tile.is_lag_growing() => {
+            say(lang, "%0 reads %1 partition|s; its lag is %2 and growing", "%0: 파티션 %1개 담당, lag은 %2이고 늘어나는 중", &args)
+        }
+        _ => say(lang, "%0 reads %1 partition|s; its lag is %2", "%0: 파티션 %1개 담당, lag %2", &args),
     }
     .text()
 }
@@ -48,8 +50,8 @@ pub fn assignment_size_label(lang: Lang, partitions: usize, members: usize, is_s
     match partitions {
         _ if is_short => members.to_string(),
         0 => say(lang, "%0 idle", "유휴 %0개", &args).text(),
-        1 => say(lang, "%0 with one partition", "%0개가 1개씩", &args).text(),
-        _ => say(lang, "%0 with %1 partition|s", "%0개가 %1개씩", &args).text(),
+        1 => say(lang, "%0 with one partition", "멤버 %0개가 1개씩", &args).text(),
+        _ => say(lang, "%0 with %1 partition|s", "멤버 %0개가 %1개씩", &args).text(),
     }
 }
 
@@ -77,7 +79,7 @@ pub fn describe_reread(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<s
     if again.previous_reader == again.reader {
         return say(
             lang,
-            "%0 had read %1 by %2, and read it again at %4. No commit had covered that read.",
+            "%0 had read %1 by %2, and read it again at %4. The offset had not been committed.",
             "%0|이 %2까지 읽은 %1|을 %4에 다시 읽었습니다. 그 위치까지 커밋된 적이 없습니다.",
             &args,
         );
@@ -107,13 +109,16 @@ pub fn group_summary(lang: Lang, view: &MembersInside) -> (Rich, Rich) {
     let args = [Arg::Name(&idle), Arg::Name(&members), Arg::Name(&grows), Arg::Name(&view.partitions), Arg::Name(&most)];
     let own = view.assignments.first().and_then(|dealt| dealt.protocols.first());
     let (en, ko) = match (idle, grows) {
-        (0, 0) => (["**Every consumer has work, and keeps up.**", ""], ["**모든 컨슈머가 일하고 있고, 밀리지 않습니다.**", ""]),
+        (0, 0) => (["**Every consumer has work, and keeps up.**", ""], ["**모든 컨슈머가 파티션을 맡아 밀리지 않고 읽고 있습니다.**", ""]),
         (0, _) => (
             ["**%2 of %1 consumers can't keep up.**", "Records arrive faster than they read them."],
             ["**컨슈머 %1개 중 %2개가 따라가지 못합니다.**", "읽는 속도보다 레코드가 더 빨리 들어옵니다."],
         ),
         _ if most <= 1 => (
-            ["**%0 of %1 consumers have nothing to do.**", "A partition has one reader in a group, and there are only %3 partition|s."],
+            [
+                "**%0 of %1 consumers have nothing to do.**",
+                "Only one consumer in a group reads each partition, and there are only %3 partition|s.",
+            ],
             ["**컨슈머 %1개 중 %0개는 할 일이 없습니다.**", "한 그룹에서 파티션 하나는 컨슈머 하나만 읽는데, 파티션은 %3개뿐입니다."],
         ),
         _ => {

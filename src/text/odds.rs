@@ -27,7 +27,8 @@ pub fn send_rate_label(lang: Lang, rate: Option<u32>) -> String {
 
 /// Describes what all runs have in common: the disruption, its start time, the producers' traffic, and the faults that are left out.
 pub fn describe_conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &str) -> Rich {
-    let start = say(lang, "%0, starting at %1.", "%1부터 %0.", &[Arg::Text(&disruption_label(lang, &plan.event)), Arg::Text(&clock)]);
+    let start =
+        say(lang, "%0, starting at %1.", "상황: %0. 시작 시각: %1.", &[Arg::Text(&disruption_label(lang, &plan.event)), Arg::Text(&clock)]);
     let traffic = match plan.rate {
         _ if senders.is_empty() => Rich::plain(Word::NobodySends.of(lang)),
         Some(rate) => {
@@ -84,14 +85,14 @@ pub fn describe_result(lang: Lang, count: &LossCount) -> String {
         return describe_stalled_runs(lang, count);
     }
     if !count.is_tested() {
-        return lang.pick("Not tested: no record was acknowledged", "시험되지 않음: ack를 받은 레코드가 없음").to_owned();
+        return lang.pick("Not tested: no record was acknowledged", "시험하지 못함: ack를 받은 레코드가 없음").to_owned();
     }
     let (lost, runs) = (count.lost_at.len(), count.runs);
     let args = [Arg::Text(&percent(lost as f64 / runs.max(1) as f64)), Arg::Text(&format_thousands(runs as u64))];
     let (en, ko) = match lost {
-        0 => ("No loss in %1 run|s", "%1번 실행에서 유실 없음"),
-        _ if count.stalled > 0 => ("At least %0 of %1 run|s lost a record", "%1번 실행 중 최소 %0에서 레코드 유실"),
-        _ => ("%0 of %1 run|s lost a record", "%1번 실행 중 %0에서 레코드 유실"),
+        0 => ("No loss in %1 run|s", "%1회 실행에서 유실 없음"),
+        _ if count.stalled > 0 => ("At least %0 of %1 run|s lost a record", "실행 %1회 중 최소 %0에서 레코드 유실"),
+        _ => ("%0 of %1 run|s lost a record", "실행 %1회 중 %0에서 레코드 유실"),
     };
     say(lang, en, ko, &args).text()
 }
@@ -100,7 +101,7 @@ pub fn describe_result(lang: Lang, count: &LossCount) -> String {
 pub fn describe_stalled_runs(lang: Lang, count: &LossCount) -> String {
     let (en, ko) = (
         "Not tested: %0 of %1 run|s stalled, because a node stayed down, a replica did not catch up, or the writes stopped",
-        "시험되지 않음: 노드가 복구되지 않거나, 복제본이 따라잡지 못하거나, 쓰기가 끊겨 %1번 중 %0번의 실행이 멈춤",
+        "시험하지 못함: 노드가 복구되지 않거나, 복제본이 따라잡지 못하거나, 쓰기가 끊겨 %1번 중 %0번의 실행이 멈춤",
     );
     say(lang, en, ko, &[Arg::Text(&count.stalled), Arg::Text(&count.runs)]).text()
 }
@@ -112,7 +113,7 @@ pub fn describe_unwritten_partitions(lang: Lang, count: &LossCount) -> Option<St
         say(
             lang,
             "Not tested: %0 partition|s that got no record, such as %1",
-            "시험되지 않음: %1 등 레코드를 받지 않은 파티션 %0개",
+            "시험하지 못함: %1 등 레코드를 받지 않은 파티션 %0개",
             &args,
         )
         .text(),
@@ -181,7 +182,7 @@ pub fn describe_untested_transactions(lang: Lang, producers: &str) -> Rich {
     say(
         lang,
         "Not tested: the transactions of %0. None is begun or committed here. The search for data loss runs them.",
-        "확인하지 못함: %0의 트랜잭션. 여기서는 트랜잭션을 시작하거나 커밋하지 않습니다. 유실 탐색은 트랜잭션을 실행합니다.",
+        "%0의 트랜잭션은 시험하지 못했습니다. 여기서는 트랜잭션을 시작하거나 커밋하지 않습니다. 데이터 유실 탐색에서는 트랜잭션도 실행합니다.",
         &[Arg::Name(&producers)],
     )
 }

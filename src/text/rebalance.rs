@@ -46,7 +46,7 @@ pub fn bar_label(lang: Lang, member: &str, partitions: &str, bar: &SegmentKind, 
         SegmentKind::Stays => say(lang, "%0 has %1", "%0의 담당: %1", &[Arg::Text(&member), Arg::Text(&partitions)]).text(),
         SegmentKind::Moves => {
             let args = [Arg::Text(&member), Arg::Text(&partitions), Arg::Text(&lasts)];
-            say(lang, "%0 has %1 for %2; then it moves", "%0|이 %1|을 %2 동안 담당. 그 뒤 담당이 바뀜", &args).text()
+            say(lang, "%0 has %1 for %2; then it moves", "%0|이 %1|을 %2 동안 맡은 뒤 담당이 바뀜", &args).text()
         }
         SegmentKind::Unread(why) => {
             let args = [Arg::Text(&partitions), Arg::Text(&lasts)];
@@ -151,14 +151,14 @@ pub fn short_summary(lang: Lang, figures: &RebalanceStats) -> String {
         ([], 0) => lang.pick("nothing stops", "멈춤 없음").to_owned(),
         ([], count) => {
             let args = [Arg::Text(&count), Arg::Text(&format_duration_us(lang, figures.longest))];
-            say(lang, "%0 partition|s unread, %1", "멈춤: 파티션 %0개, %1", &args).text()
+            say(lang, "%0 partition|s unread, %1", "파티션 %0개 %1 멈춤", &args).text()
         }
         ([(name, lasts)], _) => {
-            say(lang, "%0 stops, %1", "멈춤: %0 전체, %1", &[Arg::Text(name), Arg::Text(&format_duration_us(lang, *lasts))]).text()
+            say(lang, "%0 stops, %1", "%0|이 %1 멈춤", &[Arg::Text(name), Arg::Text(&format_duration_us(lang, *lasts))]).text()
         }
         ([(_, lasts), ..], _) => {
             let args = [Arg::Text(&figures.stopped.len()), Arg::Text(&format_duration_us(lang, *lasts))];
-            say(lang, "%0 members stop, %1", "멈춤: 멤버 %0개, %1", &args).text()
+            say(lang, "%0 members stop, %1", "멤버 %0개 %1 멈춤", &args).text()
         }
     }
 }
@@ -173,7 +173,7 @@ pub fn describe_missing_stats(lang: Lang, stopped: Option<&TwinStopReason>, prog
     match stopped {
         None => {
             let args = [Arg::Text(&progress)];
-            say(lang, "The run is being repeated with this protocol: %0 %", "이 프로토콜로 같은 실행을 반복하는 중: %0%", &args)
+            say(lang, "The run is being repeated with this protocol: %0 %", "이 프로토콜로 다시 실행하는 중: %0%", &args)
         }
         Some(stopped) => explain_twin_stop(lang, stopped),
     }
@@ -185,23 +185,24 @@ pub fn describe_comparison(lang: Lang, lived: &[ProtocolRebalance]) -> (Rich, Ri
     let unread = |one: &ProtocolRebalance| format_duration_us(lang, one.tally.unread.as_ref().map_or(0, ClientWait::duration));
     let twice = |one: &ProtocolRebalance| one.tally.read_twice as i64;
     let args = [Arg::Name(&protocol_name(own.protocol)), Arg::Text(&unread(own)), Arg::Text(&twice(own))];
-    let headline = say(
-        lang,
-        "%0: records waited unread for up to %1, and %2 were read twice.",
-        "%0: 레코드가 최대 %1 동안 읽히지 않았고, %2개를 두 번 읽었습니다.",
-        &args,
-    );
-    let others: Vec<String> = lived
-        .iter()
-        .filter(|one| !one.is_this_run && one.progress == 100 && one.stopped.is_none())
-        .map(|one| {
-            let args = [Arg::Text(&protocol_name(one.protocol)), Arg::Text(&unread(one)), Arg::Text(&twice(one))];
-            say(lang, "with %0 they wait %1, and %2 are read twice", "%0에서는 %1 동안 기다리고 %2개를 두 번 읽음", &args).text()
-        })
-        .collect();
-    let because = match others.is_empty() {
-        true => Rich::default(),
-        false => say(lang, "In the same run, %0.", "다른 방식으로 실행하면: %0.", &[Arg::Text(&others.join(lang.pick("; ", " · ")))]),
+    let (en, ko) = match twice(own) {
+        0 => (
+            "With %0, records waited unread for up to %1, and none was read twice.",
+            "%0 방식에서는 레코드가 최대 %1 동안 읽히지 않았고, 중복 읽기는 없었습니다.",
+        ),
+        _ => (
+            "With %0, records waited unread for up to %1, and the group read %2 record|s twice.",
+            "%0 방식에서는 레코드가 최대 %1 동안 읽히지 않았고, %2개를 두 번 읽었습니다.",
+        ),
     };
-    (headline, because)
+    let headline = say(lang, en, ko, &args);
+    let others = lived.iter().filter(|one| !one.is_this_run && one.progress == 100 && one.stopped.is_none()).map(|one| {
+        let (en, ko) = match twice(one) {
+            0 => ("With %0 instead, they wait %1 and none is read twice.", "%0 방식이면 %1 동안 기다리고 중복 읽기는 없습니다."),
+            1 => ("With %0 instead, they wait %1 and one is read twice.", "%0 방식이면 %1 동안 기다리고 1개를 두 번 읽습니다."),
+            _ => ("With %0 instead, they wait %1 and %2 are read twice.", "%0 방식이면 %1 동안 기다리고 %2개를 두 번 읽습니다."),
+        };
+        say(lang, en, ko, &[Arg::Text(&protocol_name(one.protocol)), Arg::Text(&unread(one)), Arg::Text(&twice(one))])
+    });
+    (headline, Rich::join_sentences(others))
 }

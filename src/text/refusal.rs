@@ -50,7 +50,7 @@ pub fn describe_input_refusal(lang: Lang, refusal: &InputRefusal) -> Rich {
         ),
         InputRefusal::Replicas { brokers } => say(
             lang,
-            "The replicas must be different brokers out of %0.",
+            "Choose a different broker for each replica. The brokers are %0.",
             "복제본은 브로커 %0 중에서 겹치지 않게 골라야 합니다.",
             &[Ids(brokers)],
         ),
@@ -84,7 +84,7 @@ fn nearest_name(lang: Lang, error: &LineError) -> Option<Rich> {
         LineError::Unreadable(error) => error.nearest.as_ref()?.to_string(),
         _ => return None,
     };
-    Some(say(lang, "The nearest known name is %0.", "가장 가까운 이름은 %0입니다.", &[Arg::Code(&nearest)]))
+    Some(say(lang, "The nearest known name is %0.", "가장 비슷한 이름은 %0입니다.", &[Arg::Code(&nearest)]))
 }
 
 /// Says what a rolling restart is waiting for.

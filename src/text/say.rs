@@ -194,7 +194,7 @@ pub fn explain_unreadable_content(lang: Lang, why: RecordsUnavailable) -> String
     match why {
         RecordsUnavailable::LeftOut => lang.pick("its content is not in this recording", "이 기록에는 내용이 없음").to_owned(),
         RecordsUnavailable::Unreadable(Compression::None) => lang.pick("damaged", "손상됨").to_owned(),
-        RecordsUnavailable::Unreadable(codec) => say(lang, "compressed with %0", "%0|으로 압축됨", &[Arg::Name(&codec.name())]).text(),
+        RecordsUnavailable::Unreadable(codec) => say(lang, "compressed with %0", "%0|로 압축됨", &[Arg::Name(&codec.name())]).text(),
     }
 }
 

@@ -129,7 +129,7 @@ pub fn describe_search_error(lang: Lang, wrong: &SearchError) -> Rich {
         }
         SearchError::Meanwhile(line, why) => say(lang, "%0: ", "%0: ", &[Arg::Code(line)]).append(describe_line_error(lang, why)),
         SearchError::Nodes(why) => Rich::plain(why),
-        SearchError::NotTested(why) => say(lang, "Not tested: %0.", "시험되지 않음: %0.", &[Arg::Text(&describe_not_tested(lang, why))]),
+        SearchError::NotTested(why) => say(lang, "Not tested: %0.", "시험하지 못함: %0.", &[Arg::Text(&describe_not_tested(lang, why))]),
         SearchError::Promise(_, why) => describe_line_error(lang, why),
     }
 }
@@ -166,8 +166,8 @@ pub fn describe_not_tested(lang: Lang, reason: &NotTestedReason) -> String {
 /// Says how many runs have kept the promise.
 fn describe_kept_runs(lang: Lang, promise: &Promise, runs: u64) -> String {
     let (en, ko) = match promise {
-        Promise::NothingLost => ("No loss in %0 run|s", "%0번 실행에서 유실 없음"),
-        _ => ("No violation in %0 run|s", "%0번 실행에서 위반 없음"),
+        Promise::NothingLost => ("No loss in %0 run|s", "%0회 실행에서 유실 없음"),
+        _ => ("No violation in %0 run|s", "%0회 실행에서 위반 없음"),
     };
     say(lang, en, ko, &[Arg::Text(&format_thousands(runs))]).text()
 }
@@ -183,7 +183,7 @@ pub fn describe_search_progress(lang: Lang, runs: u64) -> String {
 /// The headline of a search that has ended without a violation. It never claims that none exists.
 pub fn describe_no_violation(lang: Lang, report: &SearchReport) -> String {
     match report.outcome() {
-        SearchOutcome::NotTested(reason) => format!("{}: {}", lang.pick("Not tested", "시험되지 않음"), describe_not_tested(lang, &reason)),
+        SearchOutcome::NotTested(reason) => format!("{}: {}", lang.pick("Not tested", "시험하지 못함"), describe_not_tested(lang, &reason)),
         _ => describe_kept_runs(lang, &report.question.promise, report.evidence.kept_runs),
     }
 }
@@ -248,7 +248,7 @@ pub fn describe_risk(lang: Lang, risk: &Risk) -> Rich {
         RiskKind::OneRack => ("All replicas of a partition (%0) are in one rack.", "한 파티션(%0)의 복제본이 모두 같은 랙에 있습니다."),
         RiskKind::UncleanElections => (
             "With unclean elections (%0), a replica that lacks records can become the leader.",
-            "언클린 선출(%0)을 허용하면 레코드가 빠진 복제본도 리더가 될 수 있습니다.",
+            "unclean 선출(%0)을 허용하면 레코드가 빠진 복제본도 리더가 될 수 있습니다.",
         ),
         RiskKind::MinIsrOfOne => (
             "With `min.insync.replicas=1` (%0), a leader that is alone still acknowledges records.",
@@ -269,8 +269,8 @@ pub fn remedy_label(lang: Lang, fixes: &[Fix]) -> String {
 /// The label of the button that applies a remedy.
 pub fn apply_remedy_label(lang: Lang, fixes: &[Fix]) -> String {
     match remedy_label(lang, fixes) {
-        label if label.len() > MAX_BUTTON_LABEL_BYTES => lang.pick("Apply this and ask again", "적용하고 다시 묻기").to_owned(),
-        label => say(lang, "Apply %0 and ask again", "%0 적용하고 다시 묻기", &[Arg::Text(&label)]).text(),
+        label if label.len() > MAX_BUTTON_LABEL_BYTES => lang.pick("Apply this and ask again", "적용하고 다시 시험").to_owned(),
+        label => say(lang, "Apply %0 and ask again", "%0 적용하고 다시 시험", &[Arg::Text(&label)]).text(),
     }
 }
 
@@ -364,7 +364,7 @@ pub fn describe_tried(lang: Lang, report: &SearchReport) -> Vec<Rich> {
         let values = [fault_count_label(lang, level.faults), format_thousands(level.tally.run), format_thousands(level.tally.same)];
         add(
             "%1 run|s with %0, which began at each change of state. %2 more reached the state of an earlier run.",
-            "상태가 바뀌는 시점마다 %0|를 일으켜 %1번 실행했습니다. %2번은 앞선 실행과 상태가 같아 생략했습니다.",
+            "상태가 바뀌는 시점마다 %0|을 일으켜 %1번 실행했습니다. %2번은 앞선 실행과 상태가 같아 생략했습니다.",
             &values,
         );
     }
@@ -396,7 +396,7 @@ pub fn untried_labels(lang: Lang, report: &SearchReport) -> Vec<String> {
     let brokers = Some(left_out.brokers).filter(|count| *count > 0).map(|count| count.to_string());
     let others = [
         listed("%0", "%0", &report.question.spared),
-        Some(with("more than %0 in one run", "한 실행에 %0|를 넘는 경우", &fault_count_label(lang, report.question.faults)))
+        Some(with("more than %0 in one run", "한 실행에 %0|을 넘는 경우", &fault_count_label(lang, report.question.faults)))
             .filter(|_| report.question.random == 0),
         left_out
             .has_controllers_without_rack

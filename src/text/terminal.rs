@@ -52,7 +52,7 @@ pub fn describe_remark(lang: Lang, remark: &Remark) -> (Rich, Option<String>) {
             "한 줄이 레코드 하나가 됩니다. 종료하려면 Ctrl-C를 누르세요.",
         ),
         Remark::SentAsRecord => plain(
-            "The producer took that line for a record. For commands, press Ctrl-C or open another terminal with +.",
+            "The producer treated that line as a record. For commands, press Ctrl-C or open another terminal with +.",
             "프로듀서가 이 줄을 레코드로 받았습니다. 명령을 실행하려면 Ctrl-C를 누르거나 +로 새 터미널을 여세요.",
         ),
         Remark::OnlyNewRecords(_) => plain(
@@ -137,14 +137,14 @@ pub fn describe_subject(lang: Lang, subject: &Subject) -> (Rich, Rich) {
         ),
         Subject::Lag { group, partition, committed: Some(committed), end: Some(end) } => explain(
             lang,
-            ["%0 has committed offset %2 of %1, which ends at %3.", "The lag is the difference: %4."],
+            ["%0 has committed offset %2 in %1, and the log ends at offset %3.", "The lag is the difference: %4."],
             ["%0 그룹이 %1에 커밋한 오프셋은 %2, 로그의 끝은 %3입니다.", "lag은 그 차이인 %4입니다."],
             &[Arg::Code(group), Arg::Code(partition), Arg::Text(committed), Arg::Text(end), Arg::Text(&end.saturating_sub(*committed))],
         ),
         Subject::Lag { group, partition, .. } => explain(
             lang,
-            ["The lag of %0 in %1 is not known.", "It needs a committed offset, and a leader that tells the end."],
-            ["%1에서 %0 그룹의 lag은 알 수 없습니다.", "커밋한 오프셋과 로그의 끝을 알려 줄 리더가 있어야 합니다."],
+            ["The lag of %0 in %1 is not known.", "It needs a committed offset, and the log end offset from a leader."],
+            ["%1에서 %0 그룹의 lag은 알 수 없습니다.", "커밋한 오프셋이 있어야 하고, 리더가 로그 끝 오프셋을 알려 줘야 합니다."],
             &[Arg::Code(group), Arg::Code(partition)],
         ),
     }
@@ -160,7 +160,7 @@ fn describe_replicas(lang: Lang, partition: &TopicPartition, registration: &Part
     };
     let because = match missing.as_str() {
         "" => say(lang, "`Isr` lists every replica, so all are in sync.", "`Isr`에 모든 복제본이 있으므로 모두 동기화되어 있습니다.", &[]),
-        _ => say(lang, "Missing from `Isr`, the replicas in sync: %2.", "동기화된 복제본 목록인 `Isr`에서 빠진 브로커: %2", &args),
+        _ => say(lang, "`Isr` lists the replicas in sync, and it lacks %2.", "동기화된 복제본 목록인 `Isr`에 %2|이 없습니다.", &args),
     };
     (headline, because)
 }
@@ -179,7 +179,7 @@ pub fn terminal_label(lang: Lang, number: u8) -> String {
 }
 
 const HELP: [(&str, &str, &str); 7] = [
-    ("kafka-topics.sh --help", "Kafka's tools; kafka- and Tab lists them", "Kafka 도구. kafka-를 입력하면 목록이 나옵니다"),
+    ("kafka-topics.sh --help", "Kafka's tools; type kafka- and Tab for a list", "Kafka 도구. kafka-를 입력하면 목록이 나옵니다"),
     ("kcat -L -b localhost:9092", "kcat", "kcat"),
     ("docker stop kafka-2", "also ps, kill, start, pause, logs, exec", "ps, kill, start, pause, logs, exec도 됩니다"),
     ("echo hi > a.txt", "pipes, files, grep, head, tail, sort, vi", "파이프, 파일, grep, head, tail, sort, vi"),

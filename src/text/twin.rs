@@ -52,7 +52,7 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
         Some(ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) }),
         if_any("promises broken", "위반한 조건", |of| of.broken_promises.len() as u64)
             .map(|stat| ComparedStat { differs: a.broken_promises != b.broken_promises, ..stat }),
-        if_any("promises not tested", "확인하지 못한 조건", |of| of.untested_promises.len() as u64)
+        if_any("promises not tested", "시험하지 못한 조건", |of| of.untested_promises.len() as u64)
             .map(|stat| ComparedStat { differs: a.untested_promises != b.untested_promises, ..stat }),
         if_any("may still be lost", "아직 유실될 수 있음", |of| of.maybe_lost),
         if_any("lost with acks=0", "acks=0 유실", |of| of.missing_without_ack),
@@ -68,7 +68,7 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat>
         if_any("processed twice or not at all", "두 번 처리 또는 미처리", |of| of.wrong_effects),
         if_any("faults and commands without effect", "적용되지 않은 장애와 명령", |of| of.unapplied),
         (a.slowest_read + b.slowest_read > 0).then(|| time("slowest read", "가장 느린 읽기", |of| of.slowest_read)),
-        Some(time("longest time without a leader", "리더 부재 최장 시간", |outcome| outcome.leaderless)),
+        Some(time("longest time without a leader", "리더 없던 최장 시간", |outcome| outcome.leaderless)),
         Some(time("slowest ack", "가장 느린 ack", |outcome| outcome.slowest_ack)),
     ];
     stats.into_iter().flatten().collect()
@@ -227,14 +227,14 @@ fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &TraceEntry), a
     let headline = say(
         lang,
         "In %0, %1 became the leader without %2. %3 already has the ack, so it does not retry.",
-        "%0: %1|이 %2 없이 리더가 되었습니다. %3|은 이미 ack를 받아 다시 보내지 않습니다.",
+        "%0에서는 %1|이 %2 없이 리더가 되었습니다. %3|은 이미 ack를 받아 다시 보내지 않습니다.",
         &args,
     );
     let args = [Arg::Text(&own), Arg::Name(&producer), Arg::Name(&node_name(here, entry.node))];
     let because = say(
         lang,
         "In %0, %1 had no ack yet, so it sent the record to %2.",
-        "%0: %1|은 아직 ack를 받지 못해 레코드를 %2에 보냈습니다.",
+        "%0에서는 %1|이 아직 ack를 받지 못해 레코드를 %2에 보냈습니다.",
         &args,
     );
     (headline, because)
@@ -314,7 +314,9 @@ pub fn comparison_lines(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, mo
                     "아직 타이밍 외에는 차이가 없습니다. 마지막 1초의 이벤트, 값, 오프셋 커밋은 비교하지 않았습니다.",
                 )
                 .to_owned(),
-            false => lang.pick("The figures differ, but no event does so far.", "수치는 다르지만, 아직 다른 이벤트는 없습니다.").to_owned(),
+            false => {
+                lang.pick("The figures differ, but no event does so far.", "수치는 다르지만, 이벤트에는 아직 차이가 없습니다.").to_owned()
+            }
         });
         return lines;
     };

@@ -35,13 +35,13 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
             if until.is_empty() {
                 say(
                     "The high watermark of %0 waits for %1 to fetch from offset %2.",
-                    "%0의 하이 워터마크는 %1|이 오프셋 %2|을 요청하기를 기다립니다.",
+                    "%1|이 오프셋 %2부터 fetch해야 %0의 하이 워터마크가 올라갑니다.",
                     &args,
                 )
             } else {
                 say(
                     "The high watermark of %0 waits for %1 to fetch from offset %2. A follower that does not is removed from the ISR, at %3 at the earliest.",
-                    "%0의 하이 워터마크는 %1|이 오프셋 %2|을 요청하기를 기다립니다. 요청하지 않으면 %3 이후 ISR에서 제외됩니다.",
+                    "%1|이 오프셋 %2부터 fetch해야 %0의 하이 워터마크가 올라갑니다. fetch하지 않는 팔로워는 %3 이후 ISR에서 제외됩니다.",
                     &args,
                 )
             }
@@ -53,7 +53,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         ),
         WaitReason::MinIsr { partition, isr, min } => say(
             "The high watermark of %0 waits for a larger ISR: it has %1 replica|s, and `min.insync.replicas` is %2.",
-            "%0의 하이 워터마크는 ISR이 커지기를 기다립니다. 지금 %1개이고 `min.insync.replicas`는 %2입니다.",
+            "ISR이 늘어나야 %0의 하이 워터마크가 올라갑니다. 지금 ISR의 복제본은 %1개이고 `min.insync.replicas`는 %2입니다.",
             &[Code(partition), Text(isr), Text(min)],
         ),
         WaitReason::Leader { partition, eligible, is_last_known, at_stake } => {
@@ -90,12 +90,12 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         }
         WaitReason::Reassignment { partition, adding } => say(
             "The reassignment of %0 waits until %1 is in the ISR. There is no timeout.",
-            "%0의 재할당은 %1|이 ISR에 들어오기를 기다립니다. 정해진 시한은 없습니다.",
+            "%1|이 ISR에 들어와야 %0의 재할당이 끝납니다. 제한 시간은 없습니다.",
             &[Code(partition), Name(&broker_names(lang, adding))],
         ),
         WaitReason::Refused { partition, isr, min } => say(
             "%0 refuses writes with `acks=all`: its ISR has %1 replica|s, and `min.insync.replicas` is %2.",
-            "%0|은 `acks=all` 쓰기를 거부합니다. ISR이 %1개이고 `min.insync.replicas`는 %2입니다.",
+            "%0|은 `acks=all` 쓰기를 거부합니다. ISR의 복제본이 %1개이고 `min.insync.replicas`는 %2입니다.",
             &[Code(partition), Text(isr), Text(min)],
         ),
         WaitReason::Link { partition, producer, leader } => say(
@@ -110,7 +110,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         ),
         WaitReason::Metadata { partition, producer, former } => say(
             "%0 still thinks that %1 leads %2. It asks again after an error or a timeout.",
-            "%0|은 아직 %1|을 %2의 리더로 알고 있습니다. 오류나 타임아웃이 나면 다시 묻습니다.",
+            "%0|은 아직 %1|을 %2의 리더로 알고 있습니다. 오류나 타임아웃이 나면 메타데이터를 다시 요청합니다.",
             &[Name(producer), Broker(*former), Code(partition)],
         ),
         WaitReason::Response { partition, timeout } => say(
@@ -145,12 +145,12 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         ),
         WaitReason::Rebalance { group, missing } if missing.is_empty() => say(
             "Group %0 is rebalancing: partitions are being assigned.",
-            "그룹 %0 리밸런스 중: 파티션을 할당하고 있습니다.",
+            "그룹 %0|이 리밸런스 중이며, 파티션을 할당하고 있습니다.",
             &[Code(group)],
         ),
         WaitReason::Rebalance { group, missing } => say(
             "Group %0 is rebalancing and waits for %1 to join.",
-            "그룹 %0 리밸런스 중: %1의 참여를 기다립니다.",
+            "그룹 %0|이 리밸런스 중이며, %1의 합류를 기다립니다.",
             &[Code(group), Name(&short_list(lang, missing))],
         ),
         WaitReason::Release { group, holders } if holders.is_empty() => say(
@@ -175,7 +175,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         ),
         WaitReason::Coordinator { group } => say(
             "It has not joined group %0 yet: the group's coordinator has to answer first.",
-            "아직 그룹 %0에 참여하지 못했습니다. 그룹의 코디네이터가 먼저 응답해야 합니다.",
+            "아직 그룹 %0에 합류하지 못했습니다. 그룹의 코디네이터가 먼저 응답해야 합니다.",
             &[Code(group)],
         ),
         WaitReason::Topic => say("None of the topics that it subscribes to exists.", "구독한 토픽이 하나도 존재하지 않습니다.", &[]),

@@ -32,7 +32,7 @@ pub fn failure_mode_label(lang: Lang, failure: Failure) -> &'static str {
 /// The words of the question for how long the failure lasts. In English, they follow "for".
 pub fn failure_duration_label(lang: Lang, duration: Option<Micros>) -> String {
     match duration.map(|duration| duration / SECOND) {
-        None => lang.pick("good", "영영").to_owned(),
+        None => lang.pick("good", "영구히").to_owned(),
         Some(seconds @ ..60) => say(lang, "%0 second|s", "%0초 동안", &[Arg::Text(&seconds)]).text(),
         Some(seconds) => say(lang, "%0 minute|s", "%0분 동안", &[Arg::Text(&(seconds / 60))]).text(),
     }
@@ -72,11 +72,11 @@ pub fn describe_coverage(lang: Lang, coverage: &Coverage) -> Rich {
         (0, _) => return Rich::default(),
         (1, _) => ("The partition was written and read during one failure", "장애 한 번 동안 파티션에 쓰고 읽은 결과입니다."),
         (_, true) => (
-            "The worst of all %0 partitions, each written and read during one failure",
+            "These are the worst values of all %0 partitions. Each was written and read during one failure",
             "장애 한 번 동안 파티션 %0개 모두에 쓰고 읽어 가장 나쁜 값을 보여 줍니다.",
         ),
         (_, false) => (
-            "The worst of %0 partitions. Of those that a failure affects alike, one was written and read",
+            "These are the worst values of %0 partitions. Where a failure affects several alike, one was written and read",
             "파티션 %0개 중 가장 나쁜 값입니다. 장애의 영향이 같은 파티션 중에서는 하나에만 쓰고 읽었습니다.",
         ),
     };
@@ -115,7 +115,8 @@ pub fn describe_stopped(lang: Lang, stopped: &[TopicPartition]) -> Option<Rich> 
 
 /// Names the brokers that are down, and those that are out of sync, before any failure.
 pub fn describe_weak_brokers(lang: Lang, down: &[i32], lagging: &[i32]) -> Option<Rich> {
-    let kinds = [(down, "Down already: %0.", "이미 중단됨: %0."), (lagging, "Out of sync already: %0.", "이미 ISR에서 빠짐: %0.")];
+    let kinds =
+        [(down, "Down already: %0.", "이미 다운된 브로커: %0."), (lagging, "Out of sync already: %0.", "이미 ISR에서 빠진 브로커: %0.")];
     let present = kinds.into_iter().filter(|(brokers, ..)| !brokers.is_empty());
     let sentences = Vec::from_iter(present.map(|(brokers, en, ko)| say(lang, en, ko, &[Arg::Text(&broker_names(lang, brokers))])));
     (!sentences.is_empty()).then(|| Rich::join_sentences(sentences))
@@ -128,7 +129,7 @@ pub fn describe_remaining(lang: Lang, bad: usize, all: usize) -> Rich {
         _ => say(
             lang,
             "That is not enough for %0 of %1 failure|s.",
-            "장애 %1개 중 %0개에는 이것으로 부족합니다.",
+            "장애 %1개 중 %0개는 이것만으로 해결되지 않습니다.",
             &[Arg::Text(&bad), Arg::Text(&all)],
         ),
     }

@@ -125,7 +125,7 @@ fn timer_words(lang: Lang, timer: Timer) -> &'static str {
             ("reaches its shutdown deadline", "종료 대기 시간이 끝남")
         }
         Timer::Broker(BrokerTimer::RequestsDue) | Timer::Controller(ControllerTimer::FetchDue(_)) => {
-            ("reaches the longest wait for a request", "요청의 최대 대기 시간이 끝남")
+            ("reaches the maximum wait time of a request", "요청의 최대 대기 시간이 끝남")
         }
         Timer::Broker(BrokerTimer::IsrCheck) => ("looks for followers that fell behind", "뒤처진 팔로워가 있는지 확인"),
         Timer::Broker(BrokerTimer::HighWatermarkCheckpoint | BrokerTimer::StartOffsetCheckpoint | BrokerTimer::Flush) => {

@@ -200,7 +200,7 @@ fn says_in_korean_that_no_run_lost_anything() -> TestResult {
     let kept = bar("acks=all", false);
     browser.wait_for(&format!("const stop = one('button', '멈추기'); stop?.focus(); return !!stop && !!{kept}"))?;
     browser.press(&[key::ENTER])?;
-    browser.wait_for("return /\\d+번 실행에서 유실 없음/.test(one('group', 'acks=all').textContent)")?;
+    browser.wait_for("return /\\d+회 실행에서 유실 없음/.test(one('group', 'acks=all').textContent)")?;
     browser.js(&format!("{kept}.focus()"))?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("return !!one('list', '이 실행의 명령')").map(|_| ())

@@ -274,7 +274,7 @@ fn a_paste_of_only_under_replicated_partitions_is_enough() {
     let described = outcome.answers.last().expect("an answer");
     assert_eq!(described.len(), 4, "{text}");
     assert!(described[3].contains("leader=2 ") && described[3].contains("replicas=2,3,1 isr=1,2"), "{described:?}");
-    assert!(remarks(&paste).iter().any(|remark| remark.starts_with("t: 3 partitions without a readable line")));
+    assert!(remarks(&paste).iter().any(|remark| remark.starts_with("t: no readable line describes 3 partitions")));
 }
 
 #[test]

@@ -144,5 +144,5 @@ fn a_key_moves_with_each_client_on_its_own() {
     // Why: with two clients chosen, the page gave the moves of the first as those of both.
     let row = KeyRow { key: "acme".into(), records: 1 };
     let label = text::keys::key_row_label(Lang::En, &row, [&CLIENTS[0], &CLIENTS[1]], [0, 1], [None, Some(5)]);
-    assert!(label.ends_with("With librdkafka consistent_random, it would move to 5"), "{label}");
+    assert!(label.ends_with("With librdkafka consistent_random, it would move to partition 5"), "{label}");
 }

@@ -75,7 +75,8 @@ fn a_pasted_cluster_is_answered_without_any_client() {
         "2 min | 2 min | 0 | audit-log-1 has its only replica here.",
     ];
     assert_eq!(rows, expected);
-    let measured = "The worst of all 5 partitions, each written and read during one failure, by clients with Kafka's defaults.";
+    let measured =
+        "These are the worst values of all 5 partitions. Each was written and read during one failure, by clients with Kafka's defaults.";
     assert_eq!(describe_coverage(Lang::En, &impacts[0].coverage).text(), measured);
     assert_eq!(assert_cured(lab, CRASH, &[2], impacts[1]), Remedy::Replicate { topic: "audit-log".into(), replicas: 3 });
 }
