@@ -142,17 +142,19 @@ impl Screen {
         self.run.on_run_replaced();
     }
 
-    /// If the run has ended and has promises, opens its report and seeks to the worst violation, if there is one.
-    pub(crate) fn open_report(&mut self) {
+    /// If the run has ended and has promises, opens its report and seeks to the worst violation, if there is one. Returns whether it
+    /// has a report.
+    pub(crate) fn open_report(&mut self) -> bool {
         let was_playing = std::mem::take(&mut self.run.session.borrow_mut().player.playing);
         let Some(review) = self.run.review() else {
             self.run.session.borrow_mut().player.playing = was_playing;
-            return;
+            return false;
         };
         self.open.show_page(RailPage::Summary);
         if let Some(at) = review.first_timed_violation().and_then(|verdict| verdict.harmed_at()) {
             self.run.apply_time_act(TimeAct::At(at));
         }
+        true
     }
 
     /// Starts a new run from a scenario and shows it.

@@ -98,9 +98,8 @@ fn expanded_panels_survive_a_reload() -> TestResult {
     }
     browser.reload()?;
     browser.wait_for(IS_READY_SCRIPT)?;
-    browser.wait_for(
-        "return !!one('region', 'Events') && !!one('textbox') && !!one('button', 'Auto speed') && !!one('button', 'Step back')",
-    )?;
+    browser
+        .wait_for("return !!one('region', 'Events') && !!one('textbox') && !!one('combobox', 'Speed') && !!one('button', 'Step back')")?;
     watermarks(4)
 }
 

@@ -120,7 +120,9 @@ impl RunArgs {
 pub(crate) fn print_link(file: &str, out: &mut impl Write) -> io::Result<u8> {
     let text = read_scenario(file)?;
     let Some(lab) = open_run(file, &text) else { return Ok(EXIT_ERROR) };
-    let link = link::checked_link(&lab, Script::parse(&text).unwrap_or_default().title(), "");
+    let mut player = Player::from_lab(lab);
+    player.rewind_to_first_action();
+    let link = link::checked_link(&player.lab, Script::parse(&text).unwrap_or_default().title(), "");
     let link = link.map_err(|why| io::Error::other(format!("This run does not fit into a link. {why} Share its file instead.")))?;
     writeln!(out, "#{link}").map(|()| EXIT_SUCCESS)
 }

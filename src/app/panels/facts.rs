@@ -137,8 +137,13 @@ fn passes(filter: FactFilter, fact: &Fact) -> bool {
         FactFilter::All => true,
         FactFilter::Records => is_record,
         FactFilter::Cluster => is_cluster,
-        FactFilter::Main => is_record || is_cluster,
+        FactFilter::Main => (is_record && !is_step_of_write(fact)) || is_cluster,
     }
+}
+
+/// Whether a fact is one of the steps around the append of a record. The append, its outcome and the reads tell the story without them.
+fn is_step_of_write(fact: &Fact) -> bool {
+    matches!(fact, Fact::RecordSent { .. } | Fact::Replicated { .. } | Fact::HighWatermarkAdvanced { .. })
 }
 
 #[derive(PartialEq, Properties)]

@@ -45,15 +45,20 @@ pub(crate) fn handle_action(act: RunAct, questions: &mut questions::QuestionsSta
             on_opened(opened, screen);
         }
         RunAct::File(name, text) => {
-            let title = Script::parse(&text).map(|script| script.title().to_owned()).unwrap_or_default();
-            let opened = session.load(&text, RunSource::File(if title.is_empty() { name.to_string() } else { title }));
+            let title: Option<Rc<str>> = Script::parse(&text).ok().map(|script| script.title().into());
+            let title = title.filter(|title| !title.is_empty()).unwrap_or_else(|| name.to_string().into());
+            let opened = session.load(&text, RunSource::File(title.to_string()));
             drop(session);
             let is_open = opened.is_ok();
             on_opened(opened, screen);
             // The report of the previous run would cover the error.
             if is_open {
-                screen.notice = shared.borrow().player.lab.mismatch().map(Notice::Mismatch);
-                screen.open_report();
+                let mismatch = shared.borrow().player.lab.mismatch();
+                screen.notice = mismatch.map(Notice::Mismatch);
+                if !screen.open_report() && shared.borrow_mut().player.rewind_to_first_action() {
+                    let at = format_run_time(shared.borrow().player.lab.now());
+                    screen.notice = Some(Notice::Shared { title, at, mismatch });
+                }
             }
         }
         RunAct::Unreadable(error) => {

@@ -2,7 +2,7 @@
 
 use crate::app::act::{Act, PageSetting, TimeAct};
 use crate::app::ui::{Ui, aria_bool, icon, selected_value};
-use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
+use kafka_playground::lab::player::PlaybackRate;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Word, format_speed};
 use std::rc::Rc;
@@ -105,28 +105,23 @@ fn pacing(props: &TransportProps) -> Html {
             </button>
         }
     };
+    let choose = ui.filter_callback(|event| Some(Act::Time(selected_value(&event)?.parse().map_or(TimeAct::Director, TimeAct::Fixed))));
     html! {
         <div class="pace">
-            <div class={classes!("segmented", is_live.map(|_| "pace-live"))} role="group" aria-label={ui.translate(Word::Pacing)}>
-                if let Some(is_live) = *is_live {
+            if let Some(is_live) = *is_live {
+                <div class="segmented pace-live" role="group" aria-label={ui.translate(Word::Pacing)}>
                     { choice(Word::Live, is_live, TimeAct::Last) }
                     { choice(Word::Replay, !is_live, TimeAct::Replay) }
-                } else {
-                    { choice(Word::Director, fixed.is_none(), TimeAct::Director) }
-                    { choice(Word::Fixed, fixed.is_some(), TimeAct::Fixed(fixed.unwrap_or(REAL_TIME))) }
-                }
-            </div>
-            if let Some(fixed) = fixed.filter(|_| is_live.is_none()) {
-                <select
-                    class="pace-speed num picker"
-                    aria-label={ui.translate(Word::Speed)}
-                    onchange={ui.filter_callback(|event| Some(Act::Time(TimeAct::Fixed(selected_value(&event)?.parse().ok()?))))}
-                >
+                </div>
+            } else {
+                <select class="text-button picker" aria-label={ui.translate(Word::Speed)} onchange={choose}>
+                    <option value="" selected={fixed.is_none()}>{ ui.translate(Word::Director) }</option>
                     for rate in SPEEDS {
-                        <option value={rate.to_string()} selected={rate == fixed}>{ printed(rate) }</option>
+                        <option value={rate.to_string()} selected={Some(rate) == *fixed}>{ printed(rate) }</option>
                     }
                 </select>
-            } else {
+            }
+            if fixed.is_none() || is_live.is_some() {
                 <span class="pace-speed num">{ printed(*present) }</span>
             }
             <span class="pace-why dim">{ ui.translate(why) }</span>

@@ -153,6 +153,8 @@ pub fn open(link: &str) -> Result<OpenedLink, LinkError> {
     }
     let mismatch = player.lab.mismatch();
     player.lab.seek_position(link.playhead);
+    // What the visitor is going to watch gets captions, which the setup does not.
+    player.lab.mark_setup(player.lab.setup_len().min(player.lab.applied_count()));
     player.playing = false;
     Ok(OpenedLink { player, title: script.title().to_owned(), mismatch, view: link.view })
 }

@@ -86,6 +86,21 @@ impl Player {
         (Player { lab, playing: true, limit: None, carry: 0 }, ran)
     }
 
+    /// Pauses before the first command that does more than set the cluster up. Returns false if there is no such command.
+    pub fn rewind_to_first_action(&mut self) -> bool {
+        let acts = |command: &Command| {
+            command.is_fault() || matches!(command.undeferred(), Command::Produce { .. } | Command::Send { .. } | Command::Rate { .. })
+        };
+        let (commands, setup) = (self.lab.commands(), self.lab.setup_len());
+        let timed = self.lab.user_actions(setup).next().map(|(index, _)| index);
+        let Some(first) = timed.or_else(|| commands.iter().position(|recorded| acts(&recorded.command))) else { return false };
+        // The setup gets no captions.
+        self.lab.mark_setup(first.min(setup));
+        self.lab.seek_command(first);
+        self.playing = false;
+        true
+    }
+
     /// A paused player for an existing run.
     pub fn from_lab(lab: Lab) -> Player {
         Player { lab, playing: false, limit: None, carry: 0 }

@@ -6,6 +6,7 @@ use crate::app::act::{Act, KeysAct};
 use crate::app::ui::Ui;
 use crate::app::ui::arrow_keys::{is_activation_key, move_focus_by_arrow_key};
 use kafka_playground::scene::inside::keys::CLIENTS;
+use kafka_playground::scene::measure::{FontFace, truncate_name};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::text::{Word, keys as say};
 use yew::prelude::*;
@@ -135,10 +136,7 @@ fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (us
         true => (target(moves[0]), 36.0),
         false => (moves.map(target).join("/"), 50.0),
     };
-    // The number of characters of the key that fit before the counts.
-    let letters = ((at.left - moves_width - 38.0) / 7.3) as usize;
-    let name =
-        if row.key.chars().count() <= letters { row.key.to_string() } else { row.key.chars().take(letters - 1).chain(['…']).collect() };
+    let name = truncate_name(&row.key, FontFace::Mono, 12.0, at.left - moves_width - 38.0);
     html! {
         <g class={classes!("keys-row", is_selected.then_some("is-on"))}>
             <rect class="keys-row-ground" x="0" y={svg_number(y)} width={svg_number(at.width)} height={svg_number(ROW_HEIGHT_PX - 1.0)} rx="4" />

@@ -309,6 +309,8 @@ impl QuestionsState {
     fn advance(&mut self, session: &mut Session) -> Option<QuestionEvent> {
         if let Some(own) = &mut self.own {
             let before = own.phase();
+            // A command has no visible effect while the question holds the clock.
+            session.player.playing |= own.take_new_command(&session.player.lab) && !session.is_paused_by_user;
             if !own.update_from_run(&mut session.player) {
                 self.own = None;
                 return Some(QuestionEvent::Left);
@@ -413,10 +415,8 @@ impl QuestionsState {
             Some(_) => Some(Hint::None),
             None => self.is_asking_own().then_some(Hint::Guess),
         };
-        // The narrator need not pause for its caption to be read: the run is already paused while the question waits for a guess or shows
-        // the answer.
-        let has_stopped = self.view().is_some_and(|view| view.phase != QuestionPhase::Playing);
-        if has_stopped {
+        // The answer has told what the narrator's caption says.
+        if self.view().is_some_and(|view| view.phase == QuestionPhase::Decided) {
             run.narration.narrator.skip();
         }
         run.narration.set_question_caption(lang, self.custom_caption_until.map(|until| (&self.view.caption, until)));

@@ -26,6 +26,8 @@ pub(super) struct OwnRunQuestion {
     phase: QuestionPhase,
     guess: Option<usize>,
     leader: i32,
+    /// How many commands the run had when the question last looked.
+    commands: usize,
 }
 
 impl OwnRunQuestion {
@@ -51,11 +53,17 @@ impl OwnRunQuestion {
             phase: QuestionPhase::Asking,
             guess: None,
             leader: failed,
+            commands: lab.commands().len(),
         })
     }
 
     pub(super) fn phase(&self) -> QuestionPhase {
         self.phase
+    }
+
+    /// Whether the user has given a command since the last call.
+    pub(super) fn take_new_command(&mut self, lab: &Lab) -> bool {
+        std::mem::replace(&mut self.commands, lab.commands().len()) != lab.commands().len()
     }
 
     /// Records the guess and starts playback. Returns false if no guess is expected.
