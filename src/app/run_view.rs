@@ -447,7 +447,7 @@ impl RunView {
         let (Some(topic), Some(card)) = (next.topic(&view), view.producer(producer)) else { return };
         self.clicks.0 += 1;
         let value = next.value.or_else(|| Some(self.clicks.0.to_string().into()));
-        let send = SendSpec { topic: topic.name.clone(), partition: None, key: next.key, value, count: None };
+        let send = SendSpec { topic: topic.name.clone(), partition: None, key: next.key, value, count: None, size: None };
         _ = self.apply(&Command::Send { producer: card.name.clone(), send });
     }
 
@@ -456,7 +456,7 @@ impl RunView {
         let (view, next) = (self.scene.view.clone(), self.cards.get(&producer).cloned().unwrap_or_default());
         let (Some(topic), Some(card)) = (next.topic(&view), view.producer(producer)) else { return };
         let (producer, key) = (card.name.clone(), next.key.map(|_| STREAM_KEYS.into()));
-        let send = SendSpec { topic: topic.name.clone(), partition: None, key, value: None, count: None };
+        let send = SendSpec { topic: topic.name.clone(), partition: None, key, value: None, count: None, size: None };
         let rate = Rate { count: 1, per: 3 * SECOND };
         _ = self.apply(&if card.rate.is_some() { Command::RateOff { producer } } else { Command::Rate { producer, rate, send } });
     }

@@ -140,7 +140,7 @@ impl WorldWithView<'_> {
 /// Whether a log has the same record or marker at the same offset.
 fn contains_cell(log: &Log, cell: &CellView) -> bool {
     let batch = log.batches(cell.offset, cell.offset + 1).next().filter(|batch| batch.kind == cell.kind);
-    let record = batch.and_then(|batch| batch.iter().find(|(offset, _)| *offset == cell.offset));
+    let record = batch.and_then(|batch| batch.iter_from(cell.offset).next().filter(|(offset, _)| *offset == cell.offset));
     record.is_some_and(|(_, record)| match cell.kind {
         BatchKind::Data | BatchKind::Transactional => has_same_content(record, cell),
         BatchKind::Commit | BatchKind::Abort => true,
@@ -158,7 +158,7 @@ fn has_same_content(record: &Record, cell: &CellView) -> bool {
 fn may_have(log: &Log, cell: &CellView) -> bool {
     let Some(id) = cell.record else { return true };
     let from = (log.end_offset() - MAX_SEARCHED_RECORDS).max(log.start_offset());
-    let records = || log.batches(from, log.end_offset()).flat_map(|batch| batch.iter().map(|(_, record)| record));
+    let records = || log.batches(from, log.end_offset()).flat_map(|batch| batch.iter_from(from).map(|(_, record)| record));
     // Many records have no value, so their content doesn't identify them.
     let is_it = |record: &Record| record.id == cell.record || (cell.value.is_some() && has_same_content(record, cell));
     let is_earlier = |record: &Record| record.id.is_some_and(|other| other.producer == id.producer && other.number < id.number);

@@ -153,7 +153,7 @@ fn request_payload(world: &World, to: NodeId, request: &Request) -> Payload {
 
 /// Whether a batch has a manually sent record at or after offset `from`.
 fn contains_manual_record(world: &World, batch: &RecordBatch, from: i64) -> bool {
-    batch.iter().any(|(offset, record)| offset >= from && record.id.is_some_and(|id| world.is_sent_manually(id)))
+    !batch.is_history() && batch.iter_from(from).any(|(_, record)| record.id.is_some_and(|id| world.is_sent_manually(id)))
 }
 
 fn response_payload(world: &World, request: &Request, response: &Response) -> Payload {

@@ -306,7 +306,7 @@ fn replica(
     let mut cells = Vec::new();
     if with_cells {
         for batch in log.batches(base.max(log.start_offset()), log.end_offset()) {
-            for (offset, record) in batch.iter().filter(|(offset, _)| *offset >= base) {
+            for (offset, record) in batch.iter_from(base) {
                 let position = OffsetAndEpoch { epoch: batch.leader_epoch, offset };
                 let data = matches!(batch.kind, BatchKind::Data | BatchKind::Transactional);
                 cells.push(CellView {

@@ -134,6 +134,8 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
         ExpectedSyntax::Without(option) => {
             return say(lang, "an option that goes with %0", "%0|과 함께 쓸 수 있는 옵션", &[Arg::Code(option)]);
         }
+        ExpectedSyntax::Size => ("a size, such as `100kB` or `2GB`", "`100kB`나 `2GB` 같은 크기"),
+        ExpectedSyntax::ByteRate => ("bytes per second, such as `50MB/s`", "`50MB/s` 같은 초당 바이트 수"),
         ExpectedSyntax::Topic => ("a topic name", "토픽 이름"),
         ExpectedSyntax::Group => ("a group name", "그룹 이름"),
         ExpectedSyntax::Directory => ("the name of a log directory", "로그 디렉터리 이름"),
@@ -207,6 +209,7 @@ fn scope_name(lang: Lang, scope: Scope) -> &'static str {
         Scope::Producer => lang.pick("producer", "프로듀서"),
         Scope::Consumer => lang.pick("consumer", "컨슈머"),
         Scope::Admin => lang.pick("admin client", "관리 클라이언트"),
+        Scope::Quota => lang.pick("quota", "쿼터"),
         Scope::Group => lang.pick("group", "그룹"),
     }
 }
@@ -225,6 +228,12 @@ fn refused(lang: Lang, refusal: &Refusal) -> Rich {
         Refusal::Taken { found } => say(lang, "The name %0 is already in use.", "%0|은 이미 쓰고 있는 이름입니다.", &[Arg::Code(found)]),
         Refusal::Unexpected { found, expected } => unmet_requirement(lang, found, expected),
         Refusal::Config(error) => invalid_config(lang, error),
+        Refusal::TooManySegments(limit) => say(
+            lang,
+            "This history needs more than %0 segments. Use a larger `segment.bytes`.",
+            "이만큼 채우려면 세그먼트가 %0개 넘게 필요합니다. `segment.bytes`를 늘리세요.",
+            &[Arg::Text(limit)],
+        ),
         Refusal::Answered(error) => say(lang, "Kafka answered %0.", "Kafka의 응답은 %0입니다.", &[Arg::Code(error)]),
         Refusal::World(LoadWorldError::Damaged) => say(
             lang,
@@ -252,6 +261,9 @@ fn unmet_requirement(lang: Lang, found: &str, expected: &Requirement) -> Rich {
         Requirement::Consumer => ("%0 is not a consumer.", "%0|은 컨슈머가 아닙니다."),
         Requirement::Member => {
             ("%0 is not a member of a group on a running coordinator.", "%0|은 실행 중인 코디네이터가 관리하는 그룹의 멤버가 아닙니다.")
+        }
+        Requirement::Service => {
+            ("%0 is not a service. To start one, name its `topics=`.", "%0|은 서비스가 아닙니다. 새로 시작하려면 `topics=`를 적으세요.")
         }
         Requirement::Broker => ("%0 is not a broker.", "%0|은 브로커가 아닙니다."),
         Requirement::BrokerId => {

@@ -1,12 +1,13 @@
 //! Describes facts as sentences with a subject and a predicate.
 
+use super::bytes::{format_byte_rate, format_bytes};
 use super::errors::invalid_config;
 use super::rich::{Arg, Rich, format_list};
 use super::say::say;
 use super::{Lang, format_duration_us};
 use crate::kafka::config::ConfigRequirement;
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::fact::{Fact, PartitionChoice, RemovalReason, ShareChange, TransactionEndReason};
+use crate::kafka::fact::{Fact, PartitionChoice, Recovery, RemovalReason, Resource, ShareChange, StorageFailure, TransactionEndReason};
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::protocol::CallError;
@@ -502,6 +503,52 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         ),
         Fact::DirectoryFailed { directory, .. } => {
             leader("can no longer write to log directory %0", "로그 디렉터리 %0에 더는 쓸 수 없음", &[Code(directory)])
+        }
+        Fact::DirectoryOffline { directory, cause: StorageFailure::MissingFile } => leader(
+            "takes log directory %0 offline: a segment file is missing",
+            "세그먼트 파일이 없어 로그 디렉터리 %0 사용 중단",
+            &[Code(directory)],
+        ),
+        Fact::DirectoryOffline { directory, .. } => {
+            leader("takes log directory %0 offline: no space left", "공간이 없어 로그 디렉터리 %0 사용 중단", &[Code(directory)])
+        }
+        Fact::LimitSet { resource, limit } => match (resource, limit) {
+            (Resource::DiskSize, Some(size)) => {
+                you("has %0 for each log directory", "로그 디렉터리마다 %0 사용 가능", &[Text(&format_bytes(*size))])
+            }
+            (Resource::DiskRate, Some(rate)) => {
+                you("has a disk that writes and reads %0", "디스크 속도 %0", &[Text(&format_byte_rate(*rate))])
+            }
+            (Resource::NetworkRate, Some(rate)) => {
+                you("has a network that carries %0", "네트워크 속도 %0", &[Text(&format_byte_rate(*rate))])
+            }
+            (Resource::DiskSize, None) => you("has a disk of unlimited size", "디스크 크기 제한 없음", &[]),
+            (Resource::DiskRate, None) => you("has a disk of unlimited speed", "디스크 속도 제한 없음", &[]),
+            (Resource::NetworkRate, None) => you("has a network of unlimited speed", "네트워크 속도 제한 없음", &[]),
+        },
+        Fact::HistoryAdded { partition, from, to, bytes } => leader(
+            "has %1 of history at %0",
+            "%0에 지난 레코드 %1 보유",
+            &[Code(&format_offset_range(partition, *from, to - 1)), Text(&format_bytes(*bytes))],
+        ),
+        Fact::SegmentUnlinked { partition, base_offset } => you(
+            "loses the file of the segment that begins at %0",
+            "%0에서 시작하는 세그먼트 파일이 삭제됨",
+            &[Code(&format_position(partition, *base_offset))],
+        ),
+        Fact::ClientThrottled { client, api, time } => leader(
+            "makes %0 wait %2 after %1: it is over its quota",
+            "쿼터를 넘은 %0|을 %1 뒤에 %2 동안 기다리게 함",
+            &[Name(&name(*client)), Code(&api.name()), Text(&format_duration_us(lang, *time))],
+        ),
+        Fact::ListenerFailed { partition, offset, attempt, recovery } => {
+            let (en, ko, topic) = match recovery {
+                Recovery::Retry => ("fails on %0, attempt %1, and will try again", "%0 처리 실패 (%1번째), 다시 시도 예정", ""),
+                Recovery::Skip => ("fails on %0, attempt %1, and skips it", "%0 처리 실패 (%1번째), 건너뜀", ""),
+                Recovery::Crash => ("fails on %0, attempt %1, and crashes", "%0 처리 실패 (%1번째), 비정상 종료", ""),
+                Recovery::Forward(topic) => ("fails on %0, attempt %1, and writes it to %2", "%0 처리 실패 (%1번째), %2에 기록", &**topic),
+            };
+            consumer(en, ko, &[Code(&format_position(partition, *offset)), Text(attempt), Code(&topic)])
         }
         Fact::DiskSlowed { latency } => {
             you("needs %0 for each write to its disk", "디스크 쓰기마다 %0 걸림", &[Text(&format_duration_us(lang, *latency))])

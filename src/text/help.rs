@@ -59,8 +59,8 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
         ),
         Command::Partitions { .. } => ("Grows a topic to this many partitions.", "토픽의 파티션을 이 개수로 늘립니다."),
         Command::Config { .. } => (
-            "Changes the configuration of a topic, a group, one broker or all brokers.",
-            "토픽, 그룹, 브로커 하나 또는 모든 브로커의 설정을 바꿉니다.",
+            "Changes the configuration of a topic, a group, one broker or all brokers, or the quotas of a client.",
+            "토픽, 그룹, 브로커 하나 또는 모든 브로커의 설정이나 클라이언트의 쿼터를 바꿉니다.",
         ),
         Command::Delete { .. } => ("Deletes a topic.", "토픽을 삭제합니다."),
         Command::DeleteRecords { .. } => ("Removes the records before an offset.", "이 오프셋보다 앞에 있는 레코드를 삭제합니다."),
@@ -138,7 +138,26 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
             "Lets a client's sessions in its groups expire now, without waiting for the session timeout. Its record locks in a share group expire too.",
             "세션 타임아웃을 기다리지 않고, 클라이언트의 그룹 세션을 지금 만료시킵니다. 공유 그룹의 레코드 잠금도 만료됩니다.",
         ),
-        Command::Disk { .. } => ("Slows a disk down.", "디스크를 느리게 합니다."),
+        Command::Disk { .. } => (
+            "Sets the size of each log directory, the disk's bytes per second, or the latency of a write.",
+            "로그 디렉터리의 크기, 디스크의 초당 바이트 수, 쓰기 지연 시간을 정합니다.",
+        ),
+        Command::Network { .. } => {
+            ("Sets how many bytes per second a broker can send, and receive.", "브로커가 초당 보내고 받을 수 있는 바이트 수를 정합니다.")
+        }
+        Command::Fill(_) => (
+            "Gives a topic a history of this size at once. Its records have no content.",
+            "토픽을 이 크기만큼의 지난 레코드로 한 번에 채웁니다. 레코드에 내용은 없습니다.",
+        ),
+        Command::LoseSegment { .. } => (
+            "Deletes the file of the segment that holds this offset, as rm would.",
+            "이 오프셋이 들어 있는 세그먼트 파일을 rm으로 지우듯 삭제합니다.",
+        ),
+        Command::Service { .. } => (
+            "Starts an application with several instances, or changes it. It fails on records that match fails=. on-error= is retry, skip, dead-letter, retry-topics or crash.",
+            "여러 인스턴스로 실행되는 애플리케이션을 시작하거나 바꿉니다. fails=와 일치하는 레코드에서 실패합니다. on-error=는 retry, skip, dead-letter, retry-topics, crash 중 하나입니다.",
+        ),
+        Command::Clock => ("Shows the time since the previous clock.", "이전 clock 이후 흐른 시간을 보여 줍니다."),
         Command::Elect { .. } => ("Elects a partition's leader.", "파티션의 리더를 선출합니다."),
         Command::Reassign { .. } => ("Moves a partition to other brokers.", "파티션을 다른 브로커에 재할당합니다."),
         Command::After { .. } => (
@@ -154,7 +173,7 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
             "연결을 끊어 메시지를 유실시킵니다. 응답을 받지 못한 클라이언트는 다시 보내므로 중복이 생길 수 있습니다.",
         ),
         Command::Fault { .. } => ("Delays a request or a response.", "요청이나 응답이 늦게 도착하게 합니다."),
-        Command::Wait { .. } | Command::WaitOn(_) => (
+        Command::Wait { .. } | Command::WaitOn(_) | Command::WaitUntil(_) => (
             "Lets time pass: for a duration, until an event occurs, or until every `on` line is done. In a file, `@9.5 kill broker-1` runs that command 9.5 s after the start, even if earlier commands are still waiting.",
             "정한 시간 동안, 어떤 일이 일어날 때까지, 또는 모든 `on` 줄이 끝날 때까지 시간이 흐르게 합니다. 파일에서 `@9.5 kill broker-1`처럼 쓰면 앞 명령의 결과를 기다리지 않고 시작 후 9.5초에 실행합니다.",
         ),

@@ -1,6 +1,7 @@
 //! Every text of the page in English and Korean: labels, sentences with their particles, and facts.
 
 mod account;
+pub mod bytes;
 mod caption;
 mod configs;
 pub mod diagnosis;

@@ -10,6 +10,7 @@ mod conversation;
 mod disk;
 mod network;
 mod run;
+mod service;
 mod terminal;
 
 use crate::needs::{self, KAFKA_VERSION};
@@ -57,6 +58,10 @@ impl Paths {
 
     pub(crate) fn classes_dir(&self) -> PathBuf {
         self.scratch.join("classes")
+    }
+
+    pub(crate) fn spring_dir(&self) -> PathBuf {
+        self.scratch.join("spring")
     }
 
     pub(crate) fn log_binding(&self) -> PathBuf {
@@ -154,6 +159,7 @@ fn check_needs() -> Result<(), String> {
     let programs = [
         ("ip", "iproute2"),
         ("ss", "iproute2"),
+        ("tc", "iproute2"),
         ("iptables", "iptables"),
         ("unshare", "util-linux"),
         ("mvn", "maven"),
@@ -180,12 +186,21 @@ fn prepare(paths: &Paths, needs_3_9: bool) -> Result<(), String> {
         mvn.args(["-q", "dependency:copy", "-Dmdep.stripVersion", &format!("-Dartifact={LOG_BINDING}")]);
         run_checked(mvn.arg(format!("-DoutputDirectory={}", paths.scratch.display())))?;
     }
-    let (source, class) = (paths.sources.join("Client.java"), paths.classes_dir().join("Client.class"));
-    let written = |file: &Path| file.metadata().and_then(|m| m.modified()).ok();
-    if written(&class) < written(&source) {
-        let jars = format!("{}/*", needs::kafka_folder(KAFKA_VERSION).display());
-        fs::create_dir_all(paths.classes_dir()).map_err(|e| format!("{}: {e}", paths.classes_dir().display()))?;
-        run_checked(Command::new("javac").args(["-nowarn", "-XDsuppressNotes", "-cp", &jars, "-d"]).arg(paths.classes_dir()).arg(&source))?;
+    if !paths.spring_dir().exists() {
+        let mut mvn = Command::new("mvn");
+        mvn.args(["-q", "dependency:copy-dependencies", "-f"]).arg(paths.sources.join("spring.xml"));
+        run_checked(mvn.arg(format!("-DoutputDirectory={}", paths.spring_dir().display())))?;
+    }
+    for name in ["Client", "Listener"] {
+        let (source, class) = (paths.sources.join(format!("{name}.java")), paths.classes_dir().join(format!("{name}.class")));
+        let written = |file: &Path| file.metadata().and_then(|m| m.modified()).ok();
+        if written(&class) < written(&source) {
+            let jars = format!("{}/*:{}/*", needs::kafka_folder(KAFKA_VERSION).display(), paths.spring_dir().display());
+            fs::create_dir_all(paths.classes_dir()).map_err(|e| format!("{}: {e}", paths.classes_dir().display()))?;
+            run_checked(
+                Command::new("javac").args(["-nowarn", "-XDsuppressNotes", "-cp", &jars, "-d"]).arg(paths.classes_dir()).arg(&source),
+            )?;
+        }
     }
     if !paths.archives_dir().exists() {
         eprintln!("creating class-data archives so that nodes start faster");
@@ -236,12 +251,16 @@ fn inside_namespaces(scenario: &Path, out: &Path) -> Result<(), String> {
 /// The characters after which a word of a recording ends.
 const WORD_ENDS: [char; 6] = [' ', '=', ',', '\t', ':', '"'];
 
-/// Merges two recordings: words that differ become `*`. Lines with different numbers of words are an error.
+/// Merges two recordings: words that differ become `*`, and two times their mean. Lines with different numbers of words are an error.
 fn merge(a: &str, b: &str) -> Result<String, String> {
     let (mut x, mut y, mut merged) = (a.lines(), b.lines(), String::new());
     loop {
         match (x.next(), y.next()) {
             (None, None) => return Ok(merged),
+            (Some(a), Some(b)) if a.starts_with('~') && b.starts_with('~') => {
+                let [x, y] = [a, b].map(|time| time.trim_matches(['~', 's']).parse::<f64>().unwrap_or(0.0));
+                merged += &format!("~{:.1}s\n", x.midpoint(y));
+            }
             (Some(a), Some(b)) => {
                 let (p, q): (Vec<&str>, Vec<&str>) = (a.split_inclusive(WORD_ENDS).collect(), b.split_inclusive(WORD_ENDS).collect());
                 if p.len() != q.len() {

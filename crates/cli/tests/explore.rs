@@ -26,8 +26,15 @@ fn folder(name: &str) -> PathBuf {
     _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).unwrap();
     for (client, acks) in [("app", -1), ("seed", -1), ("careless", 0)] {
-        let record =
-            Record { id: None, key: None, value: Some(client.into()), timestamp_ms: 1_750_000_000_000, coordinator: None, headers: None };
+        let record = Record {
+            id: None,
+            key: None,
+            value: Some(client.into()),
+            timestamp_ms: 1_750_000_000_000,
+            coordinator: None,
+            headers: None,
+            filler_bytes: 0,
+        };
         let (first, rest) = RecordBatch::new([record]).to_bytes(0).unwrap();
         let partition_data = vec![PartitionProduceData { index: 0, records: Some([&first[..], &rest[..]].concat().into()) }];
         let topic_data = vec![TopicProduceData { name: "orders".into(), partition_data, ..Default::default() }];

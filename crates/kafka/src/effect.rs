@@ -38,6 +38,8 @@ pub struct Incoming {
     pub ticket: Ticket,
     pub from: NodeId,
     pub request: Rc<Request>,
+    /// The `client.id` in the request's header. It is filled in only for a broker that has client quotas.
+    pub client_id: Option<Rc<str>>,
 }
 
 /// The result of a call, together with the original request.

@@ -88,6 +88,37 @@ pub enum ShareChange {
     DeadLetterFailed,
 }
 
+/// Why a log directory has gone offline although its disk works.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum StorageFailure {
+    /// A write found no space.
+    Full,
+    /// A write found no space, and there is some again.
+    WasFull,
+    /// A segment that was due for deletion had no file.
+    MissingFile,
+}
+
+/// A limit of a broker's machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Resource {
+    DiskSize,
+    DiskRate,
+    NetworkRate,
+}
+
+/// What an application does with a record on which it has failed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Recovery {
+    /// It reads the record again. The records behind it wait.
+    Retry,
+    /// It logs the record and goes on.
+    Skip,
+    /// It writes the record to this retry topic or dead-letter topic, and goes on.
+    Forward(Topic),
+    Crash,
+}
+
 /// An event that a node reports. The trace adds the event's time and cause.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Fact {
@@ -406,6 +437,18 @@ pub enum Fact {
     Subscribed { group: Rc<str>, topics: Vec<Topic> },
     /// The coordinator deleted a consumer group and its offsets, because an admin client had asked for it.
     GroupDeleted { group: Rc<str> },
+    /// A limit of a broker's machine changed. It is in bytes, or in bytes per second. `None` means no limit.
+    LimitSet { resource: Resource, limit: Option<i64> },
+    /// A leader's log got history at the offsets `from..to`.
+    HistoryAdded { partition: TopicPartition, from: i64, to: i64, bytes: i64 },
+    /// A broker stopped using a log directory whose files are intact.
+    DirectoryOffline { directory: Rc<str>, cause: StorageFailure },
+    /// Someone deleted the file of a segment.
+    SegmentUnlinked { partition: TopicPartition, base_offset: i64 },
+    /// A broker made a client wait, because it had exceeded a quota.
+    ClientThrottled { client: NodeId, api: Api, time: Micros },
+    /// An application threw an exception for a record. `attempt` counts from 1, across retry topics.
+    ListenerFailed { partition: TopicPartition, offset: i64, attempt: u32, recovery: Recovery },
 }
 
 /// The entity that a fact is about.
@@ -615,6 +658,14 @@ impl Fact {
             | Fact::ShutdownStarted { broker }
             | Fact::BrokerNodeExists { broker }
             | Fact::BrokerUnregistered { broker } => (node(*broker), FactKind::Cluster),
+            Fact::HistoryAdded { partition, .. } => (Some(FactSubject::Partition(partition)), FactKind::Cluster),
+            Fact::SegmentUnlinked { partition, .. } => (Some(FactSubject::Partition(partition)), FactKind::Fault),
+            Fact::ListenerFailed { partition, offset, .. } => {
+                (Some(FactSubject::Records(partition, *offset..offset + 1)), FactKind::Cluster)
+            }
+            Fact::ClientThrottled { client, .. } => (node(client.0), FactKind::Records),
+            Fact::LimitSet { .. } => (None, FactKind::Cluster),
+            Fact::DirectoryOffline { .. } => (None, FactKind::Fault),
             Fact::DirectoryFailed { broker, .. } => (node(*broker), FactKind::Fault),
             Fact::LinkCut { to, .. } | Fact::LinkSlowed { to, .. } => (node(to.0), FactKind::Fault),
             Fact::LinkHealed { to, .. } => (node(to.0), FactKind::Cluster),

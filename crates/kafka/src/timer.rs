@@ -83,6 +83,10 @@ pub enum BrokerTimer {
     Share,
     /// The timers of ZooKeeper mode.
     Zk(ZkTimer),
+    /// The throttle time of a connection is over.
+    Unmute,
+    /// A write or a deletion has failed in a log directory.
+    StorageFailure,
 }
 
 /// A group coordinator's timers.

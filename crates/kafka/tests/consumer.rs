@@ -191,6 +191,7 @@ impl ConsumerHarness {
             timestamp_ms: 0,
             coordinator: None,
             headers: None,
+            filler_bytes: 0,
         };
         let batch = RecordBatch {
             base_offset: one.fetch_offset,

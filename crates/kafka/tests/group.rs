@@ -511,8 +511,15 @@ fn loading_emits_no_facts_for_old_commits() {
     let committed = CommittedOffset { offset: 42, leader_epoch: 0, metadata: None, timestamp_ms: 0, expires_at_ms: None };
     let pending = CoordinatorRecord::PendingOffset { group: GROUP.into(), partition: topic_partition(0), committed, producer };
     let marker = CoordinatorRecord::EndMarker { producer_id: producer.id, commit: true, coordinator_epoch: 0 };
-    let record =
-        |coordinator| Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: Some(Rc::new(coordinator)), headers: None };
+    let record = |coordinator| Record {
+        id: None,
+        key: None,
+        value: None,
+        timestamp_ms: 0,
+        coordinator: Some(Rc::new(coordinator)),
+        headers: None,
+        filler_bytes: 0,
+    };
     bench.log = vec![record(pending), record(marker)];
     bench.load();
     let GroupResponse::OffsetFetch { offsets, .. } = bench.ask(&fetch()) else { panic!() };

@@ -82,7 +82,12 @@ impl ProducerHarness {
     fn send(&mut self, partition: Option<i32>, key: Option<&str>, value: &str) {
         let (topic, key, value) = (Topic::from("t"), key.map(Rc::from), Some(Rc::from(value)));
         self.act(|producer, now, out| {
-            producer.send(now, now, kafka_sim::record::ProducerRecord { topic: topic.clone(), partition, key, value, headers: None }, out);
+            producer.send(
+                now,
+                now,
+                kafka_sim::record::ProducerRecord { topic: topic.clone(), partition, key, value, headers: None, filler_bytes: 0 },
+                out,
+            );
         });
     }
 
@@ -374,7 +379,15 @@ fn a_broker_that_was_restarted_knows_only_the_last_batch_of_each_producer() {
         producer_id: 1,
         producer_epoch: 0,
         base_sequence: number,
-        ..RecordBatch::new([Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None, headers: None }])
+        ..RecordBatch::new([Record {
+            id: None,
+            key: None,
+            value: None,
+            timestamp_ms: 0,
+            coordinator: None,
+            headers: None,
+            filler_bytes: 0,
+        }])
     };
     let mut log = Log::default();
     (0..3).for_each(|number| log.append(Rc::new(batch(number))));

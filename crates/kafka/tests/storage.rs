@@ -9,7 +9,7 @@ use std::rc::Rc;
 const NEVER: FlushPolicy = FlushPolicy::NEVER;
 
 fn batch(offset: i64, timestamp_ms: i64) -> Rc<RecordBatch> {
-    let record = Record { id: None, key: None, value: Some("v".into()), timestamp_ms, coordinator: None, headers: None };
+    let record = Record { id: None, key: None, value: Some("v".into()), timestamp_ms, coordinator: None, headers: None, filler_bytes: 0 };
     Rc::new(RecordBatch {
         base_offset: offset,
         last_offset: offset,

@@ -185,14 +185,15 @@ fn a_log_accepts_markers_without_an_epoch_bump_only_for_older_producers() {
     // Why: since 4.2, a marker that has the same epoch as its transaction is rejected as late (KIP-1228). Older producers never bump the
     // epoch, so their markers must still be accepted.
     let producer = ProducerIdAndEpoch { id: 1, epoch: 0 };
-    let record = Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None, headers: None };
+    let record = Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None, headers: None, filler_bytes: 0 };
     let batch =
         RecordBatch { producer_id: 1, producer_epoch: 0, base_sequence: 0, kind: BatchKind::Transactional, ..RecordBatch::new([record]) };
     let mut states = ProducerStates::from_batches([&batch]);
     assert_eq!(states.marker_error(producer, 0, true), Some(ErrorCode::InvalidProducerEpoch));
     assert_eq!(states.marker_error(producer, 0, false), None);
     let marker = CoordinatorRecord::EndMarker { producer_id: 1, commit: true, coordinator_epoch: 0 };
-    let record = Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: Some(Rc::new(marker)), headers: None };
+    let record =
+        Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: Some(Rc::new(marker)), headers: None, filler_bytes: 0 };
     let (producer_id, producer_epoch) = (1, 0);
     states.replay(&RecordBatch {
         base_offset: 1,

@@ -128,7 +128,15 @@ fn speed() {
 fn outside() {
     const REQUESTS: i32 = 100_000;
     println!("\n{:<38} {:>12} {:>10}", "requests of a stock client", "a second", "each");
-    let record = Record { id: None, key: None, value: Some("x".repeat(100).into()), timestamp_ms: 0, coordinator: None, headers: None };
+    let record = Record {
+        id: None,
+        key: None,
+        value: Some("x".repeat(100).into()),
+        timestamp_ms: 0,
+        coordinator: None,
+        headers: None,
+        filler_bytes: 0,
+    };
     let Some((first, rest)) = RecordBatch::new([record]).to_bytes(0) else { return };
     let bytes: Bytes = [&first[..], &rest].concat().into();
     for acks in [1, -1] {

@@ -143,7 +143,8 @@ fn sequence_numbers_wrap_and_markers_end_transactions() {
         producer_epoch: 0,
         base_sequence,
         kind,
-        records: vec![(0, Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None, headers: None })].into(),
+        records: vec![(0, Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None, headers: None, filler_bytes: 0 })]
+            .into(),
     };
     let last = batch(0, i32::MAX - 1, BatchKind::Transactional);
     assert_eq!(states.check(&last), AppendCheck::Append);

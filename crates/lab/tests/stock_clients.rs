@@ -106,7 +106,7 @@ pub(crate) fn batch(records: &[&str]) -> Vec<u8> {
     let text = |text: &str| Some(text.into()).filter(|text: &Rc<str>| !text.is_empty());
     let record = |(record, timestamp_ms): (&&str, i64)| {
         let (key, value) = record.split_once('=').unwrap_or(("", record));
-        Record { id: None, key: text(key), value: text(value), timestamp_ms, coordinator: None, headers: None }
+        Record { id: None, key: text(key), value: text(value), timestamp_ms, coordinator: None, headers: None, filler_bytes: 0 }
     };
     let (first, rest) = RecordBatch::new(records.iter().zip(1_000..).map(record)).to_bytes(0).expect("a simulated batch can be encoded");
     [&first[..], &rest].concat()

@@ -98,7 +98,7 @@ fn broker(key: &str, id: i32, view: &ClusterView) -> Option<Act> {
         "p" | "P" => Command::Pause { node },
         "l" | "L" => Command::PowerLoss { node, keep: None },
         "d" => Command::LoseDisk { node },
-        "D" => Command::Disk { node, latency: if broker.disk_latency > 0 { 0 } else { SLOW_DISK_DELAY } },
+        "D" => Command::disk_latency(node, if broker.disk_latency > 0 { 0 } else { SLOW_DISK_DELAY }),
         _ => return None,
     }))
 }

@@ -2,8 +2,8 @@
 
 use crate::cluster::trace::TraceEntry;
 use crate::kafka::fact::{Fact, ShareChange};
+use crate::kafka::record::TopicPartition;
 use crate::kafka::record::share::RecordState;
-use crate::kafka::record::{RecordBatch, TopicPartition};
 use crate::lab::Lab;
 use crate::ledger::OffsetAndEpoch;
 use crate::sim::{Micros, NodeId};
@@ -196,8 +196,8 @@ fn read_partition(
             known.get(&offset).map_or_else(|| (told(), deliveries), |(state, deliveries)| (Some(*state), *deliveries));
         ShareCell { at: OffsetAndEpoch { epoch, offset }, state, deliveries, is_dead_letter }
     };
-    let records = |batch: &Rc<RecordBatch>| batch.iter().map(|(offset, _)| (batch.leader_epoch, offset)).collect::<Vec<_>>();
-    let in_sight = log.batches(first, log.end_offset()).flat_map(records).filter(|(_, offset)| *offset >= first);
+    let in_sight =
+        log.batches(first, log.end_offset()).flat_map(|batch| batch.iter_from(first).map(|(offset, _)| (batch.leader_epoch, offset)));
     let cells: Vec<ShareCell> = in_sight.take(room).map(cell).collect();
     let mut held: BTreeMap<&Rc<str>, Vec<AcquiredRange>> = BTreeMap::new();
     for record in shared.into_iter().flat_map(|shared| shared.records()) {

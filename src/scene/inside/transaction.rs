@@ -255,9 +255,9 @@ fn cells(log: &Log, first: i64, transactions: &[(i64, TransactionSpan)]) -> Vec<
     let batches = log.batches(first, log.end_offset());
     let all = batches.flat_map(|batch| {
         let (what, epoch) = (what(batch), batch.leader_epoch);
-        batch.iter().map(move |(offset, _)| TransactionCell { at: OffsetAndEpoch { epoch, offset }, content: what })
+        batch.iter_from(first).map(move |(offset, _)| TransactionCell { at: OffsetAndEpoch { epoch, offset }, content: what })
     });
-    all.filter(|cell| cell.at.offset >= first).collect()
+    all.collect()
 }
 
 fn readers(world: &World, partition: &TopicPartition, last_stable_offset: i64, high_watermark: i64) -> Vec<PartitionReader> {
@@ -289,11 +289,15 @@ fn blocking_transaction(
         let is_data = matches!(batch.kind, BatchKind::Data | BatchKind::Transactional);
         is_data && (Some(batch.producer_id) != producer_id || batch.base_offset > first.last_offset)
     };
-    let hidden = log.batches(last_stable_offset, high_watermark).filter(is_other).flat_map(|batch| batch.iter());
+    let hidden = log.batches(last_stable_offset, high_watermark).filter(is_other);
+    let count = |batch: &Rc<RecordBatch>| match batch.history() {
+        Some(_) => batch.next_offset().min(high_watermark) - batch.base_offset.max(last_stable_offset),
+        None => batch.iter_from(last_stable_offset).take_while(|(offset, _)| *offset < high_watermark).count() as i64,
+    };
     Some(BlockingTransaction {
         id: row.id.clone(),
         offsets: high_watermark - last_stable_offset,
-        others: hidden.filter(|(offset, _)| (last_stable_offset..high_watermark).contains(offset)).count() as i64,
+        others: hidden.map(count).sum(),
         aborted_from: metadata.and_then(TransactionMetadata::timeout_deadline),
     })
 }

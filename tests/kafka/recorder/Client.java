@@ -12,6 +12,7 @@ import org.apache.kafka.common.*;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.*;
 import org.apache.kafka.common.serialization.*;
 
 public class Client {
@@ -45,6 +46,8 @@ public class Client {
         try { p = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer()); answer("ok"); }
         catch (Exception e) { answer(error(e) + " " + (e.getCause() != null ? e.getCause().getMessage() : "")); return; }
         List<Future<RecordMetadata>> sent = new ArrayList<>();
+        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        Future<?> stream = null;
         for (String line; (line = in.readLine()) != null; ) {
             JsonNode c = json.readTree(line);
             try {
@@ -55,6 +58,7 @@ public class Client {
                         List<String> outcomes = new ArrayList<>();
                         for (int i = 0; i < n; i++) {
                             String value = c.hasNonNull("value") ? c.get("value").asText() + (n > 1 ? i : "") : null;
+                            if (c.hasNonNull("size")) value = filled(value == null ? (n > 1 ? "v" + i : "") : value, c.get("size").asInt());
                             Integer partition = c.hasNonNull("partition") ? c.get("partition").asInt() : null;
                             String key = c.hasNonNull("key") ? c.get("key").asText() : null;
                             Future<RecordMetadata> f;
@@ -63,6 +67,12 @@ public class Client {
                             if (wait) outcomes.add(outcome(f)); else sent.add(f);
                         }
                         answer(outcomes);
+                    }
+                    case "rate" -> {
+                        if (stream != null) stream.cancel(false);
+                        Runnable send = () -> p.send(new ProducerRecord<>(c.get("topic").asText(), 0, null, filled("v", c.path("size").asInt(1))));
+                        stream = c.has("pause") ? timer.scheduleAtFixedRate(send, 0, c.get("pause").asLong(), TimeUnit.MICROSECONDS) : null;
+                        answer("ok");
                     }
                     case "await" -> {
                         List<String> outcomes = new ArrayList<>();
@@ -85,6 +95,8 @@ public class Client {
             } catch (Exception e) { answer(error(e)); }
         }
     }
+
+    static String filled(String value, int size) { return value + ".".repeat(Math.max(0, size - value.length())); }
 
     static String outcome(Future<RecordMetadata> f) {
         try { RecordMetadata m = f.get(150, TimeUnit.SECONDS); return m.topic() + "-" + m.partition() + "@" + (m.hasOffset() ? m.offset() : "?"); }
@@ -109,7 +121,7 @@ public class Client {
             try {
                 for (ConsumerRecord<String, String> r : c.poll(Duration.ofMillis(100)))
                     received.merge(String.format("%s-%04d@%09d", r.topic(), r.partition(), r.offset()),
-                        r.topic() + "-" + r.partition() + "@" + r.offset() + " " + (r.key() == null ? "-" : r.key()) + "=" + r.value(),
+                        r.topic() + "-" + r.partition() + "@" + r.offset() + " " + (r.key() == null ? "-" : r.key()) + "=" + String.valueOf(r.value()).replaceAll("\\.{100,}+$", ""),
                         (a, b) -> a + " (again)");
             } catch (Exception e) { if (!errors.contains(error(e))) errors.add(error(e)); Thread.sleep(100); }
             for (String line; (line = commands.poll()) != null; ) {
@@ -170,6 +182,33 @@ public class Client {
                 a.incrementalAlterConfigs(Map.of(r, ops)).all().get();
                 return "ok";
             }
+            case "quota" -> {
+                List<ClientQuotaAlteration.Op> ops = new ArrayList<>();
+                c.get("configs").fields().forEachRemaining(e -> ops.add(new ClientQuotaAlteration.Op(e.getKey(), e.getValue().asDouble())));
+                var entity = new ClientQuotaEntity(Collections.singletonMap(ClientQuotaEntity.CLIENT_ID, c.path("client").textValue()));
+                a.alterClientQuotas(List.of(new ClientQuotaAlteration(entity, ops))).all().get();
+                return "ok";
+            }
+            case "fill" -> {
+                try (var p = new KafkaProducer<String, String>(Map.of("bootstrap.servers", config.get("bootstrap.servers"), "buffer.memory", 4 << 20), new StringSerializer(), new StringSerializer())) {
+                    String value = filled("", c.get("size").asInt());
+                    long count = c.get("count").asLong(), age = c.get("age").asLong(), now = System.currentTimeMillis();
+                    for (long i = 0; i < count; i++)
+                        for (JsonNode partition : c.get("partitions"))
+                            p.send(new ProducerRecord<>(topic, partition.asInt(), now - age + age * i / Math.max(1, count - 1), null, value));
+                }
+                return "ok";
+            }
+            case "count" -> { return partitions(a, topic).size(); }
+            case "in-sync" -> {
+                return partitions(a, topic).stream().allMatch(p -> p.isr().size() == p.replicas().size())
+                    && a.listPartitionReassignments().reassignments().get().keySet().stream().noneMatch(t -> t.topic().equals(topic));
+            }
+            case "caught-up" -> {
+                var committed = a.listConsumerGroupOffsets(c.get("group").asText()).partitionsToOffsetAndMetadata().get();
+                return partitions(a, topic).stream().map(p -> new TopicPartition(topic, p.partition()))
+                    .allMatch(t -> end(a, t, IsolationLevel.READ_UNCOMMITTED).equals(committed.get(t) == null ? 0L : committed.get(t).offset()));
+            }
             case "unregister" -> { a.unregisterBroker(c.get("broker").asInt()).all().get(); return "ok"; }
             case "elect" -> {
                 Set<TopicPartition> s = Set.of(tp(c.get("partition").asText()));
@@ -207,6 +246,10 @@ public class Client {
             }
             default -> { return "unknown command"; }
         }
+    }
+
+    static List<TopicPartitionInfo> partitions(Admin a, String topic) throws Exception {
+        return a.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions();
     }
 
     static Object end(Admin a, TopicPartition t, IsolationLevel level) {

@@ -1,7 +1,7 @@
 //! A real Kafka cluster of local processes: brokers with a KRaft quorum or with ZooKeeper, and their clients.
 
 use super::client::JavaClient;
-use super::network::NamespaceNetwork;
+use super::network::{NamespaceNetwork, run_for_output};
 use super::{Paths, VERSION_3_9, terminal};
 use crate::needs::{self, KAFKA_VERSION};
 use kafka_lab::language::command::{self, Configs, Profile, TruncationProtocol};
@@ -16,6 +16,9 @@ use std::time::{Duration, Instant};
 
 /// An arbitrary cluster id: sixteen bytes in base64.
 const CLUSTER_ID: &str = "cGxheWdyb3VuZC1rYWZrYQ";
+
+/// The size of a tmpfs that stands for a disk without a limit.
+const MAX_DISK_BYTES: i64 = 1 << 30;
 
 /// Settings that reduce resource use on a small machine and don't affect the recorded answers.
 const SMALL_MACHINE_SETTINGS: &[(&str, &str)] = &[
@@ -38,6 +41,8 @@ pub(crate) struct RealCluster<'a> {
     pub(super) folder: PathBuf,
     /// Whether the scenario has `$` lines. The nodes then write logs, and the brokers have a listener for the terminals' host.
     has_terminals: bool,
+    /// Whether the scenario sets the size of a disk. Each node's disk is then a tmpfs.
+    has_disk_sizes: bool,
     pub(crate) network: NamespaceNetwork,
     pub(crate) zk: bool,
     /// The voters, by their real ids: a combined node has the id of its broker.
@@ -60,6 +65,7 @@ impl<'a> RealCluster<'a> {
         folder: &Path,
         asked: &command::NewCluster,
         has_terminals: bool,
+        has_disk_sizes: bool,
     ) -> Result<RealCluster<'a>, String> {
         if folder.exists() {
             fs::remove_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
@@ -75,6 +81,7 @@ impl<'a> RealCluster<'a> {
         let mut cluster = RealCluster {
             folder: folder.to_path_buf(),
             has_terminals,
+            has_disk_sizes,
             network: NamespaceNetwork::new()?,
             zk,
             controllers: asked.controller_ids().map(|id| asked.combined_broker(id).unwrap_or(id).to_string()).collect(),
@@ -210,7 +217,27 @@ impl<'a> RealCluster<'a> {
         }
         properties.extend(self.asked.configs.iter().map(|(key, value)| (key.to_string(), value.to_string())));
         self.write(node, &properties)?;
+        if self.has_disk_sizes {
+            run_for_output(
+                "mount",
+                &["-t", "tmpfs", "-o", &format!("size={MAX_DISK_BYTES}"), "tmpfs", &self.data_dir(node).display().to_string()],
+            )?;
+        }
         if self.zk { Ok(()) } else { self.format(node) }
+    }
+
+    pub(crate) fn resize_disk(&self, node: &str, bytes: Option<i64>) -> Result<(), String> {
+        let size = format!("remount,size={}", bytes.unwrap_or(MAX_DISK_BYTES));
+        run_for_output("mount", &["-o", &size, &self.data_dir(node).display().to_string()]).map(drop)
+    }
+
+    /// Deletes the files of the segment that holds an offset.
+    pub(crate) fn delete_segment(&self, node: &str, partition: &str, offset: i64) -> Result<(), String> {
+        let segments = super::disk::segment_files(&self.data_dir(node).join(partition));
+        let segment = segments.iter().rfind(|file| super::disk::base_offset(file) <= Some(offset)).ok_or("found no such segment")?;
+        ["log", "index", "timeindex"]
+            .iter()
+            .try_for_each(|ending| crate::build::with_path(segment, fs::remove_file(segment.with_extension(ending))))
     }
 
     /// Changes a stopped node's configuration.

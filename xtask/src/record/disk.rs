@@ -44,7 +44,7 @@ pub(crate) fn segment_files(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-fn base_offset(segment: &Path) -> Option<i64> {
+pub(crate) fn base_offset(segment: &Path) -> Option<i64> {
     segment.file_stem()?.to_str()?.parse().ok()
 }
 

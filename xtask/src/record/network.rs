@@ -64,6 +64,15 @@ impl NamespaceNetwork {
         ip(&format!("netns exec kn-{host} iptables -t nat -A POSTROUTING -o eth0 -j MASQUERADE")).map(|_| ())
     }
 
+    /// Limits what an existing host can send and receive to `rate` bytes of TCP payload per second.
+    pub(crate) fn limit(&self, name: &str, rate: Option<i64>) -> Result<(), String> {
+        let number = self.hosts.iter().position(|(known, _)| known == name).ok_or_else(|| format!("no host {name}"))? + 1;
+        // A frame of 1514 bytes carries 1448.
+        let discipline = rate.map_or("pfifo".to_owned(), |rate| format!("tbf rate {}bps burst 64kb latency 50ms", rate * 1_514 / 1_448));
+        run_for_output("tc", &Vec::from_iter(format!("qdisc replace dev kv{number} root {discipline}").split(' ')))?;
+        ip(&format!("netns exec kn-{name} tc qdisc replace dev eth0 root {discipline}")).map(drop)
+    }
+
     /// The address of an existing host.
     pub(crate) fn address(&self, name: &str) -> &str {
         self.hosts.iter().find(|(known, _)| known == name).map_or("", |(_, address)| address)

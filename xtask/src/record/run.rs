@@ -2,9 +2,11 @@
 
 use super::Paths;
 use super::cluster::{RealCluster, configs_to_json};
+use super::service::Services;
 use super::terminal::{self, Terminals};
 use kafka_lab::language::command::{
-    Command, ConfigResource, Configs, DescribeTarget, ElectionType, NodeName, Placement, SendSpec, SubscriptionSpec, TopicPartition,
+    Command, Condition, ConfigResource, Configs, DescribeTarget, ElectionType, Fill, NodeName, Placement, SendSpec, SubscriptionSpec,
+    TopicPartition,
 };
 use kafka_lab::scenario::script::Script;
 use serde_json::{Value, json};
@@ -17,6 +19,7 @@ use std::time::{Duration, Instant};
 pub(crate) fn record_answers(script: &Script, paths: &Paths, folder: &Path) -> Result<String, String> {
     let mut run = RealClusterRunner::new(paths, folder);
     run.terminals = script.steps.iter().any(|step| matches!(step.command, Command::Type { .. })).then(Terminals::default);
+    run.has_disk_sizes = script.steps.iter().any(|step| matches!(step.command, Command::Disk { .. }));
     let mut answers = Vec::new();
     for step in &script.steps {
         if let Some(when) = step.when {
@@ -76,11 +79,22 @@ pub(super) struct RealClusterRunner<'a> {
     folder: &'a Path,
     cluster: Option<RealCluster<'a>>,
     terminals: Option<Terminals>,
+    has_disk_sizes: bool,
+    services: Services,
+    clock: Option<Instant>,
 }
 
 impl<'a> RealClusterRunner<'a> {
     pub(super) fn new(paths: &'a Paths, folder: &'a Path) -> RealClusterRunner<'a> {
-        RealClusterRunner { paths, folder, cluster: None, terminals: None }
+        RealClusterRunner {
+            paths,
+            folder,
+            cluster: None,
+            terminals: None,
+            has_disk_sizes: false,
+            services: Services::default(),
+            clock: None,
+        }
     }
 
     /// The addresses of the brokers, separated by commas.
@@ -101,7 +115,7 @@ impl<'a> RealClusterRunner<'a> {
 
     pub(super) fn command(&mut self, command: &Command) -> Result<Vec<String>, String> {
         if let Command::Cluster(cluster) = command {
-            self.cluster = Some(RealCluster::start(self.paths, self.folder, cluster, self.terminals.is_some())?);
+            self.cluster = Some(RealCluster::start(self.paths, self.folder, cluster, self.terminals.is_some(), self.has_disk_sizes)?);
             return Ok(Vec::new());
         }
         if let Command::Type { terminal, line } = command {
@@ -124,6 +138,30 @@ impl<'a> RealClusterRunner<'a> {
                 let broker = if let ConfigResource::Broker(broker) = resource { *broker } else { None };
                 return admin(cluster, json!({"do": "config", "topic": topic, "broker": broker, "configs": configs_to_json(configs)}));
             }
+            Command::Config { resource: ConfigResource::Client(client), configs } => {
+                return admin(cluster, json!({"do": "quota", "client": client.as_deref(), "configs": configs_to_json(configs)}));
+            }
+            Command::Fill(history) => return fill(cluster, history),
+            Command::Clock => {
+                let since = self.clock.replace(Instant::now());
+                return Ok(since.map(|since| format!("~{:.1}s", since.elapsed().as_secs_f64())).into_iter().collect());
+            }
+            Command::WaitUntil(condition) => return Ok(wait_until(cluster, condition)),
+            Command::Service { service, instances, settings } => self.services.change(cluster, service, *instances, settings),
+            Command::Read { consumer } if !cluster.clients.contains_key(&**consumer) => {
+                let read = self.services.read(cluster, consumer);
+                return Ok(if read.is_empty() { vec!["nothing".to_string()] } else { read });
+            }
+            Command::Disk { nodes, latency: None, size: Some(size), rate: None } => {
+                names(nodes).iter().try_for_each(|node| cluster.resize_disk(node, *size))
+            }
+            Command::Network { nodes, rate } => names(nodes).iter().try_for_each(|node| cluster.network.limit(node, *rate)),
+            Command::LoseSegment { node, partition, offset } => cluster.delete_segment(&node.to_string(), &partition.to_string(), *offset),
+            Command::Rate { producer, rate, send: SendSpec { topic, partition: Some(0), key: None, value: None, size, .. } } => {
+                let stream = json!({"do": "rate", "topic": **topic, "size": size, "pause": rate.per / i64::from(rate.count)});
+                ask(cluster, producer, &stream).map(drop)
+            }
+            Command::RateOff { producer } => ask(cluster, producer, &json!({"do": "rate"})).map(drop),
             Command::Elect { election, partition } => {
                 let election = if *election == ElectionType::Unclean { "unclean" } else { "preferred" };
                 return admin(cluster, json!({"do": "elect", "type": election, "partition": partition.to_string()}));
@@ -194,6 +232,32 @@ fn admin(cluster: &mut RealCluster<'_>, command: Value) -> Result<Vec<String>, S
     Ok(unless_ok(&cluster.admin_request(&command)))
 }
 
+/// Writes the records of a `fill` with a producer.
+fn fill(cluster: &mut RealCluster<'_>, fill: &Fill) -> Result<Vec<String>, String> {
+    let count = cluster.admin_request(&json!({"do": "count", "topic": *fill.topic})).as_i64().ok_or("found no such topic")?;
+    let partitions = fill.partition.map_or_else(|| Vec::from_iter(0..count), |partition| vec![partition.into()]);
+    let (count, age) = (fill.records_each(partitions.len()), fill.age.unwrap_or(0) / 1_000);
+    admin(
+        cluster,
+        json!({"do": "fill", "topic": *fill.topic, "partitions": partitions, "count": count, "size": fill.value_bytes(), "age": age}),
+    )
+}
+
+fn wait_until(cluster: &mut RealCluster<'_>, condition: &Condition) -> Vec<String> {
+    let question = match condition {
+        Condition::InSync(topic) => json!({"do": "in-sync", "topic": **topic}),
+        Condition::CaughtUp { group, topic } => json!({"do": "caught-up", "group": **group, "topic": **topic}),
+    };
+    let start = Instant::now();
+    while cluster.admin_request(&question) != true {
+        if start.elapsed() > Duration::from_secs(120) {
+            return vec!["TIMED_OUT".to_string()];
+        }
+        sleep(Duration::from_millis(200));
+    }
+    Vec::new()
+}
+
 fn create_topic(cluster: &mut RealCluster<'_>, topic: &str, placement: &Placement, configs: &Configs) -> Result<Vec<String>, String> {
     let mut command = json!({"do": "create", "topic": topic, "configs": configs_to_json(configs)});
     match placement {
@@ -242,7 +306,7 @@ fn start_consumer(
 
 /// Sends records. If `wait` is true, returns each record's offset or error.
 fn send(cluster: &mut RealCluster<'_>, producer: &str, send: &SendSpec, wait: bool) -> Result<Vec<String>, String> {
-    let mut command = json!({"do": "send", "wait": wait, "topic": *send.topic, "count": send.count.unwrap_or(1)});
+    let mut command = json!({"do": "send", "wait": wait, "topic": *send.topic, "count": send.count.unwrap_or(1), "size": send.size});
     (command["partition"], command["key"], command["value"]) =
         (json!(send.partition), json!(send.key.as_deref()), json!(send.value.as_deref()));
     Ok(lines(&ask(cluster, producer, &command)?))

@@ -22,7 +22,7 @@ pub(super) fn list(world: &World, topic: &str) -> Result<String, String> {
         let leader = leader.and_then(|id| world.brokers.get(&id)).ok_or_else(|| format!("{partition} has no running leader"))?;
         // The leader of a new partition creates its log a moment after the controller has chosen it.
         let Some(log) = leader.log(&partition) else { continue };
-        for batch in visible_batches(world, &partition, log) {
+        for batch in visible_batches(world, &partition, log).into_iter().filter(|batch| !batch.is_history()) {
             let contents = batch.contents().map_err(|_| format!("the records at {partition}@{} can't be read", batch.base_offset))?;
             for (offset, content) in contents.into_iter().filter(|(offset, _)| *offset >= log.start_offset()) {
                 let [key, value] = <[_; 2]>::from(content).map(|bytes| bytes.map(|bytes| BASE64_STANDARD.encode(bytes)));

@@ -46,8 +46,15 @@ fn address(metadata: &MetadataResponse, broker: i32) -> String {
 
 /// Encodes a batch with one record, as a client would send it.
 fn batch(value: &str) -> Bytes {
-    let record =
-        Record { id: None, key: None, value: Some(value.into()), timestamp_ms: 1_750_000_000_000, coordinator: None, headers: None };
+    let record = Record {
+        id: None,
+        key: None,
+        value: Some(value.into()),
+        timestamp_ms: 1_750_000_000_000,
+        coordinator: None,
+        headers: None,
+        filler_bytes: 0,
+    };
     let (first, rest) = RecordBatch::new([record]).to_bytes(0).expect("the batch can be encoded");
     [&first[..], &rest[..]].concat().into()
 }
@@ -192,6 +199,7 @@ fn an_offset_for_a_time_skips_deleted_records() {
             timestamp_ms: BASE_MS + ms,
             coordinator: None,
             headers: None,
+            filler_bytes: 0,
         };
         let (first, rest) = RecordBatch::new(times.iter().map(record)).to_bytes(0).expect("the batch can be encoded");
         assert_eq!(write(&cluster.bootstrap, topic_id, [&first[..], &rest[..]].concat().into()).0, 0);

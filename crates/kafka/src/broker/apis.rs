@@ -27,6 +27,7 @@ const FORWARD_TIMEOUT: Micros = 60 * SECOND;
 impl Broker {
     /// Handles a request. Produce requests are queued first if the disk is slow.
     pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
+        let Some(incoming) = self.admit(now, incoming, out) else { return };
         if let Request::Produce { .. } = &*incoming.request {
             if let Some(DiskWrite::Request(incoming)) = self.wait_for_disk(now, DiskWrite::Request(incoming), out) {
                 self.dispatch_request(now, incoming, out);
@@ -234,9 +235,8 @@ impl Broker {
             OffsetQuery::Latest => (bound, r.leader_epoch),
             OffsetQuery::At(time_ms) => {
                 let found = r.log.batches(r.log.start_offset(), bound).find_map(|b| {
-                    b.iter()
-                        .find(|(offset, record)| (r.log.start_offset()..bound).contains(offset) && record.timestamp_ms >= time_ms)
-                        .map(|(offset, _)| (offset, b.leader_epoch))
+                    let (offset, _) = b.find_by_timestamp(r.log.start_offset(), time_ms, false).filter(|(offset, _)| *offset < bound)?;
+                    Some((offset, b.leader_epoch))
                 });
                 found.unwrap_or((-1, -1))
             }

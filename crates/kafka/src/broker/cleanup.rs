@@ -3,7 +3,7 @@
 use super::Broker;
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
-use crate::fact::{Fact, RemovalReason};
+use crate::fact::{Fact, RemovalReason, StorageFailure};
 use crate::protocol::Response;
 use crate::record::{TopicPartition, is_internal};
 use crate::sim::network::Ticket;
@@ -46,11 +46,15 @@ impl Broker {
             let config = self.log_config(&partition.topic);
             let Some(replica) = self.replicas.get_mut(&partition).filter(|_| config.compaction.is_some() == compacted) else { continue };
             let now_ms = now / MILLISECOND;
-            let from = replica.log.start_offset();
+            let (from, bytes, directory) = (replica.log.start_offset(), replica.log.size_bytes(), replica.log.directory);
             let removed = config.compaction.map(|c| replica.log.compact_if_dirty(now_ms, replica.last_stable_offset(), c));
-            replica.log.delete_old_segments(now_ms, replica.high_watermark, config.retention);
-            let to = replica.log.start_offset();
-            if replica.leader_state().is_none() || is_internal(&partition.topic) {
+            let deleted = replica.log.delete_old_segments(now_ms, replica.high_watermark, config.retention);
+            let (to, freed, leads) = (replica.log.start_offset(), bytes - replica.log.size_bytes(), replica.leader_state().is_some());
+            self.delete_files_later(now, config.file_delete_delay, directory, freed);
+            if deleted.is_err() {
+                self.report_storage_failure(now, directory, StorageFailure::MissingFile, out);
+            }
+            if !leads || is_internal(&partition.topic) {
                 continue;
             }
             if let Some(removed) = removed.filter(|removed| !removed.is_empty()) {

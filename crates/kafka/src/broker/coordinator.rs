@@ -170,7 +170,7 @@ impl Broker {
                 let deadline = self.write_deadline(now, partition);
                 self.await_append(purpose, partition, appended.last_offset + 1, deadline, out);
                 self.advance_high_watermark(now, partition, out);
-                self.complete_fetches(partition, out);
+                self.complete_fetches(now, partition, out);
                 self.check_coordinator_appends(now, partition, out);
                 true
             }

@@ -128,6 +128,8 @@ impl ConfigSources {
                     .collect())
             }
             ConfigResource::Group(_) => Ok(self.describe_group(&own)),
+            // Quotas have an API of their own.
+            ConfigResource::Client(_) => Err(ErrorCode::InvalidRequest.into()),
         }
     }
 

@@ -1,14 +1,15 @@
-//! A broker's disk: log directories, directory failures, power loss and write latency.
+//! A broker's disk: log directories, directory failures, power loss, latency and bandwidth.
 
 use super::replica::ReplicaRole;
 use super::{Broker, BrokerState};
 use crate::effect::{Channel, Effects, Incoming, Reply};
-use crate::fact::Fact;
+use crate::fact::{Fact, StorageFailure};
 use crate::log::Log;
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::{Request, Response};
 use crate::record::{DirectoryId, TopicId, TopicPartition};
-use crate::sim::{MILLISECOND, Micros, SortedMap};
+use crate::sim::network::{Payload, Ticket};
+use crate::sim::{MILLISECOND, Micros, SortedMap, transfer_time};
 use crate::timer::BrokerTimer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
@@ -26,6 +27,20 @@ pub struct LogDirectory {
     pub online: bool,
     /// Whether the directory's failure has been reported to the controller.
     reported: bool,
+    /// The error that has taken the directory offline with its files intact. `None` if it is online, or if its files are lost.
+    pub failure: Option<StorageFailure>,
+}
+
+impl LogDirectory {
+    fn new(name: Rc<str>, id: DirectoryId) -> LogDirectory {
+        LogDirectory { name, id, online: true, reported: false, failure: None }
+    }
+
+    pub(super) fn on_space_freed(&mut self) {
+        if self.failure == Some(StorageFailure::Full) {
+            self.failure = Some(StorageFailure::WasFull);
+        }
+    }
 }
 
 /// The persistent state of a broker, which survives a restart.
@@ -43,6 +58,12 @@ pub struct Disk {
     /// Time that each write takes.
     pub latency: Micros,
     formatted_count: u32,
+    /// The bytes per second that the disk can write, or read from outside the page cache.
+    pub rate: Option<i64>,
+    /// The size of each log directory.
+    pub capacity: Option<i64>,
+    /// The segments whose files are about to be deleted: when, where, and their size.
+    pub(super) deleted: Vec<(Micros, DirectoryId, i64)>,
 }
 
 impl Disk {
@@ -51,7 +72,7 @@ impl Disk {
         let mut disk = Disk::default();
         for name in names {
             let id = disk.new_id(broker);
-            disk.directories.push(LogDirectory { name: name.clone(), id, online: true, reported: false });
+            disk.directories.push(LogDirectory::new(name.clone(), id));
         }
         disk
     }
@@ -68,10 +89,10 @@ impl Disk {
         let lost = lost.filter(|(_, end, start)| end > start).collect();
         let names: Vec<Rc<str>> = self.directories.iter().map(|d| d.name.clone()).collect();
         let formatted = self.formatted_count;
-        *self = Disk { formatted_count: formatted, ..Disk::default() };
+        *self = Disk { formatted_count: formatted, rate: self.rate, capacity: self.capacity, ..Disk::default() };
         for name in names {
             let id = self.new_id(broker);
-            self.directories.push(LogDirectory { name, id, online: true, reported: false });
+            self.directories.push(LogDirectory::new(name, id));
         }
         lost
     }
@@ -96,15 +117,32 @@ impl Disk {
         lost
     }
 
-    /// Replaces failed directories by empty ones, as an administrator does before restarting the broker.
+    /// Replaces failed directories by empty ones, as an administrator does before restarting the broker. Intact ones stay.
     fn replace_failed(&mut self, broker: i32) {
         for i in 0..self.directories.len() {
-            if !self.directories[i].online {
+            if self.directories[i].failure.is_some() {
+                self.directories[i] = LogDirectory::new(self.directories[i].name.clone(), self.directories[i].id);
+            } else if !self.directories[i].online {
                 let id = self.new_id(broker);
                 let directory = &mut self.directories[i];
                 (directory.id, directory.online, directory.reported) = (id, true, false);
             }
         }
+    }
+
+    /// Whether a log directory is offline with its files intact.
+    pub fn has_storage_failure(&self) -> bool {
+        self.directories.iter().any(|directory| directory.failure.is_some())
+    }
+
+    /// Whether a log directory is offline because a write found no space.
+    pub fn has_been_full(&self) -> bool {
+        self.directories.iter().any(|directory| matches!(directory.failure, Some(StorageFailure::Full | StorageFailure::WasFull)))
+    }
+
+    /// The size of the deleted segments whose files are still in a directory.
+    pub fn deleted_bytes(&self, now: Micros, directory: DirectoryId) -> i64 {
+        self.deleted.iter().filter(|(gone_at, id, _)| *id == directory && *gone_at > now).map(|(.., bytes)| bytes).sum()
     }
 
     fn online_ids(&self) -> Rc<[DirectoryId]> {
@@ -116,16 +154,30 @@ impl Disk {
     }
 }
 
-/// A write that waits for a slow disk.
+/// Something that waits for a slow disk.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) enum DiskWrite {
     Request(Incoming),
     Reply(Reply),
+    /// A fetch response whose records are not in the page cache.
+    Response(Ticket, Response),
+}
+
+impl DiskWrite {
+    fn bytes(&self) -> i64 {
+        match self {
+            DiskWrite::Request(incoming) => incoming.request.record_bytes(),
+            DiskWrite::Reply(reply) => reply.result.as_ref().map_or(0, Payload::record_bytes),
+            DiskWrite::Response(_, response) => response.record_bytes(),
+        }
+    }
 }
 
 impl Broker {
     pub(super) fn mount_disk(&mut self) {
         self.disk.replace_failed(self.id);
+        // Loading the logs removes the files that were waiting for their deletion (`LogLoader.removeTempFilesAndCollectSwapFiles`).
+        self.disk.deleted.clear();
     }
 
     /// Loads the logs on the disk before the broker serves requests.
@@ -168,30 +220,42 @@ impl Broker {
         best.map_or(DirectoryId::UNASSIGNED, |(_, id)| id)
     }
 
-    /// Fails a log directory (`ReplicaManager.handleLogDirFailure`). Returns false if the broker must stop, because the directory was the
-    /// last one online or holds the metadata log.
+    /// Fails a log directory, whose files are lost. Returns false if the broker must stop.
     pub fn fail_directory(&mut self, now: Micros, name: &str, out: &mut Effects) -> bool {
-        let Some(index) = self.disk.directories.iter().position(|d| *d.name == *name) else { return true };
-        let id = self.disk.directories[index].id;
+        self.disk.directories.iter().position(|d| *d.name == *name).is_none_or(|index| self.take_directory_offline(now, index, out))
+    }
+
+    /// Stops using a log directory (`ReplicaManager.handleLogDirFailure`). Returns false if the broker must stop, because the directory was
+    /// the last one online or holds the metadata log.
+    pub(super) fn take_directory_offline(&mut self, now: Micros, index: usize, out: &mut Effects) -> bool {
+        let LogDirectory { id, name: directory, failure, .. } = self.disk.directories[index].clone();
         self.disk.directories[index].online = false;
         self.disk.clean_shutdown_epoch = None;
-        self.disk.logs.retain(|_, (_, log)| log.directory != id);
+        self.disk.logs.retain(|_, (_, log)| log.directory != id || failure.is_some());
         let gone: Vec<TopicPartition> =
             self.replicas.iter().filter(|(_, r)| r.log.directory == id).map(|(partition, _)| partition.clone()).collect();
-        out.fact(Fact::DirectoryFailed { broker: self.id, directory: self.disk.directories[index].name.clone(), partitions: gone.clone() });
+        out.fact(match failure {
+            Some(cause) => Fact::DirectoryOffline { directory, cause },
+            None => Fact::DirectoryFailed { broker: self.id, directory, partitions: gone.clone() },
+        });
         for partition in gone {
             let was_leader = self.replicas.get(&partition).is_some_and(|r| r.leader_state().is_some());
             if let Some(replica) = self.replicas.get_mut(&partition) {
                 self.offline.insert(partition.clone(), (replica.topic_id, id));
                 let (from, to) = (replica.log.end_offset(), replica.log.start_offset());
-                if from > to {
+                if from > to && failure.is_none() {
                     out.fact(Fact::DataLost { partition: partition.clone(), from, to });
                 }
                 replica.role = ReplicaRole::Follower { leader: NO_LEADER };
             }
             self.on_leadership_lost(now, &partition, was_leader, out);
-            self.replicas.remove(&partition);
-            self.disk.high_watermarks.remove(&partition);
+            match self.replicas.remove(&partition).filter(|_| failure.is_some()) {
+                Some(mut replica) => {
+                    replica.log.crash();
+                    self.disk.logs.insert(partition, (replica.topic_id, replica.log));
+                }
+                None => _ = self.disk.high_watermarks.remove(&partition),
+            }
         }
         let has_metadata_log = index == 0 && self.zk.is_none();
         if has_metadata_log || self.disk.directories.iter().all(|d| !d.online) {
@@ -280,12 +344,18 @@ impl Broker {
 
     /// Queues a write if the disk is slow. Otherwise returns the write, for the caller to perform immediately.
     pub(super) fn wait_for_disk(&mut self, now: Micros, write: DiskWrite, out: &mut Effects) -> Option<DiskWrite> {
-        if self.disk.latency == 0 && self.writes.is_empty() {
+        // The page cache and read-ahead hide the time of one transfer, so each waits only for those before it.
+        let transferred_at = self.disk.rate.map_or(now, |rate| {
+            let free_at = self.disk_free_at.max(now);
+            self.disk_free_at = free_at.saturating_add(transfer_time(write.bytes(), rate));
+            free_at
+        });
+        if self.disk.latency == 0 && self.writes.is_empty() && transferred_at == now {
             return Some(write);
         }
         // A disk performs writes sequentially.
         let free_at = self.writes.back().map_or(now, |(due, _)| *due);
-        let due = free_at + self.disk.latency;
+        let due = free_at.max(transferred_at) + self.disk.latency;
         self.writes.push_back((due, write));
         self.set_timer(due, BrokerTimer::Write, out);
         None
@@ -297,6 +367,7 @@ impl Broker {
             match write {
                 DiskWrite::Request(incoming) => self.dispatch_request(now, incoming, out),
                 DiskWrite::Reply(reply) => self.on_fetch_reply(now, &reply, out),
+                DiskWrite::Response(ticket, response) => out.respond(ticket, response),
             }
         }
     }

@@ -1,13 +1,14 @@
 //! Fetch requests: reading for followers and consumers (`ReplicaManager.fetchMessages`), and waiting for more records (`DelayedFetch`).
 
 use super::Broker;
+use super::disk::DiskWrite;
 use super::replica::Replica;
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fetch_session::{CachedPartition, FetchSession};
 use crate::protocol::{BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, Request, Response};
 use crate::record::{TopicId, TopicPartition};
-use crate::sim::network::Ticket;
+use crate::sim::network::{Payload, Ticket};
 use crate::sim::{Micros, ShortVec, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
@@ -44,14 +45,13 @@ impl Broker {
         }
         let answer = match fetch.replica {
             Some(follower) => self.read_for_follower(now, fetch, follower, &session, out),
-            None => self.read(fetch, &session),
+            None => self.read(now, fetch, &session),
         };
         let segments = self.fetched_segments(fetch, &session);
         let is_ready =
-            must_respond(&answer) || size_bytes(&answer) >= min_bytes(fetch) || self.has_enough_in_logs(fetch, &session, &segments);
+            must_respond(&answer) || size_bytes(&answer) >= min_bytes(fetch).into() || self.has_enough_in_logs(fetch, &session, &segments);
         if fetch.max_wait <= 0 || session.partitions().is_empty() || is_ready {
-            session.record_response(&answer);
-            self.respond_to_fetch(ticket, answer, out);
+            self.respond_to_fetch(now, ticket, fetch, &mut session, answer, out);
         } else {
             let deadline = now + fetch.max_wait;
             self.fetches.insert(ticket, DelayedFetch { request, deadline, segments });
@@ -61,7 +61,7 @@ impl Broker {
         // After the read, the follower's progress may have committed a coordinator's write, and caused the next one.
         if is_follower && self.fetches.contains_key(&ticket) {
             for partition in self.coordinator_appends.iter().map(|append| append.partition.clone()).collect::<Vec<_>>() {
-                self.complete_fetches(&partition, out);
+                self.complete_fetches(now, &partition, out);
             }
         }
     }
@@ -101,6 +101,7 @@ impl Broker {
             }
             answer.extend(news);
         });
+        self.limit_replication(now, fetch, follower, &mut answer);
         for (partition, in_sync) in moved {
             if !in_sync {
                 self.expand_isr(partition, follower.id, out);
@@ -146,12 +147,13 @@ impl Broker {
     }
 
     /// Reads all partitions of a session, without side effects. Unchanged partitions are omitted.
-    fn read(&mut self, fetch: &FetchRequest, session: &FetchSession) -> Vec<FetchedPartition> {
+    fn read(&mut self, now: Micros, fetch: &FetchRequest, session: &FetchSession) -> Vec<FetchedPartition> {
         let mut answer = Vec::new();
-        if fetch.replica.is_some() {
+        if let Some(follower) = fetch.replica {
             self.visit_replicas(session, |broker, cached, replica| {
                 answer.extend(broker.read_if_changed(fetch, cached, replica.as_deref()))
             });
+            self.limit_replication(now, fetch, follower, &mut answer);
         } else {
             let news = |cached: &CachedPartition| {
                 self.read_if_changed(fetch, cached, self.replicas.get(&cached.requested.partition).map(Box::as_ref))
@@ -166,11 +168,70 @@ impl Broker {
         answer
     }
 
-    fn respond_to_fetch(&self, ticket: Ticket, mut answer: Vec<FetchedPartition>, out: &mut Effects) {
+    /// Applies the throttle and `replica.fetch.response.max.bytes` to a response for a follower.
+    fn limit_replication(&mut self, now: Micros, fetch: &FetchRequest, follower: BrokerEpoch, answer: &mut [FetchedPartition]) {
+        if answer.iter().all(|got| got.batches.is_empty()) {
+            return;
+        }
+        self.apply_leader_throttle(now, follower.id, answer);
+        // The partitions take turns, because Kafka moves those that have returned records to the end of the session.
+        let step = (fetch.max_bytes / fetch.partition_max_bytes.max(1)).max(1) as usize;
+        let (later, first) = answer.split_at_mut((fetch.session_epoch as usize).wrapping_mul(step) % answer.len());
+        let mut total = 0;
+        for got in first.iter_mut().chain(later) {
+            match got.record_bytes() {
+                bytes if total == 0 || total + bytes <= fetch.max_bytes.into() => total += bytes,
+                _ => got.batches.clear(),
+            }
+        }
+    }
+
+    /// Fails the waiting fetches of followers, which then begin new sessions.
+    pub(super) fn end_follower_sessions(&mut self, out: &mut Effects) {
+        let is_follower = |delayed: &DelayedFetch| delayed.fetch().is_some_and(|fetch| fetch.replica.is_some());
+        for ticket in Vec::from_iter(self.fetches.iter().filter(|(_, delayed)| is_follower(delayed)).map(|(ticket, _)| *ticket)) {
+            self.fetches.remove(&ticket);
+            self.fetch_sessions.remove(&ticket.connection);
+            out.respond(ticket, Response::Error(ErrorCode::FetchSessionIdNotFound));
+        }
+    }
+
+    fn respond_to_fetch(
+        &mut self,
+        now: Micros,
+        ticket: Ticket,
+        fetch: &FetchRequest,
+        session: &mut FetchSession,
+        mut answer: Vec<FetchedPartition>,
+        out: &mut Effects,
+    ) {
+        let bytes = size_bytes(&answer);
+        if fetch.replica.is_some() {
+            self.record_replication_sent(now, &answer);
+            self.traffic.0.replication_bytes_out += bytes;
+        } else if let Some(time) = self.throttle_fetch(now, ticket, bytes, out) {
+            return out.respond(ticket, Response::Throttled(time));
+        } else {
+            self.traffic.0.bytes_out += bytes;
+        }
+        session.record_response(&answer);
         for got in answer.iter_mut().filter(|got| matches!(got.error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch)) {
             got.current_leader = self.current_leader(&got.partition);
         }
-        out.respond(ticket, Response::Fetch(answer));
+        if self.disk.rate.is_none() || answer.iter().all(|got| self.is_in_page_cache(got)) {
+            out.respond(ticket, Response::Fetch(answer));
+        } else if let Some(DiskWrite::Response(_, response)) =
+            self.wait_for_disk(now, DiskWrite::Response(ticket, Response::Fetch(answer)), out)
+        {
+            out.respond(ticket, response);
+        }
+    }
+
+    /// The page cache is taken to hold the active segment of each log, without its history.
+    fn is_in_page_cache(&self, got: &FetchedPartition) -> bool {
+        got.batches
+            .first()
+            .is_none_or(|first| !first.is_history() && self.log(&got.partition).is_none_or(|log| log.is_recent(first.base_offset)))
     }
 
     /// Reads one partition of a session, or returns `None` if the response can omit it (`CachedPartition.maybeUpdateResponseData`).
@@ -229,7 +290,7 @@ impl Broker {
     }
 
     /// Completes the fetch requests that were waiting for a partition.
-    pub(super) fn complete_fetches(&mut self, partition: &TopicPartition, out: &mut Effects) {
+    pub(super) fn complete_fetches(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let replica = self.replicas.get(partition);
         let with_news = self.fetches.iter().filter(|(ticket, delayed)| {
             let cached = self.fetch_sessions.get(&ticket.connection).and_then(|session| session.partition(partition));
@@ -238,22 +299,21 @@ impl Broker {
                 .is_some_and(|(cached, fetch)| replica.is_none_or(|replica| may_have_data(replica, fetch, &cached.requested)))
         });
         for ticket in with_news.map(|(ticket, _)| *ticket).collect::<ShortVec<_>>() {
-            self.try_complete_fetch(ticket, false, out);
+            self.try_complete_fetch(now, ticket, false, out);
         }
     }
 
     /// Completes a delayed fetch if it has enough data or has expired (`is_up`). The follower's state is not updated here, because it was
     /// updated when the request arrived.
-    pub(super) fn try_complete_fetch(&mut self, ticket: Ticket, is_up: bool, out: &mut Effects) {
+    pub(super) fn try_complete_fetch(&mut self, now: Micros, ticket: Ticket, is_up: bool, out: &mut Effects) {
         let Some(DelayedFetch { request, segments, .. }) = self.fetches.get(&ticket).cloned() else { return };
         let Request::Fetch(fetch) = &*request else { return };
         let mut session = self.take_session(ticket);
-        let answer = self.read(fetch, &session);
+        let answer = self.read(now, fetch, &session);
         let has_enough = if min_bytes(fetch) == 1 { size_bytes(&answer) > 0 } else { self.has_enough_in_logs(fetch, &session, &segments) };
         if is_up || has_enough || must_respond(&answer) {
             self.fetches.remove(&ticket);
-            session.record_response(&answer);
-            self.respond_to_fetch(ticket, answer, out);
+            self.respond_to_fetch(now, ticket, fetch, &mut session, answer, out);
         }
         self.fetch_sessions.insert(ticket.connection, session);
     }
@@ -337,7 +397,8 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
     if p.fetch_offset < bound {
         // A read returns the records of one segment (`LocalLog.read`).
         let first = log.batches(p.fetch_offset, bound).next().map_or(bound, |batch| batch.base_offset);
-        answer.batches = log.read(p.fetch_offset, bound.min(log.segment_offsets(first).end), fetch.partition_max_bytes);
+        answer.batches =
+            log.read(p.fetch_offset, bound.min(log.segment_offsets(first).end), fetch.partition_max_bytes.min(fetch.max_bytes));
         if fetch.isolation == Isolation::LastStable
             && let (Some(first), Some(last)) = (answer.batches.first(), answer.batches.last())
         {
@@ -368,8 +429,8 @@ fn must_respond(answer: &[FetchedPartition]) -> bool {
     answer.iter().any(|p| !p.error.is_none() || p.diverging.is_some() || p.preferred_read_replica.is_some())
 }
 
-fn size_bytes(answer: &[FetchedPartition]) -> i32 {
-    answer.iter().flat_map(|p| &p.batches).map(|batch| batch.size_bytes()).sum()
+fn size_bytes(answer: &[FetchedPartition]) -> i64 {
+    answer.iter().map(Payload::record_bytes).sum()
 }
 
 /// A fetch does not wait for more bytes than it can return (`KafkaApis.handleFetchRequest`).

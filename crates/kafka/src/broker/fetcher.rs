@@ -13,7 +13,8 @@ use crate::protocol::{
     BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, ListedOffset, OffsetQuery, Request, Response,
 };
 use crate::record::{TopicPartition, is_internal};
-use crate::sim::{Micros, NodeId, ShortVec};
+use crate::sim::network::Payload;
+use crate::sim::{MILLISECOND, Micros, NodeId, ShortVec};
 use crate::timer::BrokerTimer;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -62,6 +63,7 @@ impl Broker {
         if !self.image.brokers.contains_key(&leader) || self.fetchers.get(&leader).is_some_and(|f| f.in_flight.is_some()) {
             return;
         }
+        let held_back = self.held_back_partitions(now);
         let follows = |r: &&Replica| matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader);
         let followers = Vec::from_iter(self.replicas.values().map(Box::as_ref).filter(follows));
         if let Some(call) = self.request_epoch_end_offsets(now, leader, &followers, out) {
@@ -69,11 +71,13 @@ impl Broker {
             return;
         }
         let followed = || followers.iter().copied().filter(|r| !r.fetch_failed);
-        let is_ready = |r: &&Replica| r.fetch_not_before <= now && !r.needs_epoch_end_offset;
+        let is_ready = |r: &&Replica| r.fetch_not_before <= now && !r.needs_epoch_end_offset && !held_back.contains(&r.partition);
         if !followed().any(|r| is_ready(&r)) {
             if followed().next().is_none() {
                 // Remove the idle fetcher; a later one begins a new fetch session (`AbstractFetcherManager.shutdownIdleFetcherThreads`).
                 self.fetchers.remove(&leader);
+            } else if followed().any(|r| held_back.contains(&r.partition)) {
+                self.set_timer(now + self.settings.replica_fetch_backoff.max(MILLISECOND), BrokerTimer::Fetcher(leader), out);
             } else if let Some(next) = followed().map(|r| r.fetch_not_before).filter(|at| *at > now).min() {
                 self.set_timer(next, BrokerTimer::Fetcher(leader), out);
             }
@@ -119,20 +123,27 @@ impl Broker {
         match &reply.result {
             Ok(Response::Fetch(answer)) => {
                 let mut with_news = ShortVec::new();
-                let mut replicas = std::mem::take(&mut self.replicas);
                 for fetched in answer {
                     let Some(asked) = session.partition(&fetched.partition) else { continue };
-                    let Some(replica) = replicas.get_mut(&fetched.partition) else { continue };
-                    let before = replica.high_watermark;
-                    self.apply_fetched(now, leader, asked, fetched, replica, out);
-                    if replica.high_watermark > before {
-                        with_news.push(&fetched.partition);
+                    let bytes = fetched.record_bytes();
+                    if self.reserve_space(now, &fetched.partition, bytes, out).is_err() {
+                        continue;
                     }
+                    self.traffic.0.replication_bytes_in += bytes;
+                    let mut replicas = std::mem::take(&mut self.replicas);
+                    if let Some(replica) = replicas.get_mut(&fetched.partition) {
+                        let before = replica.high_watermark;
+                        self.apply_fetched(now, leader, asked, fetched, replica, out);
+                        if replica.high_watermark > before {
+                            with_news.push(&fetched.partition);
+                        }
+                    }
+                    self.replicas = replicas;
                 }
-                self.replicas = replicas;
+                self.record_replication_fetched(now, answer);
                 // Delayed fetches on a follower can only come from consumers that read from it.
                 if !self.fetches.is_empty() {
-                    with_news.into_iter().for_each(|partition| self.complete_fetches(partition, out));
+                    with_news.into_iter().for_each(|partition| self.complete_fetches(now, partition, out));
                 }
             }
             Ok(Response::Error(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => session.reset(),
@@ -165,7 +176,8 @@ impl Broker {
         r: &mut Replica,
         out: &mut Effects,
     ) {
-        let internal = || is_internal(&asked.partition.topic);
+        // A fact for each slice of history would crowd out all others.
+        let is_unreported = || is_internal(&asked.partition.topic) || fetched.batches.last().is_some_and(|batch| batch.is_history());
         let flush = if fetched.batches.is_empty() { FlushPolicy::NEVER } else { self.log_config(&asked.partition.topic).flush };
         let still = matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader)
             && (asked.current_leader_epoch < 0 || r.leader_epoch == asked.current_leader_epoch)
@@ -173,7 +185,7 @@ impl Broker {
             && r.log.end_offset() == asked.fetch_offset
             && r.topic_id == asked.topic_id;
         if !still {
-            if let (Some(first), Some(last), false) = (fetched.batches.first(), fetched.batches.last(), internal()) {
+            if let (Some(first), Some(last), false) = (fetched.batches.first(), fetched.batches.last(), is_unreported()) {
                 out.fact(Fact::FetchIgnored {
                     partition: asked.partition.clone(),
                     base_offset: first.base_offset.max(asked.fetch_offset),
@@ -227,13 +239,14 @@ impl Broker {
             r.log.append_and_flush(batch.clone(), flush);
         }
         let end = r.log.end_offset();
-        if end > first && !internal() {
+        if end > first && !is_unreported() {
             out.fact(Fact::Replicated { partition: asked.partition.clone(), base_offset: first, last_offset: end - 1 });
         }
+        r.catch_up.0.record(now, fetched.high_watermark - end);
         let from = r.high_watermark;
         r.high_watermark = fetched.high_watermark.clamp(r.log.start_offset(), end);
         r.log.producers.on_high_watermark_updated(r.high_watermark);
-        if from != r.high_watermark && !internal() {
+        if from != r.high_watermark && !is_unreported() {
             out.fact(Fact::HighWatermarkLearned { partition: asked.partition.clone(), from, to: r.high_watermark });
         }
         if fetched.log_start_offset > r.log.start_offset() {

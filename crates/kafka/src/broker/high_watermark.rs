@@ -25,7 +25,7 @@ impl Broker {
             false => Fact::HighWatermarkAdvanced { partition: partition.clone(), from, to },
         });
         self.complete_produces(now, partition, out);
-        self.complete_fetches(partition, out);
+        self.complete_fetches(now, partition, out);
         self.complete_share_fetches(now, partition, out);
     }
 }

@@ -25,6 +25,9 @@ impl Broker {
         self.incarnation += 1;
         self.lifecycle_timer_id += 1;
         out.fact(Fact::Started);
+        if !self.can_write_metadata(out) {
+            return out.exit();
+        }
         self.mount_disk();
         if self.zk.is_some() {
             self.publishing = true;

@@ -1,6 +1,7 @@
 //! The configuration of a topic's logs (`LogConfig`), cached until some configuration changes.
 
 use super::Broker;
+use super::throttle::Throttle;
 use crate::config::{self, Config, Scope};
 use crate::log::FlushPolicy;
 use crate::log::cleaner::CompactionConfig;
@@ -28,6 +29,8 @@ pub struct LogConfig {
     /// `flush.ms`: the time after which the background flusher flushes the log.
     pub flush_interval: Micros,
     pub(super) retention: RetentionConfig,
+    /// `file.delete.delay.ms`.
+    pub(super) file_delete_delay: Micros,
     /// The compaction settings, or `None` if `cleanup.policy` does not contain `compact`.
     pub(super) compaction: Option<CompactionConfig>,
 }
@@ -37,6 +40,9 @@ pub struct LogConfig {
 pub(super) struct LogConfigCache {
     source: Rc<ConfigurationsImage>,
     topics: SortedMap<Topic, LogConfig>,
+    /// The replication throttles.
+    pub(super) leader: Option<Rc<Throttle>>,
+    pub(super) follower: Option<Rc<Throttle>>,
 }
 
 /// The cache can be recomputed, so it does not contribute to the state hash.
@@ -45,11 +51,17 @@ impl Hash for LogConfigCache {
 }
 
 impl Broker {
-    pub(super) fn log_config(&mut self, topic: &Topic) -> LogConfig {
+    /// The cache for the present configurations.
+    pub(super) fn limits(&mut self) -> &LogConfigCache {
         if !Rc::ptr_eq(&self.log_configs.source, &self.image.configs) {
-            self.log_configs = LogConfigCache { source: self.image.configs.clone(), topics: SortedMap::new() };
+            let [leader, follower] = ["leader", "follower"].map(|side| Throttle::new(&self.image, self.id, side).map(Rc::new));
+            self.log_configs = LogConfigCache { source: self.image.configs.clone(), topics: SortedMap::new(), leader, follower };
         }
-        if let Some(config) = self.log_configs.topics.get_by(|known| compare_topics(known, topic)) {
+        &self.log_configs
+    }
+
+    pub(super) fn log_config(&mut self, topic: &Topic) -> LogConfig {
+        if let Some(config) = self.limits().topics.get_by(|known| compare_topics(known, topic)) {
             return *config;
         }
         let config = self.read_log_config(topic);
@@ -103,6 +115,7 @@ impl LogConfig {
                 segment_ms: config.long("segment.ms").min(compaction.map_or(i64::MAX, |compaction| compaction.max_lag_ms)),
             },
             flush_interval: config.micros("flush.ms"),
+            file_delete_delay: config.micros("file.delete.delay.ms"),
             retention: RetentionConfig {
                 delete: policy.contains(&"delete"),
                 bytes: config.long("retention.bytes"),

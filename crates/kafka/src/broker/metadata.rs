@@ -250,16 +250,19 @@ impl Broker {
             out.fact(Fact::LeaderReplicaDeleted { partition: partition.clone() });
         }
         self.on_leadership_lost(now, partition, was_leader, out);
-        self.replicas.remove(partition);
+        if let Some(replica) = self.replicas.remove(partition) {
+            let delay = self.settings.topic_defaults.micros("file.delete.delay.ms");
+            self.delete_files_later(now, delay, replica.log.directory, replica.log.size_bytes());
+        }
         self.disk.high_watermarks.remove(partition);
         // Consumers can read from a follower, so their fetches still wait.
-        self.complete_fetches(partition, out);
+        self.complete_fetches(now, partition, out);
     }
 
     /// Completes the delayed requests for a partition after this broker has stopped leading it.
     pub(super) fn on_leadership_lost(&mut self, now: Micros, partition: &TopicPartition, was_leader: bool, out: &mut Effects) {
         self.complete_produces(now, partition, out);
-        self.complete_fetches(partition, out);
+        self.complete_fetches(now, partition, out);
         if let Some(replica) = self.replicas.get_mut(partition) {
             replica.verifications = Default::default();
         }
@@ -270,7 +273,7 @@ impl Broker {
     }
 
     fn leader_epoch_began(&mut self, now: Micros, partition: &TopicPartition, was_leader: bool, out: &mut Effects) {
-        self.complete_fetches(partition, out);
+        self.complete_fetches(now, partition, out);
         if !was_leader {
             self.load_coordinator(now, partition, out);
             self.on_share_leadership_gained(now, partition, out);

@@ -9,15 +9,21 @@ pub use disk::{Disk, LogDirectory};
 mod fetch;
 mod fetcher;
 mod high_watermark;
+mod history;
 mod isr;
 mod lifecycle;
 pub mod log_config;
 mod metadata;
 mod produce;
+mod quota;
+mod rate;
 mod refuse;
 pub mod replica;
 pub mod settings;
 pub mod share;
+mod storage;
+pub mod throttle;
+pub mod traffic;
 mod transactions;
 pub mod truncation;
 pub mod zk;
@@ -31,7 +37,7 @@ use crate::metadata::MetadataImage;
 use crate::protocol::{BrokerEpoch, QuorumLeader, Request};
 use crate::record::{DirectoryId, Topic, TopicId, TopicPartition};
 use crate::sim::network::Ticket;
-use crate::sim::{Micros, NodeId, SortedMap};
+use crate::sim::{Micros, NodeId, Observed, SortedMap};
 use crate::timer::{Alarm, BrokerTimer, Timer};
 use crate::transaction::coordinator::TransactionCoordinator;
 use fetch::DelayedFetch;
@@ -136,6 +142,12 @@ pub struct Broker {
     assignment_in_flight: bool,
     /// Writes queued for a slow disk, each with its completion time.
     writes: VecDeque<(Micros, disk::DiskWrite)>,
+    /// When the disk has transferred all bytes that it was given.
+    disk_free_at: Micros,
+    quotas: quota::ClientQuotas,
+    throttled: throttle::ThrottledTraffic,
+    #[serde(skip)]
+    pub traffic: Observed<traffic::Traffic>,
 }
 
 impl Broker {
@@ -195,6 +207,10 @@ impl Broker {
             unassigned: Vec::new(),
             assignment_in_flight: false,
             writes: VecDeque::new(),
+            disk_free_at: 0,
+            quotas: Default::default(),
+            throttled: Default::default(),
+            traffic: Observed::default(),
         }
     }
 
@@ -254,7 +270,7 @@ impl Broker {
                 due.sort();
                 for (_, ticket) in due {
                     self.expire_produce(now, ticket, out);
-                    self.try_complete_fetch(ticket, true, out);
+                    self.try_complete_fetch(now, ticket, true, out);
                 }
                 self.expire_coordinator_appends(now, out);
                 let appends = self.coordinator_appends.iter().filter_map(|append| append.deadline);
@@ -270,6 +286,8 @@ impl Broker {
             BrokerTimer::StartOffsetCheckpoint => self.checkpoint_start_offsets(now, out),
             BrokerTimer::AlterPartition => self.on_alter_partition_timer(now, out),
             BrokerTimer::Write => self.finish_writes(now, out),
+            BrokerTimer::Unmute => self.unmute_connections(now, out),
+            BrokerTimer::StorageFailure => self.on_storage_failure(now, out),
             BrokerTimer::Flush => self.flush_dirty_logs(now, out),
             BrokerTimer::Retention => self.check_retention(now, out),
             BrokerTimer::Cleaner => self.run_cleaner(now, out),
@@ -289,6 +307,7 @@ impl Broker {
     /// Ends a connection's fetch session and share sessions, after the client has closed the connection or died.
     pub fn on_connection_closed(&mut self, now: Micros, connection: u64, out: &mut Effects) {
         self.fetch_sessions.remove(&connection);
+        self.quotas.on_connection_closed(connection);
         self.end_share_sessions(now, connection, out);
     }
 

@@ -78,6 +78,7 @@ impl Broker {
                 self.append(now, partition, batch, acks == -1, Some(incoming.from), out)
             };
             if let Err(error) = done {
+                self.traffic.0.failed_produces += 1;
                 out.fact(Fact::ProduceRefused { partition: partition.clone(), error, is_unverified: unverified == Some(error) });
             }
             statuses.push(ProducePartitionStatus::new(partition, done, acks == -1));
@@ -89,7 +90,7 @@ impl Broker {
         }
         for (partition, _) in batches {
             self.advance_high_watermark(now, partition, out);
-            self.complete_fetches(partition, out);
+            self.complete_fetches(now, partition, out);
         }
     }
 
@@ -124,13 +125,14 @@ impl Broker {
         out: &mut Effects,
     ) -> Result<AppendedOffsets, ErrorCode> {
         let config = self.log_config(&partition.topic);
+        let bytes = i64::from(batch.size_bytes());
         let Some(replica) = self.replicas.get_mut(partition) else { return Err(self.missing_replica_error(partition)) };
         let min = replica.effective_min_isr(config.min_insync_replicas, &self.settings);
         let leader = replica.leader_state().ok_or(ErrorCode::NotLeaderOrFollower)?;
         if all && leader.isr.len() < min {
             return Err(ErrorCode::NotEnoughReplicas);
         }
-        if batch.size_bytes() > config.max_message_bytes {
+        if bytes > config.max_message_bytes.into() {
             return Err(ErrorCode::MessageTooLarge);
         }
         let is_marker = matches!(batch.kind, BatchKind::Commit | BatchKind::Abort);
@@ -157,6 +159,9 @@ impl Broker {
             return Err(ErrorCode::OutOfOrderSequenceNumber);
         }
         replica.verifications.remove(&batch.producer_id);
+        self.reserve_space(now, partition, bytes, out)?;
+        self.traffic.0.bytes_in += bytes;
+        let replica = self.replicas.get_mut(partition).ok_or(ErrorCode::KafkaStorageError)?;
         let base_offset = replica.log.end_offset();
         let last_offset = base_offset + (batch.last_offset - batch.base_offset);
         let leader_epoch = replica.leader_epoch;
@@ -271,6 +276,7 @@ impl Broker {
                 base_offset: status.base_offset,
                 leader_epoch: status.leader_epoch,
                 current_leader,
+                throttle_time: self.quotas.throttle_time(ticket),
             });
         }
         out.respond(ticket, Response::Produce(answer));

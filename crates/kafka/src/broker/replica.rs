@@ -1,13 +1,14 @@
 //! A replica of a partition as leader or follower: its high watermark and its ISR (Partition).
 
 use super::BrokerSettings;
+use super::traffic::CatchUp;
 use crate::errors::ErrorCode;
 use crate::log::Log;
 use crate::log::producer_state::VerificationState;
 use crate::protocol::BrokerEpoch;
 use crate::record::{TopicId, TopicPartition};
 use crate::sim::network::Ticket;
-use crate::sim::{Micros, SortedMap};
+use crate::sim::{Micros, Observed, SortedMap};
 use serde::{Deserialize, Serialize};
 
 /// What a leader knows about a follower (ReplicaState).
@@ -108,6 +109,8 @@ pub struct Replica {
     /// Whether the follower must send OffsetForLeaderEpoch before it fetches. The response gives the end offset of the follower's latest
     /// epoch in the leader's log (KIP-101, KIP-279).
     pub(crate) needs_epoch_end_offset: bool,
+    #[serde(skip)]
+    pub catch_up: Observed<CatchUp>,
 }
 
 impl Replica {
@@ -137,6 +140,7 @@ impl Replica {
             fetch_not_before: 0,
             fetch_failed: false,
             needs_epoch_end_offset: false,
+            catch_up: Observed::default(),
         }
     }
 

@@ -231,8 +231,15 @@ impl Broker {
     fn write_markers(&mut self, now: Micros, ticket: Ticket, markers: &EndMarkers, out: &mut Effects) {
         let EndMarkers { producer, commit, coordinator_epoch, .. } = *markers;
         let marker = CoordinatorRecord::EndMarker { producer_id: producer.id, commit, coordinator_epoch };
-        let record =
-            Record { id: None, key: None, value: None, timestamp_ms: now / MILLISECOND, coordinator: Some(Rc::new(marker)), headers: None };
+        let record = Record {
+            id: None,
+            key: None,
+            value: None,
+            timestamp_ms: now / MILLISECOND,
+            coordinator: Some(Rc::new(marker)),
+            headers: None,
+            filler_bytes: 0,
+        };
         let kind = if commit { BatchKind::Commit } else { BatchKind::Abort };
         let batch = RecordBatch { producer_id: producer.id, producer_epoch: producer.epoch, kind, ..RecordBatch::new([record]) };
         let strict = self.settings.transactions.refuses_late_markers && markers.bumps_epoch;
@@ -256,7 +263,7 @@ impl Broker {
         self.await_produce(ticket, delayed, out);
         for partition in &markers.partitions {
             self.advance_high_watermark(now, partition, out);
-            self.complete_fetches(partition, out);
+            self.complete_fetches(now, partition, out);
             self.check_coordinator_appends(now, partition, out);
         }
     }

@@ -20,7 +20,7 @@ pub struct Delivery {
 
 impl FetchedPartition {
     /// Calls `receive` with each of at most `limit` records from `fetch_offset` on. Markers and the records of the response's aborted
-    /// transactions only advance the position.
+    /// transactions only advance the position. Without a limit, `receive` gets only the last record of each batch of history.
     pub fn deliver(&self, fetch_offset: i64, limit: usize, mut receive: impl FnMut(i64, &Record)) -> Delivery {
         let mut delivery = Delivery {
             topic_id: self.topic_id,
@@ -53,7 +53,14 @@ impl FetchedPartition {
             if is_aborted || matches!(batch.kind, BatchKind::Commit | BatchKind::Abort) {
                 continue;
             }
-            for (offset, record) in batch.iter().filter(|(offset, _)| *offset >= fetch_offset) {
+            let mut from = fetch_offset;
+            if batch.is_history() && limit == usize::MAX {
+                let skipped = OffsetRange { epoch: batch.leader_epoch, from: from.max(batch.base_offset), to: batch.last_offset };
+                skipped.append_to(&mut delivery.ranges);
+                delivery.records += (skipped.to - skipped.from) as usize;
+                from = skipped.to;
+            }
+            for (offset, record) in batch.iter_from(from) {
                 if delivery.records == limit {
                     delivery.next_offset = offset;
                     break;

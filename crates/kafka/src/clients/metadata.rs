@@ -69,6 +69,8 @@ struct NodeState {
     broken: usize,
     failures: u32,
     retry_at: Micros,
+    /// The end of the throttle time in the node's last response.
+    throttled_until: Micros,
 }
 
 /// The effect of a reply on the metadata cache.
@@ -213,9 +215,9 @@ impl ClientMetadata {
         self.nodes.get(&node).map_or(0, |state| state.in_flight)
     }
 
-    /// The earliest time at which the client can send to this node: 0 if connected, or else the end of the reconnect backoff.
+    /// The earliest time at which the client can send to this node: the end of its throttle time, or of the reconnect backoff.
     pub(crate) fn ready_at(&self, node: NodeId) -> Micros {
-        self.nodes.get(&node).map_or(0, |state| if state.connected { 0 } else { state.retry_at })
+        self.nodes.get(&node).map_or(0, |state| if state.connected { state.throttled_until } else { state.retry_at })
     }
 
     // ---- tracked topics
@@ -282,7 +284,8 @@ impl ClientMetadata {
         let count = if broken { &mut state.broken } else { &mut state.in_flight };
         *count = count.saturating_sub(1);
         match reply.result {
-            Ok(_) => {
+            Ok(ref response) => {
+                state.throttled_until = Some(response.throttle_time()).filter(|time| *time > 0).map_or(0, |time| now + time);
                 state.connected = true;
                 state.failures = 0;
             }

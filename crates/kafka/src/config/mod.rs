@@ -34,6 +34,8 @@ pub enum Scope {
     Consumer,
     Admin,
     Group,
+    /// The quotas of a client.
+    Quota,
 }
 
 impl Scope {
@@ -46,6 +48,7 @@ impl Scope {
             Scope::Consumer => "consumer",
             Scope::Admin => "admin client",
             Scope::Group => "group",
+            Scope::Quota => "quota",
         }
     }
 }
@@ -59,6 +62,7 @@ impl fmt::Display for Scope {
             Scope::Consumer => "consumer",
             Scope::Admin => "admin",
             Scope::Group => "group",
+            Scope::Quota => "quota",
         })
     }
 }
@@ -130,6 +134,7 @@ static TABLE: LazyLock<SortedMap<Scope, SortedMap<&'static str, ConfigKey>>> = L
             "[admin]" => scopes = &[Scope::Admin],
             "[client]" => scopes = &[Scope::Producer, Scope::Consumer, Scope::Admin],
             "[group]" => scopes = &[Scope::Group],
+            "[quota]" => scopes = &[Scope::Quota],
             line => {
                 for scope in scopes {
                     table.entry(*scope).or_default().extend(parse_key(line).map(|key| (key.name, key)));

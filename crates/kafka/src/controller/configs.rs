@@ -44,7 +44,7 @@ impl Controller {
         if self.settings.elr_enabled && min_isr_changed {
             let topic = match resource {
                 ConfigResource::Topic(topic) => Some(topic.clone()),
-                ConfigResource::Broker(_) | ConfigResource::Group(_) => None,
+                ConfigResource::Broker(_) | ConfigResource::Group(_) | ConfigResource::Client(_) => None,
             };
             self.write(MetadataRecord::ClearElr { topic });
         }
@@ -55,7 +55,8 @@ impl Controller {
 /// The name of a resource as it appears in facts.
 pub fn resource_name(resource: &ConfigResource) -> Rc<str> {
     match resource {
-        ConfigResource::Topic(name) | ConfigResource::Group(name) => name.clone(),
+        ConfigResource::Topic(name) | ConfigResource::Group(name) | ConfigResource::Client(Some(name)) => name.clone(),
+        ConfigResource::Client(None) => "clients".into(),
         ConfigResource::Broker(None) => "brokers".into(),
         ConfigResource::Broker(Some(id)) => format!("broker-{id}").into(),
     }
@@ -125,6 +126,7 @@ fn scope_of(resource: &ConfigResource) -> Scope {
         ConfigResource::Topic(_) => Scope::Topic,
         ConfigResource::Broker(_) => Scope::Broker,
         ConfigResource::Group(_) => Scope::Group,
+        ConfigResource::Client(_) => Scope::Quota,
     }
 }
 
@@ -145,7 +147,11 @@ pub(crate) fn check_configs(
     configs: &Configs,
     server: &Config,
 ) -> Result<(), AdminError> {
-    let error = if matches!(resource, ConfigResource::Broker(_)) { ErrorCode::InvalidRequest } else { ErrorCode::InvalidConfig };
+    let error = if matches!(resource, ConfigResource::Broker(_) | ConfigResource::Client(_)) {
+        ErrorCode::InvalidRequest
+    } else {
+        ErrorCode::InvalidConfig
+    };
     let refused = |wrong| AdminError { error, message: None, config: Some(Rc::new(wrong)) };
     let mut all = Config { scope: scope_of(resource), set: present.cloned().unwrap_or_default() };
     for (name, value) in configs {
@@ -155,6 +161,7 @@ pub(crate) fn check_configs(
         ConfigResource::Topic(_) => config::check_topic(&all),
         ConfigResource::Broker(id) => config::check_dynamic(&all, id.is_some()),
         ConfigResource::Group(_) => config::check_group(&all, server),
+        ConfigResource::Client(_) => Ok(()),
     };
     checked.map_err(refused)
 }

@@ -11,6 +11,9 @@ impl Fact {
         let mut fact = self.clone();
         // Every field is listed, so that a new one does not compile until it is classified here.
         match &mut fact {
+            Fact::HistoryAdded { partition: _, from, to, bytes: _ } => (*from, *to) = (0, 0),
+            Fact::ClientThrottled { client: _, api: _, time } => *time = 0,
+            Fact::ListenerFailed { partition: _, offset, attempt: _, recovery: _ } => *offset = 0,
             Fact::RecordSent { record, partition: _, key: _, choice: _, sent_at } => (record.number, *sent_at) = (0, 0),
             Fact::RecordAcknowledged { record, partition: _, offset, leader_epoch, sent_at } => {
                 (record.number, *leader_epoch) = (0, 0);
@@ -170,6 +173,9 @@ impl Fact {
             | Fact::PowerLost
             | Fact::DiskLost
             | Fact::DiskSlowed { latency: _ }
+            | Fact::LimitSet { resource: _, limit: _ }
+            | Fact::DirectoryOffline { directory: _, cause: _ }
+            | Fact::SegmentUnlinked { partition: _, base_offset: _ }
             | Fact::Paused
             | Fact::Resumed
             | Fact::LinkCut { from: _, to: _, both_ways: _, isolates: _ }

@@ -208,6 +208,7 @@ fn to_record(record: CoordinatorRecord, timestamp_ms: i64) -> Record {
         timestamp_ms,
         coordinator: Some(Rc::new(record)),
         headers: None,
+        filler_bytes: 0,
     }
 }
 

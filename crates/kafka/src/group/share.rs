@@ -125,6 +125,7 @@ impl ShareGroup {
             timestamp_ms,
             coordinator: Some(Rc::new(typed)),
             headers: None,
+            filler_bytes: 0,
         }
     }
 

@@ -64,6 +64,11 @@ impl Log {
                 kept.push(batch.clone());
                 continue;
             }
+            // The cleaner discards records without a key.
+            if batch.is_history() {
+                gone.push(batch.offsets());
+                continue;
+            }
             // Keep a stock client's batch that can't be decoded. Such a batch was sent before compaction was enabled for the topic.
             if opened.is_none() && matches!(batch.records, BatchRecords::Raw(_)) {
                 with_data.insert(batch.producer_id);
@@ -114,7 +119,7 @@ impl Log {
     }
 
     /// Replaces all batches.
-    fn store(&mut self, mut batches: Vec<Rc<RecordBatch>>) {
+    pub(super) fn store(&mut self, mut batches: Vec<Rc<RecordBatch>>) {
         self.active = batches.split_off(batches.len() - batches.len() % CHUNK_BATCHES);
         self.sealed = batches.chunks(CHUNK_BATCHES).map(|batches| Rc::new(Chunk::new(batches.to_vec()))).collect();
     }

@@ -6,6 +6,7 @@ pub mod producer_state;
 pub(crate) mod retention;
 mod segment;
 pub mod shared;
+mod unlink;
 
 use crate::record::{DirectoryId, OffsetRange, RecordBatch};
 use crate::sim::{Micros, SortedMap};
@@ -14,6 +15,7 @@ use producer_state::ProducerStates;
 use segment::Segment;
 use serde::{Deserialize, Serialize};
 use shared::ChunkCache;
+use std::ops::Range;
 use std::rc::Rc;
 
 /// The number of batches in a chunk. Snapshots share chunks, so this affects only performance.
@@ -72,6 +74,10 @@ pub struct Log {
     pub producers: ProducerStates,
     /// The log end offset at the last producer state snapshot.
     snapshot_at: i64,
+    /// The base offsets of the segments whose files are deleted, although the running broker still has them open.
+    unlinked: Vec<i64>,
+    /// See [`Log::holes`].
+    holes: Vec<Range<i64>>,
 }
 
 impl Log {
@@ -118,6 +124,14 @@ impl Log {
             Some(last) => last.to = self.end_offset,
             None => self.appended_ranges.push(OffsetRange { epoch: batch.leader_epoch, from: batch.base_offset, to: self.end_offset }),
         }
+        // A follower copies history in slices. It keeps one batch for each segment, as the leader does.
+        if batch.is_history()
+            && let Some(last) = self.active.last_mut().filter(|last| last.base_offset >= self.active_segment.base_offset)
+            && let Some(joined) = last.joined_with(&batch)
+        {
+            *last = Rc::new(joined);
+            return;
+        }
         self.active.push(batch);
         if self.active.len() == CHUNK_BATCHES {
             let batches = std::mem::take(&mut self.active);
@@ -158,10 +172,7 @@ impl Log {
     pub fn find_by_timestamp(&self, from: i64, timestamp_ms: i64) -> Option<(i64, i64)> {
         let mut batches = self.batches(from, self.end_offset).filter(|batch| batch.max_timestamp_ms() >= Some(timestamp_ms));
         // A batch's only match can lie before `from`. Kafka then goes on to the next batch (`FileRecords.searchForTimestamp`).
-        let found = batches.find_map(|batch| {
-            batch.decode().ok()?.into_iter().find(|(offset, record)| *offset >= from && record.timestamp_ms >= timestamp_ms)
-        });
-        found.map(|(offset, record)| (offset, record.timestamp_ms))
+        batches.find_map(|batch| batch.find_by_timestamp(from, timestamp_ms, true))
     }
 
     /// Finds the record with the largest timestamp (`ListOffsetsRequest.MAX_TIMESTAMP`). Returns its offset, timestamp and leader epoch.
@@ -169,8 +180,8 @@ impl Log {
     pub fn find_max_timestamp(&self) -> Option<(i64, i64, i32)> {
         let batches = self.batches(0, self.end_offset);
         let batch = batches.reduce(|a, b| if b.max_timestamp_ms() > a.max_timestamp_ms() { b } else { a })?;
-        let found = batch.decode().ok()?.into_iter().find(|(_, record)| Some(record.timestamp_ms) == batch.max_timestamp_ms());
-        found.map(|(offset, record)| (offset, record.timestamp_ms, batch.leader_epoch))
+        let (offset, timestamp_ms) = batch.find_by_timestamp(0, batch.max_timestamp_ms()?, true)?;
+        Some((offset, timestamp_ms, batch.leader_epoch))
     }
 
     /// Reads whole batches in `from..to`, up to `max_bytes` in total. The first batch is returned even if it is larger (LocalLog.read).
@@ -178,6 +189,17 @@ impl Log {
         let (mut bytes, mut out) = (0, Vec::new());
         for run in self.batch_slices(from) {
             for batch in run {
+                if batch.is_history() {
+                    let one = || batch.history_within(from, to.min(from.max(batch.base_offset) + 1)).filter(|_| out.is_empty());
+                    let Some(slice) = batch.history_slice(from, to, max_bytes - bytes).or_else(one) else { return out };
+                    let is_whole = slice.last_offset == batch.last_offset;
+                    bytes += slice.size_bytes();
+                    out.push(Rc::new(slice));
+                    if is_whole {
+                        continue;
+                    }
+                    return out;
+                }
                 bytes += batch.size_bytes();
                 if batch.base_offset >= to || bytes > max_bytes && !out.is_empty() {
                     return out;
@@ -201,7 +223,12 @@ impl Log {
             batches.append(&mut self.active);
             self.active = batches;
         }
-        // Batches are removed as a whole.
+        for batch in self.active.iter_mut().filter(|batch| batch.last_offset >= offset) {
+            if let Some(kept) = batch.history_within(0, offset) {
+                *batch = Rc::new(kept);
+            }
+        }
+        // Other batches than those of history are removed as a whole.
         let straddling = self.active.iter().find(|b| b.last_offset >= offset && b.base_offset < offset).map(|b| b.base_offset);
         self.active.retain(|b| b.last_offset < offset);
         self.end_offset = straddling.unwrap_or(offset);
@@ -221,6 +248,8 @@ impl Log {
             self.active_segment = self.closed.pop().unwrap_or(Segment::starting_at(self.end_offset));
         }
         self.active_segment = self.rebuild_segment(self.active_segment.base_offset, self.end_offset);
+        self.unlinked.retain(|base_offset| *base_offset <= self.active_segment.base_offset);
+        self.holes.retain(|hole| hole.start < self.end_offset);
     }
 
     /// Removes everything and starts again at `offset`.

@@ -49,9 +49,19 @@ impl Log {
         self.segments().next().map_or(0, |segment| segment.base_offset)
     }
 
-    /// The base offset of each segment, the oldest first.
-    pub fn segment_base_offsets(&self) -> impl Iterator<Item = i64> {
-        self.segments().map(|segment| segment.base_offset)
+    /// The base offset and the size of each segment that has a file, the oldest first.
+    pub fn segment_files(&self) -> impl Iterator<Item = (i64, i64)> {
+        self.segments().filter(|segment| !self.unlinked.contains(&segment.base_offset)).map(|segment| (segment.base_offset, segment.bytes))
+    }
+
+    /// The size of all segments.
+    pub fn size_bytes(&self) -> i64 {
+        self.segments().map(|segment| segment.bytes).sum()
+    }
+
+    /// Whether an offset is in the active segment.
+    pub(crate) fn is_recent(&self, offset: i64) -> bool {
+        offset >= self.active_segment.base_offset
     }
 
     /// The offsets of the segment that holds `offset`. Those of the active segment have no end.

@@ -104,6 +104,8 @@ pub enum ConfigResource {
     Broker(Option<i32>),
     /// A consumer group or share group.
     Group(Rc<str>),
+    /// The quotas of the clients with this `client.id`. `None` stands for the default, which applies to each id separately.
+    Client(Option<Rc<str>>),
 }
 
 /// The dynamic configurations by resource.

@@ -3,6 +3,7 @@
 
 mod api;
 pub mod group;
+mod payload;
 pub mod share;
 pub mod subscription;
 pub mod transaction;
@@ -482,12 +483,14 @@ pub struct ProducedPartition {
     pub leader_epoch: i32,
     /// The partition's current leader. It accompanies NOT_LEADER_OR_FOLLOWER if the broker knows the leader (KIP-951).
     pub current_leader: Option<LeaderIdAndEpoch>,
+    /// The response's `throttle_time_ms`: how long the broker does not read from the connection, because a quota is exceeded.
+    pub throttle_time: Micros,
 }
 
 impl ProducedPartition {
     /// The response for a batch that was not appended.
     pub fn failed(partition: TopicPartition, error: ErrorCode) -> ProducedPartition {
-        ProducedPartition { partition, error, base_offset: -1, leader_epoch: -1, current_leader: None }
+        ProducedPartition { partition, error, base_offset: -1, leader_epoch: -1, current_leader: None, throttle_time: 0 }
     }
 }
 
@@ -572,6 +575,8 @@ pub enum Response {
     ControlledShutdown { remaining: i32 },
     /// A block of producer ids.
     AllocateProducerIds { first: i64, count: i32 },
+    /// A Fetch response without partitions, because the client has exceeded its quota. It holds the throttle time.
+    Throttled(Micros),
 }
 
 impl Request {
@@ -639,7 +644,7 @@ impl Response {
             (Request::Metadata { .. }, Response::Metadata(_))
             | (Request::Inquiry(_) | Request::Relay { .. }, Response::Inquiry)
             | (Request::Produce { .. }, Response::Produce(_))
-            | (Request::Fetch(_), Response::Fetch(_))
+            | (Request::Fetch(_), Response::Fetch(_) | Response::Throttled(_))
             | (Request::ListOffsets { .. }, Response::ListOffsets(_))
             | (Request::OffsetForLeaderEpoch { .. }, Response::OffsetForLeaderEpoch(_))
             | (Request::InitProducerId, Response::InitProducerId { .. })

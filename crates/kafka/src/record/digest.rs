@@ -50,6 +50,7 @@ impl RecordBatch {
     pub fn digests(&self) -> Digests {
         match &self.records {
             BatchRecords::Raw(sent) => sent.digests.clone(),
+            BatchRecords::History(_) => None,
             BatchRecords::Simulated(records) => {
                 let contents = records.iter().map(|(_, record)| (record.key.as_deref(), record.value.as_deref()));
                 Some(contents.map(|(key, value)| RecordDigest::new(key.map(str::as_bytes), value.map(str::as_bytes))).collect())

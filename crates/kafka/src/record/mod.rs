@@ -5,6 +5,7 @@ pub mod coordinator;
 mod coordinator_size;
 mod digest;
 pub mod format;
+mod history;
 mod outline;
 pub mod recorded;
 mod sent;
@@ -13,6 +14,7 @@ mod validator;
 
 use coordinator::CoordinatorRecord;
 pub use digest::{Digests, RecordDigest};
+pub use history::History;
 pub(crate) use outline::{Outlines, RecordOutline};
 pub use sent::{KeyAndValue, RawRecords, RecordsUnavailable};
 use serde::{Deserialize, Serialize};
@@ -143,10 +145,15 @@ pub struct ProducerRecord {
     pub key: Option<Rc<str>>,
     pub value: Option<Rc<str>>,
     pub headers: Headers,
+    /// See [`Record::filler_bytes`].
+    pub filler_bytes: u32,
 }
 
+/// The character that fills a value up to its size.
+pub const FILLER: char = '.';
+
 /// A Kafka record.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Record {
     /// The id given when the record was sent. `None` for records that Kafka writes itself, such as coordinator records and markers.
     pub id: Option<RecordId>,
@@ -159,9 +166,16 @@ pub struct Record {
     /// summary.
     pub coordinator: Option<Rc<coordinator::CoordinatorRecord>>,
     pub headers: Headers,
+    /// How many bytes of [`FILLER`] follow `value`. They count for every size, and take no memory.
+    pub filler_bytes: u32,
 }
 
 impl Record {
+    /// The value with its filler, as a real client gets it.
+    pub fn whole_value(&self) -> Option<String> {
+        Some(self.value.as_deref()?.chars().chain(std::iter::repeat_n(FILLER, self.filler_bytes as usize)).collect())
+    }
+
     /// The name and value of each header.
     pub fn headers(&self) -> &[(Rc<str>, Option<Rc<str>>)] {
         self.headers.as_deref().map_or(&[], Vec::as_slice)
@@ -177,7 +191,7 @@ impl Record {
         let text = |t: &Option<Rc<str>>| t.as_ref().map_or(0, |t| t.len() as i32);
         match self.coordinator.as_deref().and_then(CoordinatorRecord::size_bytes) {
             Some(size) => size as i32,
-            None => 12 + text(&self.key) + text(&self.value) + self.header_bytes(),
+            None => 12 + text(&self.key) + text(&self.value) + self.filler_bytes as i32 + self.header_bytes(),
         }
     }
 
@@ -234,6 +248,8 @@ pub enum BatchRecords {
     Simulated(Rc<[(i32, Record)]>),
     /// Records from a stock client, kept as bytes.
     Raw(Rc<RawRecords>),
+    /// Records that a `fill` command has added.
+    History(Rc<History>),
 }
 
 impl From<Vec<(i32, Record)>> for BatchRecords {
@@ -247,6 +263,7 @@ impl BatchRecords {
         match self {
             BatchRecords::Simulated(records) => records.len(),
             BatchRecords::Raw(sent) => sent.len(),
+            BatchRecords::History(history) => history.count as usize,
         }
     }
 
@@ -254,11 +271,11 @@ impl BatchRecords {
         self.len() == 0
     }
 
-    /// Each simulated record with its offset delta. Empty for a stock client's batch.
+    /// Each simulated record with its offset delta. Empty for a stock client's batch and for history.
     pub fn simulated(&self) -> &[(i32, Record)] {
         match self {
             BatchRecords::Simulated(records) => records,
-            BatchRecords::Raw(_) => &[],
+            BatchRecords::Raw(_) | BatchRecords::History(_) => &[],
         }
     }
 }
@@ -298,6 +315,7 @@ impl RecordBatch {
         match &self.records {
             BatchRecords::Simulated(records) => BATCH_HEADER_BYTES + records.iter().map(|(_, r)| r.size_bytes()).sum::<i32>(),
             BatchRecords::Raw(sent) => sent.size_bytes(),
+            BatchRecords::History(history) => history.size_bytes(),
         }
     }
 
@@ -306,6 +324,7 @@ impl RecordBatch {
         match &self.records {
             BatchRecords::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).max(),
             BatchRecords::Raw(sent) => Some(sent.max_timestamp_ms()),
+            BatchRecords::History(history) => Some(history.record.timestamp_ms),
         }
     }
 
@@ -326,8 +345,16 @@ impl RecordBatch {
     /// Iterates over the records with their offsets. A stock client's records are placeholders without key or value;
     /// [`RecordBatch::decode`] returns their contents.
     pub fn iter(&self) -> impl Iterator<Item = (i64, &Record)> {
+        self.iter_from(self.base_offset)
+    }
+
+    /// Like [`RecordBatch::iter`], from an offset on. It skips the millions of records that history can have before that offset at no cost.
+    pub fn iter_from(&self, from: i64) -> impl Iterator<Item = (i64, &Record)> {
+        let history =
+            self.history().map(|history| (from.max(self.base_offset)..self.next_offset()).map(|offset| (offset, &history.record)));
         let sent = if let BatchRecords::Raw(sent) = &self.records { Some(sent.iter()) } else { None };
         let all = self.records.simulated().iter().map(|(delta, record)| (*delta, record)).chain(sent.into_iter().flatten());
-        all.map(|(delta, record)| (self.base_offset + i64::from(delta), record))
+        let all = all.map(|(delta, record)| (self.base_offset + i64::from(delta), record));
+        all.skip_while(move |(offset, _)| *offset < from).chain(history.into_iter().flatten())
     }
 }

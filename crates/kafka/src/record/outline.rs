@@ -39,7 +39,7 @@ impl RecordBatch {
     pub fn digests_by_offset(&self) -> Vec<(i64, RecordDigest)> {
         let digests = match &self.records {
             BatchRecords::Raw(sent) => sent.outlines().map(|all| all.iter().map(|outline| outline.digest).collect()),
-            BatchRecords::Simulated(_) => self.digests(),
+            BatchRecords::Simulated(_) | BatchRecords::History(_) => self.digests(),
         };
         self.iter().map(|(offset, _)| offset).zip(digests.unwrap_or_default().iter().copied()).collect()
     }

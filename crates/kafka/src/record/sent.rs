@@ -96,7 +96,15 @@ impl DecompressedRecords {
 
 impl RawRecords {
     pub(super) fn new(header: BatchHeader, bytes: Option<Bytes>) -> RawRecords {
-        let closed = Record { id: None, key: None, value: None, timestamp_ms: header.max_timestamp_ms, coordinator: None, headers: None };
+        let closed = Record {
+            id: None,
+            key: None,
+            value: None,
+            timestamp_ms: header.max_timestamp_ms,
+            coordinator: None,
+            headers: None,
+            filler_bytes: 0,
+        };
         RawRecords { header, deltas: None, is_kept: false, bytes, stored_outlines: None, digests: None, placeholder: closed }
     }
 
@@ -246,6 +254,7 @@ impl RecordBatch {
         let bytes = match &self.records {
             BatchRecords::Raw(sent) => sent.bytes.clone()?,
             BatchRecords::Simulated(records) => self.encode(records, ahead_ms, content).into(),
+            BatchRecords::History(history) => self.encode(&history.records(), ahead_ms, content).into(),
         };
         let mut first = [0; PREFIX_BYTES];
         first.copy_from_slice(&bytes[..PREFIX_BYTES]);
@@ -277,10 +286,7 @@ impl RecordBatch {
         let mut bytes = Vec::new();
         for (delta, record) in records {
             let (key, value) = match self.kind {
-                BatchKind::Data | BatchKind::Transactional => {
-                    let bytes = |text: &Option<Rc<str>>| text.as_ref().map(|text| text.as_bytes().to_vec());
-                    content(record).unwrap_or_else(|| (bytes(&record.key), bytes(&record.value)))
-                }
+                BatchKind::Data | BatchKind::Transactional => content(record).unwrap_or_else(|| key_and_value(record)),
                 // ControlRecordType and EndTransactionMarker, both in version 0.
                 BatchKind::Commit => {
                     (Some(vec![0, 0, 0, 1]), Some([vec![0, 0], record.coordinator_epoch().to_be_bytes().to_vec()].concat()))
@@ -297,8 +303,11 @@ impl RecordBatch {
     /// Decodes all records, with their offsets. Binary keys and values of stock clients become hexadecimal, and long ones are truncated.
     ///
     /// # Errors
-    /// Fails if a recording omitted the bytes, or they can't be decompressed or parsed.
+    /// Fails for history, if a recording omitted the bytes, or if they can't be decompressed or parsed.
     pub fn decode(&self) -> Result<Vec<(i64, Record)>, RecordsUnavailable> {
+        if self.is_history() {
+            return Err(RecordsUnavailable::LeftOut);
+        }
         let BatchRecords::Raw(sent) = &self.records else {
             return Ok(self.iter().map(|(offset, record)| (offset, record.clone())).collect());
         };
@@ -320,8 +329,7 @@ impl RecordBatch {
     /// See [`RecordBatch::decode`].
     pub fn contents(&self) -> Result<Vec<(i64, KeyAndValue)>, RecordsUnavailable> {
         let BatchRecords::Raw(sent) = &self.records else {
-            let bytes = |text: &Option<Rc<str>>| text.as_ref().map(|text| text.as_bytes().to_vec());
-            return Ok(self.iter().map(|(offset, record)| (offset, (bytes(&record.key), bytes(&record.value)))).collect());
+            return Ok(self.decode()?.iter().map(|(offset, record)| (*offset, key_and_value(record))).collect());
         };
         let read = |of: &EncodedRecord| (self.base_offset + i64::from(of.offset_delta), (of.key.map(Vec::from), of.value.map(Vec::from)));
         Ok(sent.decompress()?.records().iter().map(read).collect())
@@ -329,11 +337,14 @@ impl RecordBatch {
 
     /// Decodes the record at `offset`. Returns `None` if the batch has no record there.
     pub fn record_at(&self, offset: i64) -> Option<Result<Record, RecordsUnavailable>> {
-        let (_, record) = self.iter().find(|(at, _)| *at == offset)?;
-        if let BatchRecords::Simulated(_) = self.records {
-            return Some(Ok(record.clone()));
+        let (_, record) = self.iter_from(offset).next().filter(|(at, _)| *at == offset)?;
+        match &self.records {
+            BatchRecords::Simulated(_) => Some(Ok(record.clone())),
+            BatchRecords::History(history) => Some(Ok(history.record_at(offset - self.base_offset))),
+            BatchRecords::Raw(_) => {
+                self.decode().map(|records| records.into_iter().find(|(at, _)| *at == offset).map(|(_, record)| record)).transpose()
+            }
         }
-        self.decode().map(|records| records.into_iter().find(|(at, _)| *at == offset).map(|(_, record)| record)).transpose()
     }
 
     /// Whether any record has no key; a compacted topic rejects such records. Always false for a stock client's batch unless
@@ -343,6 +354,7 @@ impl RecordBatch {
             BatchRecords::Simulated(records) => records.iter().any(|(_, record)| record.key.is_none()),
             BatchRecords::Raw(sent) if sent.is_kept => sent.outlines().is_none_or(|all| all.iter().any(|record| !record.digest.has_key())),
             BatchRecords::Raw(_) => false,
+            BatchRecords::History(_) => true,
         }
     }
 
@@ -359,9 +371,13 @@ impl RecordBatch {
             BatchRecords::Raw(sent) => {
                 RecordBatch { records: BatchRecords::Raw(Rc::new(RawRecords { is_kept: true, ..(**sent).clone() })), ..self.clone() }
             }
-            BatchRecords::Simulated(_) => self.clone(),
+            BatchRecords::Simulated(_) | BatchRecords::History(_) => self.clone(),
         }
     }
+}
+
+fn key_and_value(record: &Record) -> KeyAndValue {
+    (record.key.as_ref().map(|key| key.as_bytes().to_vec()), record.whole_value().map(String::into_bytes))
 }
 
 /// Formats a key or value for display: text as it is, other bytes in hexadecimal.

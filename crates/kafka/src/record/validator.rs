@@ -45,6 +45,7 @@ impl RecordBatch {
         match &self.records {
             BatchRecords::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).min(),
             BatchRecords::Raw(sent) => Some(sent.header.base_timestamp_ms),
+            BatchRecords::History(history) => Some(history.timestamp_ms(0)),
         }
     }
 
@@ -55,6 +56,7 @@ impl RecordBatch {
                 let stamped = records.iter().map(|(delta, record)| (*delta, super::Record { timestamp_ms: now_ms, ..record.clone() }));
                 BatchRecords::Simulated(stamped.collect())
             }
+            BatchRecords::History(_) => self.records.clone(),
             BatchRecords::Raw(sent) => {
                 let stamp = |header: BatchHeader, max_timestamp_ms| BatchHeader {
                     attributes: header.attributes | LOG_APPEND_TIME_FLAG,

@@ -132,7 +132,7 @@ pub(crate) fn state_record(key: &ShareKey, state: Option<&ShareState>, timestamp
         state.map(|state| format!("start={} epoch={} batches={}", state.start_offset, state.state_epoch, state.batches.len()).into());
     let typed = CoordinatorRecord::ShareState { key: key.clone(), state: state.cloned() };
     let name = format!("{} {}", key.group, key.partition).into();
-    Record { id: None, key: Some(name), value, timestamp_ms, coordinator: Some(Rc::new(typed)), headers: None }
+    Record { id: None, key: Some(name), value, timestamp_ms, coordinator: Some(Rc::new(typed)), headers: None, filler_bytes: 0 }
 }
 
 /// Overlays new state batches on old ones and drops everything below the start offset (PersisterStateBatchCombiner).

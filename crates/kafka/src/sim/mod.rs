@@ -40,3 +40,16 @@ impl Hash for Origin {
 /// Identifies a node, which is a process on its own host: a broker, a controller, ZooKeeper or a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId(pub i32);
+
+/// How long `bytes` take at `rate` bytes per second, rounded up.
+pub fn transfer_time(bytes: i64, rate: i64) -> Micros {
+    (bytes.saturating_mul(SECOND) as u64).div_ceil(rate.max(1) as u64) as Micros
+}
+
+/// A measurement for those who watch a node. It has no effect on what the node does, so it is left out of the state's hash.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Observed<T>(pub T);
+
+impl<T> std::hash::Hash for Observed<T> {
+    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+}

@@ -396,6 +396,7 @@ impl TransactionCoordinator {
             timestamp_ms: now / MILLISECOND,
             coordinator: Some(Rc::new(CoordinatorRecord::Transaction { id: id.clone(), metadata: metadata.clone() })),
             headers: None,
+            filler_bytes: 0,
         };
         self.writes.insert(append, PendingWrite { id: id.clone(), partition, metadata, purpose });
         out.appends.push(CoordinatorAppend { id: append, partition, records: vec![record] });

@@ -50,6 +50,8 @@ pub enum Refusal {
     Answered(String),
     /// The argument of `world` cannot be loaded.
     World(LoadWorldError),
+    /// `fill` would add more segments than this.
+    TooManySegments(i64),
 }
 
 /// The condition that a command requires of a node, a partition or a log directory.
@@ -85,6 +87,8 @@ pub enum Requirement {
     Request(Rc<str>),
     /// The client must be waiting for a response from the named node.
     Response(Rc<str>),
+    /// A service that exists. A new one needs its topics.
+    Service,
 }
 
 /// Identifies an accepted command. Pass it to `World::take_answer` to get the command's output.
@@ -278,6 +282,12 @@ impl Cluster {
                 }
                 Ok(Some(PendingCommand::Stop { node }))
             }
+            // An instance that waits for its restart stays down.
+            Command::Kill { node } | Command::Stop { node }
+                if self.process(node).is_ok_and(|node| self.services.cancel_restart(node) && !self.is_up(node)) =>
+            {
+                Ok(None)
+            }
             Command::Kill { node } => {
                 let node = self.process(node)?;
                 self.require_up(node)?;
@@ -287,9 +297,13 @@ impl Cluster {
             Command::Stop { node } => self.stop_process(self.process(node)?),
             Command::Start { node, configs } => {
                 let node = self.process(node)?;
+                if self.services.is_instance(node) {
+                    return self.restart_instance(node).map(|()| None);
+                }
                 // A client keeps nothing from its previous process, so it is opened anew with the same settings.
                 match self.clients.get(&node).and_then(ClientNode::to_command).filter(|_| !self.is_up(node)) {
-                    Some(open) => self.apply(&open),
+                    Some(open @ (Command::Producer { .. } | Command::Consumer { .. } | Command::Share { .. })) => self.apply(&open),
+                    Some(_) => Err(self.requirement_refusal(node, Requirement::Service)),
                     None => self.restart_process(node, configs).map(Some),
                 }
             }
@@ -329,11 +343,21 @@ impl Cluster {
             | Command::Fault { call: None, .. }
             | Command::Describe(_)
             | Command::Type { .. }
+            | Command::Clock
             | Command::Promise(_) => Ok(None),
             Command::PowerLoss { node, keep } => self.lose_power(node, keep.as_deref()),
             Command::LoseDisk { node } => self.lose_disk(node),
             Command::LoseDir { node, dir } => self.lose_directory(node, dir),
-            Command::Disk { node, latency } => self.slow_disk(node, *latency),
+            Command::Disk { nodes, latency, size, rate } => {
+                nodes.iter().try_for_each(|node| self.change_disk(node, *latency, *size, *rate)).map(|()| None)
+            }
+            Command::Network { nodes, rate } => nodes.iter().try_for_each(|node| self.limit_network(node, *rate)).map(|()| None),
+            Command::LoseSegment { node, partition, offset } => self.lose_segment(node, partition, *offset),
+            Command::Fill(fill) => self.fill(fill).map(|()| Some(self.answer_later(Vec::new()))),
+            Command::Service { service, instances, settings } => self.change_service(service, *instances, settings).map(|()| None),
+            Command::WaitUntil(condition) => {
+                Ok(Some(PendingCommand::Until { condition: condition.clone(), since: self.now, check_at: self.now }))
+            }
             Command::Fail { node, partition } => {
                 let node = self.node(node)?;
                 self.require_up(node)?;
@@ -600,6 +624,7 @@ impl Cluster {
     fn open(&mut self, node: NodeId, client: ClientNode) {
         let configs = client.configs().map(|(scope, configs)| (scope, configs.clone()));
         self.clients.insert(node, client);
+        self.services.release(node);
         self.network.set_outside(node, false);
         self.start(node);
         if let Some((scope, configs)) = configs {
@@ -718,10 +743,11 @@ impl Cluster {
             (None | Some(1), value) => value.clone(),
             (Some(_), value) => Some(format!("{}{number}", value.as_deref().unwrap_or("v")).into()),
         };
-        self.send_record(
-            node,
-            ProducerRecord { topic: send.topic.clone(), partition: send.partition, key: send.key.clone(), value, headers: None },
-        )
+        // A record with a size is no tombstone.
+        let value = value.or_else(|| send.size.map(|_| "".into()));
+        let filler_bytes = send.size.unwrap_or(0).saturating_sub(value.as_deref().map_or(0, str::len) as u32);
+        let SendSpec { topic, partition, key, .. } = send.clone();
+        self.send_record(node, ProducerRecord { topic, partition, key, value, headers: None, filler_bytes })
     }
 
     pub(crate) fn send_record(&mut self, node: NodeId, record: ProducerRecord) -> Option<RecordId> {

@@ -6,7 +6,7 @@ use crate::kafka::clients::producer::Producer;
 use crate::kafka::clients::share_consumer::ShareConsumer;
 use crate::kafka::config::Scope;
 use crate::kafka::group::share::ShareGroup;
-use crate::language::command::{Command, Configs, Rate, SendSpec, SubscriptionSpec};
+use crate::language::command::{Command, Configs, NodeName, Rate, SendSpec, SubscriptionSpec};
 use crate::sim::{Micros, NodeId};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
@@ -96,6 +96,9 @@ impl ClientNode {
     pub fn to_command(&self) -> Option<Command> {
         Some(match self {
             ClientNode::Producer(of) => Command::Producer { producer: of.name.clone(), configs: of.configs.clone() },
+            ClientNode::Consumer(of) if of.client.listener().is_some() => {
+                Command::Start { node: NodeName::Client(of.name.clone()), configs: Vec::new() }
+            }
             ClientNode::Consumer(of) => Command::Consumer {
                 consumer: of.name.clone(),
                 subscription: of.subscription.clone(),
@@ -171,6 +174,13 @@ impl Cluster {
     /// The external clients, including those that have disconnected.
     pub fn outside_clients(&self) -> impl Iterator<Item = (&NodeId, &OutsideNode)> {
         self.clients.iter().filter_map(|(node, client)| Some((node, client.as_outside()?)))
+    }
+
+    /// The `client.id` of a client, or `None` if the node is not one.
+    pub fn client_id(&self, node: NodeId) -> Option<Rc<str>> {
+        let client = self.clients.get(&node)?;
+        let set = || Some(client.configs()?.1.iter().find(|(name, _)| **name == *"client.id")?.1.clone());
+        Some(client.as_outside().map(|outside| outside.client_id.clone()).or_else(set).unwrap_or_else(|| self.name(node)))
     }
 
     pub fn outside_client(&self, node: NodeId) -> Option<&OutsideNode> {

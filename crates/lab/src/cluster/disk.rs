@@ -1,10 +1,10 @@
-//! Storage faults: losing power, a disk or a log directory, and slow disks.
+//! The brokers' machines: the limits of their disks and networks, and the loss of power, a disk, a log directory or a segment.
 
 use super::Cluster;
 use super::apply::{Refusal, Requirement};
 use super::node::NodeKind;
 use crate::cluster::pending::PendingCommand;
-use crate::kafka::fact::Fact;
+use crate::kafka::fact::{Fact, Resource};
 use crate::kafka::record::is_internal;
 use crate::language::command::{NodeName, TopicPartition};
 use crate::sim::{Micros, NodeId};
@@ -90,12 +90,44 @@ impl Cluster {
         Ok(None)
     }
 
-    pub(super) fn slow_disk(&mut self, name: &NodeName, latency: Micros) -> ApplyResult {
+    pub(super) fn change_disk(
+        &mut self,
+        name: &NodeName,
+        latency: Option<Micros>,
+        size: Option<Option<i64>>,
+        rate: Option<Option<i64>>,
+    ) -> Result<(), Refusal> {
         let node = self.broker_host(name)?;
         if let Some(broker) = self.brokers.get_mut(&node.0) {
-            broker.disk.latency = latency;
+            (broker.disk.latency, broker.disk.rate) = (latency.unwrap_or(broker.disk.latency), rate.unwrap_or(broker.disk.rate));
+            size.into_iter().for_each(|size| broker.set_capacity(size));
         }
-        self.add_fact(node, Fact::DiskSlowed { latency });
+        let limits = [(Resource::DiskSize, size), (Resource::DiskRate, rate)];
+        let limits = limits.into_iter().filter_map(|(resource, limit)| Some(Fact::LimitSet { resource, limit: limit? }));
+        latency.map(|latency| Fact::DiskSlowed { latency }).into_iter().chain(limits).for_each(|fact| self.add_fact(node, fact));
+        Ok(())
+    }
+
+    pub(super) fn limit_network(&mut self, name: &NodeName, limit: Option<i64>) -> Result<(), Refusal> {
+        let node = self.broker_host(name)?;
+        self.network.set_bandwidth(node, limit);
+        self.add_fact(node, Fact::LimitSet { resource: Resource::NetworkRate, limit });
+        Ok(())
+    }
+
+    pub(super) fn lose_segment(&mut self, name: &NodeName, partition: &TopicPartition, offset: i64) -> ApplyResult {
+        let node = self.broker_host(name)?;
+        let unlinked = self.brokers.get_mut(&node.0).and_then(|broker| broker.unlink_segment(partition, offset));
+        let missing = || Refusal::Unexpected { found: format!("{partition}@{offset}"), expected: Requirement::Replica(self.name(node)) };
+        let base_offset = unlinked.ok_or_else(missing)?;
+        self.add_fact(node, Fact::SegmentUnlinked { partition: partition.clone(), base_offset });
+        self.drop_unlinked_segments(node);
         Ok(None)
+    }
+
+    /// Loses the records of deleted segments that no process has open.
+    pub(super) fn drop_unlinked_segments(&mut self, node: NodeId) {
+        let lost = self.brokers.get_mut(&node.0).map(|broker| broker.drop_unlinked_segments()).unwrap_or_default();
+        self.emit_data_lost(node, lost.into_iter().map(|(partition, offsets)| (partition, offsets.end, offsets.start)).collect());
     }
 }

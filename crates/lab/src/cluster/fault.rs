@@ -68,7 +68,7 @@ impl Cluster {
         }
         self.network.deliveries.pop_front();
         match fault {
-            RequestFault::Error(error) => self.refuse(to, Incoming { ticket, from, request }, error),
+            RequestFault::Error(error) => self.refuse(to, Incoming { ticket, from, request, client_id: None }, error),
             RequestFault::Delay(_, by) => self.network.delay_request_until(self.now + by, ticket),
             RequestFault::Lose(_) => self.network.reset(self.now, &mut self.network_rng, ticket.connection),
         }

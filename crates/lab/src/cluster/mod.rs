@@ -6,6 +6,7 @@ pub mod apply;
 mod client;
 mod disk;
 mod fault;
+mod fill;
 mod health;
 mod late_requests;
 mod links;
@@ -15,6 +16,7 @@ mod outside;
 pub(crate) mod pending;
 mod process;
 mod roles;
+mod service;
 mod settings;
 mod state;
 mod step;
@@ -52,6 +54,7 @@ pub(crate) use outside::Prerequisite;
 pub use outside::{OutsideFailure, OutsideNode, OutsideReply, OutsideWrite, OutsideWriteResult};
 pub(crate) use process::ZK_BROKER_LOAD_DELAY;
 use serde::{Deserialize, Serialize};
+pub use service::{Service, Services};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -74,7 +77,7 @@ pub(crate) enum Event {
         number: u64,
         origin: Origin,
     },
-    /// A server that was started has finished booting.
+    /// A server that was started has finished booting, or an instance of a service is due to restart.
     Start {
         node: NodeId,
         origin: Origin,
@@ -162,6 +165,7 @@ pub struct Cluster {
     origin: Origin,
     #[serde(skip)]
     buffer: Vec<Effect>,
+    pub services: Services,
 }
 
 impl Default for Cluster {
@@ -202,6 +206,7 @@ impl Default for Cluster {
             cause: TraceCause::Command,
             origin: Origin::Command(0),
             buffer: Vec::new(),
+            services: Services::default(),
         }
     }
 }

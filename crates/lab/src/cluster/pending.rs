@@ -2,7 +2,7 @@
 
 use crate::kafka::errors::Exception;
 use crate::kafka::record::{RecordId, TopicPartition};
-use crate::language::command::SendSpec;
+use crate::language::command::{Condition, SendSpec};
 use crate::sim::{Micros, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -66,4 +66,6 @@ pub(crate) enum PendingCommand {
     Answered { answer: Vec<String>, at: Micros },
     /// Waits until a terminal has dealt with a typed line.
     Typed,
+    /// Waits until a condition holds. It is checked next at `check_at`.
+    Until { condition: Condition, since: Micros, check_at: Micros },
 }

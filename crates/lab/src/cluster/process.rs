@@ -26,9 +26,11 @@ const CONTROLLER_START_DELAY: Micros = 5 * SECOND;
 pub(crate) const ZK_BROKER_LOAD_DELAY: Micros = 3 * SECOND;
 
 impl Cluster {
-    /// The node that stands for a node's process: the broker if `node` is the controller of a combined node, and otherwise `node` itself.
+    /// The node that stands for a node's process: the broker of a combined node, the main consumer of a service's instance, and otherwise
+    /// `node` itself.
     pub fn process_of(&self, node: NodeId) -> NodeId {
-        self.created.as_ref().and_then(|cluster| cluster.combined_broker(node.0)).map_or(node, NodeId)
+        let broker = self.created.as_ref().and_then(|cluster| cluster.combined_broker(node.0));
+        broker.map(NodeId).or_else(|| self.services.instance_of(node)).unwrap_or(node)
     }
 
     /// The controller that runs in the process of this broker, if the broker is a combined node.
@@ -75,7 +77,8 @@ impl Cluster {
     /// The nodes of a node's process, in the order in which they start: the controller, then the broker (`KafkaRaftServer.startup`).
     pub(super) fn roles(&self, node: NodeId) -> impl Iterator<Item = NodeId> + use<> {
         let node = self.process_of(node);
-        self.combined_controller(node).into_iter().chain([node])
+        let companions = self.services.companions(node).into_iter().filter(|companion| self.is_up(*companion));
+        self.combined_controller(node).into_iter().chain([node]).chain(Vec::from_iter(companions))
     }
 
     /// Looks up the process that a command names.
@@ -208,6 +211,7 @@ impl Cluster {
         if let Some(node) = self.node_mut(node) {
             node.crash();
         }
+        self.drop_unlinked_segments(node);
     }
 
     pub(super) fn kill(&mut self, node: NodeId) {

@@ -40,6 +40,7 @@ impl Command {
         match self {
             Command::Producer { configs, .. } => producer_config(configs).err(),
             Command::Consumer { group, configs, .. } => consumer_config(group.as_ref(), configs).err(),
+            Command::Service { service, settings, .. } => consumer_config(Some(service), &settings.consumer_configs()).err(),
             Command::Share { configs, .. } => share_consumer_config(configs).err(),
             _ => None,
         }

@@ -68,6 +68,7 @@ impl Hash for Cluster {
             next_call,
             next_client,
             next_process,
+            services,
             // These fields describe the cluster's history and pending output, not its state.
             step: _,
             steps_before_now: _,
@@ -84,7 +85,7 @@ impl Hash for Cluster {
         } = self;
         (now, seed, created, controllers, committed_metadata, zookeeper, brokers, clients, network).hash(state);
         (admin, config, node_configs, processes, paused, names, next_records).hash(state);
-        (connections, network_rng, next_call, next_client, next_process).hash(state);
+        (connections, network_rng, next_call, next_client, next_process, services).hash(state);
         // Alarms only wake the observers, so they are not part of the state.
         queue.events().filter(|(_, event)| !matches!(event, Event::Alarm { .. })).for_each(|event| event.hash(state));
     }

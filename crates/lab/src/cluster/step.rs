@@ -34,7 +34,10 @@ impl Cluster {
             }
             Event::Start { node, origin } => {
                 (self.cause, self.origin) = (TraceCause::Command, origin);
-                if !self.is_up(node) {
+                if self.clients.contains_key(&node) {
+                    // The restart fails only if someone else has started the instance.
+                    _ = self.services.is_restarting(node).then(|| self.restart_instance(node));
+                } else if !self.is_up(node) {
                     self.start_process(node);
                 }
             }
@@ -83,6 +86,10 @@ impl Cluster {
     /// Dispatches the next delivery and passes its facts to `observe` before any other node runs. Returns false if there is no delivery.
     pub(crate) fn deliver_next(&mut self, observe: &mut dyn FnMut(&Cluster, &mut Vec<TraceEntry>)) -> bool {
         self.drain_schedule();
+        if self.handle_service_event() {
+            self.report_facts(observe);
+            return true;
+        }
         let Some((origin, delivery)) = self.network.deliveries.pop_front() else { return false };
         let to = delivery.receiver();
         if self.is_paused(to) {
@@ -157,10 +164,14 @@ impl Cluster {
         (self.cause, self.origin) = (TraceCause::Message, origin);
         match delivery {
             NetworkDelivery::Request { to, from, ticket, request } => {
-                let incoming = Incoming { ticket, from, request };
+                let has_quotas = self.brokers.get(&to.0).is_some_and(|broker| broker.has_client_quotas());
+                let incoming = Incoming { ticket, from, request, client_id: has_quotas.then(|| self.client_id(from)).flatten() };
                 self.with_node(to, |node, now, out| node.on_request(now, incoming, out));
             }
             NetworkDelivery::Reply { to, from, number, call, request, result } => {
+                if let Some(time) = result.as_ref().ok().and_then(Option::as_ref).map(Response::throttle_time).filter(|time| *time > 0) {
+                    self.network.extend_timeouts(to, from, number, time);
+                }
                 let result = match result {
                     Ok(Some(response)) if self.connections.get(&number) == Some(&(to, from)) => {
                         return self.answer_outside((to, from), number, call, &request, response);
@@ -278,6 +289,7 @@ impl Cluster {
         if let Fact::LinkHealed { from, to } = fact {
             self.disturbed_links.insert((from, to), self.now);
         }
+        self.services.on_fact(node, &fact);
         let outdated = self.requested_removals.on_fact(&fact);
         self.fact_count += 1;
         self.unreported_facts.push(TraceEntry { step: self.step, at: self.now, node, cause: self.cause, origin: self.origin, fact });

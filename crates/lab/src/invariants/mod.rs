@@ -362,7 +362,7 @@ impl PartitionCheckState {
 
     fn commit(&mut self, log: &Log, to: i64) {
         if to > self.committed_to {
-            self.committed.extend(log.batches(self.committed_to, to).cloned());
+            self.committed.extend(written(log, self.committed_to, to).cloned());
             self.committed_to = to;
         }
     }
@@ -379,7 +379,10 @@ impl PartitionCheckState {
             };
             let from = from.max(log.start_offset()).max(self.compacted_to);
             let first = self.committed.partition_point(|b| b.last_offset < from);
-            let mut held = log.batches(from, self.committed_to);
+            if log.end_offset() < self.committed_to && self.committed.last().is_none_or(|last| last.next_offset() < self.committed_to) {
+                return Err((Invariant::CommittedPrefix, format!("{id} ends at {}, {} is committed", log.end_offset(), self.committed_to)));
+            }
+            let mut held = written(log, from, self.committed_to);
             for batch in &self.committed[first..] {
                 if held.next().is_none_or(|b| !same(b, batch)) {
                     let found = format!("{id} lacks offset {} of epoch {}", batch.base_offset, batch.leader_epoch);
@@ -391,8 +394,13 @@ impl PartitionCheckState {
     }
 }
 
+/// The batches that are not history. Replicas can have cut that into different batches.
+fn written(log: &Log, from: i64, to: i64) -> impl Iterator<Item = &Rc<RecordBatch>> {
+    log.batches(from, to).filter(|batch| !batch.is_history())
+}
+
 fn same(a: &Rc<RecordBatch>, b: &Rc<RecordBatch>) -> bool {
-    Rc::ptr_eq(a, b) || a == b
+    Rc::ptr_eq(a, b) || a == b || (a.is_history() && b.is_history() && a.leader_epoch == b.leader_epoch)
 }
 
 fn check_high_watermark(high_watermark: i64, log: &Log) -> CheckResult {
@@ -404,7 +412,9 @@ fn check_high_watermark(high_watermark: i64, log: &Log) -> CheckResult {
 
 /// Checks that the batches starting at the offset `from` are in order.
 fn check_order(log: &Log, from: i64) -> CheckResult {
-    let mut before: Option<&Rc<RecordBatch>> = log.batches((from - 1).max(0), from).next();
+    // A batch of history can have grown past `from`.
+    let mut before: Option<&Rc<RecordBatch>> =
+        log.batches((from - 1).max(0), from).next().filter(|batch| batch.last_offset < from || !batch.is_history());
     for batch in log.batches(from, log.end_offset()) {
         if let Some(b) = before
             && (batch.base_offset < b.next_offset() || batch.leader_epoch < b.leader_epoch)
@@ -447,7 +457,7 @@ fn check_committed_read(log: &Log, first: i64, last: i64, records: i32) -> Check
             BatchKind::Data => true,
         };
         if counts {
-            expected += batch.iter().filter(|(offset, _)| (first..=last).contains(offset)).count();
+            expected += batch.iter_from(first).take_while(|(offset, _)| *offset <= last).count();
         }
     }
     if expected as i64 == i64::from(records) {
@@ -494,7 +504,7 @@ fn check_partition(
     for id in &r.replicas {
         let Some(other) = held(*id) else { return Err((Invariant::ReplicasAgree, format!("{id} has no log"))) };
         let from = log.start_offset().max(other.start_offset());
-        let mut pairs = log.batches(from, log.end_offset()).zip(other.batches(from, other.end_offset()));
+        let mut pairs = written(log, from, log.end_offset()).zip(written(other, from, other.end_offset()));
         if !r.isr.contains(id) || other.end_offset() != log.end_offset() || !pairs.all(|(a, b)| same(a, b)) {
             let found = format!("{id} ends at {}, the leader {} at {}, isr={:?}", other.end_offset(), r.leader, log.end_offset(), r.isr);
             return Err((Invariant::ReplicasAgree, found));

@@ -473,6 +473,7 @@ impl<'a> Index<'a> {
                     _ if copy.state == State::Removed => (copy.state, copy.marker),
                     Some((Some(other), marker)) if other == number => (State::Present, *marker),
                     _ if copy.removed.is_some() => (copy.state, copy.marker),
+                    None if replica.holes.iter().any(|hole| hole.contains(&offset)) => (State::Lost, copy.marker),
                     None if has_held && offset < replica.start_offset && outdated.is_none() => (State::Removed, copy.marker),
                     None if has_held && (replica.start_offset..replica.end_offset).contains(&offset) => (State::Compacted, copy.marker),
                     _ => (State::Lost, copy.marker),

@@ -26,6 +26,8 @@ pub(super) struct Replica {
     pub(super) end_offset: i64,
     /// What it has appended and not truncated, including what it has removed on purpose.
     pub(super) appended: Vec<OffsetRange>,
+    /// The offsets whose segment files were deleted by hand.
+    pub(super) holes: Vec<std::ops::Range<i64>>,
 }
 
 /// The time in which a real client asked for metadata, a coordinator or a position. What it meant to do meanwhile is not on the wire.
@@ -59,7 +61,9 @@ pub(super) fn read(history: &History, world: &World) -> Vec<FinalLog> {
         let read = |(broker, log): (NodeId, &Log)| Replica {
             broker,
             may_lead: may_lead(broker),
-            batches: log.batches(0, i64::MAX).cloned().collect(),
+            // No client has written history, so no promise is about it.
+            batches: log.batches(0, i64::MAX).filter(|batch| !batch.is_history()).cloned().collect(),
+            holes: log.holes().to_vec(),
             start_offset: log.start_offset(),
             end_offset: log.end_offset(),
             appended: log.appended_ranges().to_vec(),

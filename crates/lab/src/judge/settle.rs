@@ -109,7 +109,10 @@ impl Settled {
             commands.push(Command::Resume { node: name(&node) });
         }
         for (id, _) in world.brokers.iter().filter(|(_, broker)| broker.disk.latency > 0) {
-            commands.push(Command::Disk { node: name(&NodeId(*id)), latency: 0 });
+            commands.push(Command::disk_latency(name(&NodeId(*id)), 0));
+        }
+        for (id, _) in world.brokers.iter().filter(|(_, broker)| broker.disk.has_been_full()) {
+            commands.push(Command::Disk { nodes: vec![name(&NodeId(*id))], latency: None, size: Some(None), rate: None });
         }
         let mut restarts = Vec::new();
         for (node, client) in world.clients.iter() {

@@ -74,7 +74,7 @@ impl ClusterDraft {
         // Wait until the group is stable.
         commands.push(Command::Wait { duration: 8 * SECOND });
         for (producer, topic) in producers.into_iter().zip(names.iter().cycle()) {
-            let send = SendSpec { topic: topic.clone(), partition: None, key: Some(KEYS.into()), value: None, count: None };
+            let send = SendSpec { topic: topic.clone(), partition: None, key: Some(KEYS.into()), value: None, count: None, size: None };
             commands.push(Command::Rate { producer, rate: Rate { count: 1, per: SECOND }, send });
         }
         commands.iter().map(|command| format!("{command}\n")).collect()

@@ -525,5 +525,16 @@ impl Replay {
 /// Whether a command is a user action on the cluster, as opposed to a query, a promise, a wait or a request from an external client.
 pub fn is_user_action(command: &Command) -> bool {
     use Command::{Await, Describe, Outside, Promise, Read, Wait, WaitOn};
-    !matches!(command, Describe(_) | Promise(_) | Read { .. } | Wait { .. } | WaitOn(_) | Await { .. } | Outside(_))
+    !matches!(
+        command,
+        Describe(_)
+            | Promise(_)
+            | Read { .. }
+            | Wait { .. }
+            | WaitOn(_)
+            | Await { .. }
+            | Outside(_)
+            | Command::WaitUntil(_)
+            | Command::Clock
+    )
 }

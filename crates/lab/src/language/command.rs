@@ -1,10 +1,11 @@
 //! The commands that a world accepts. Each command prints as one canonical line of text, which the `grammar` module can parse.
 
+mod display;
+
 use crate::kafka::config::{ConfigKey, KafkaVersions};
-use crate::language::grammar::{ACKNOWLEDGEMENTS, ALWAYS_KEYWORD, ELECTIONS, ON_OFF, print_request};
-use crate::language::print::{
-    DisplayDuration, FaultText, Positional, QuoteIfNeeded, joined, keyword_for, partition_arg, write_configs, write_option,
-};
+use crate::kafka::record::History;
+use crate::language::print::Positional;
+use crate::language::service::ServiceSettings;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::fmt;
@@ -273,6 +274,41 @@ pub struct SendSpec {
     pub value: Option<Rc<str>>,
     /// The number of records to send. Their values are `value` followed by 0, 1, 2 and so on.
     pub count: Option<u32>,
+    /// The size to which each value is filled up.
+    pub size: Option<u32>,
+}
+
+/// The arguments of `fill`, which adds history to a topic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fill {
+    pub topic: Rc<str>,
+    /// The partition that gets it all, or `None` to divide it among all partitions.
+    pub partition: Option<i32>,
+    pub bytes: i64,
+    /// The size of each value.
+    pub record: Option<u32>,
+    /// The age of the first record. The last one is new.
+    pub age: Option<Micros>,
+}
+
+impl Fill {
+    pub fn value_bytes(&self) -> u32 {
+        self.record.unwrap_or(1_000)
+    }
+
+    /// The number of records in each of `partitions`.
+    pub fn records_each(&self, partitions: usize) -> i64 {
+        (self.bytes / partitions.max(1) as i64 / History::record_bytes(self.value_bytes())).max(1)
+    }
+}
+
+/// A state of the cluster that `wait` can wait for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Condition {
+    /// All replicas of a topic are in sync, and none is being reassigned.
+    InSync(Rc<str>),
+    /// A group has committed the end of each partition of a topic.
+    CaughtUp { group: Rc<str>, topic: Rc<str> },
 }
 
 /// The topics or partitions that a consumer reads.
@@ -404,13 +440,19 @@ pub(crate) const PARTITION_LISTS: [(&str, PartitionListAccessor); 6] = [
 ];
 
 impl Command {
+    /// The command that sets the latency of a broker's disk.
+    pub fn disk_latency(node: NodeName, latency: Micros) -> Command {
+        Command::Disk { nodes: vec![node], latency: Some(latency), size: None, rate: None }
+    }
+
     /// Whether the command injects a fault, now or later.
     pub fn is_fault(&self) -> bool {
         use Command::{Cut, Disk, Expire, Fail, Fault, Freeze, Isolate, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
         match self {
             Command::After { command, .. } | Command::On { command, .. } => command.is_fault(),
             Kill { .. } | Stop { .. } | PowerLoss { .. } | LoseDisk { .. } | LoseDir { .. } | Pause { .. } | Freeze { .. } => true,
-            Cut { .. } | Isolate { .. } | Slow { .. } | Disk { .. } | Fault { .. } | Fail { .. } | Expire { .. } => true,
+            Cut { .. } | Isolate { .. } | Slow { .. } | Fault { .. } | Fail { .. } | Expire { .. } | Command::LoseSegment { .. } => true,
+            Disk { latency, .. } => latency.is_some(),
             _ => false,
         }
     }
@@ -447,10 +489,12 @@ impl Command {
             | Command::LoseDir { node, .. }
             | Command::Fail { node, .. }
             | Command::Expire { node }
-            | Command::Disk { node, .. } => vec![node],
+            | Command::LoseSegment { node, .. } => vec![node],
             Command::Fault { call: Some(RequestSelector { client, server, .. }), .. } => vec![client, server],
             Command::Cut { from, to, .. } | Command::Slow { from, to, .. } | Command::Heal { between: Some((from, to)) } => vec![from, to],
-            Command::Isolate { nodes } | Command::HealNodes { nodes } => nodes.iter_mut().collect(),
+            Command::Isolate { nodes } | Command::HealNodes { nodes } | Command::Disk { nodes, .. } | Command::Network { nodes, .. } => {
+                nodes.iter_mut().collect()
+            }
             _ => Vec::new(),
         }
     }
@@ -472,6 +516,8 @@ impl Command {
                 | Type { .. }
                 | Wait { .. }
                 | WaitOn(_)
+                | Command::WaitUntil(_)
+                | Command::Clock
         );
         !is_now
     }
@@ -587,8 +633,21 @@ pub enum Command {
     Fail { node: NodeName, partition: TopicPartition },
     /// Lets a client's sessions in its consumer groups expire now, as if it had missed its heartbeats.
     Expire { node: NodeName },
-    /// Slows a disk down.
-    Disk { node: NodeName, latency: Micros },
+    /// Changes those properties of brokers' disks that are `Some`: the latency of a write, the size of each log directory, and the bytes per
+    /// second. An inner `None` removes the limit.
+    Disk { nodes: Vec<NodeName>, latency: Option<Micros>, size: Option<Option<i64>>, rate: Option<Option<i64>> },
+    /// Sets the bytes per second that each of these brokers can send, and receive.
+    Network { nodes: Vec<NodeName>, rate: Option<i64> },
+    /// Adds history to a topic.
+    Fill(Fill),
+    /// Deletes the file of the segment that holds an offset on a broker.
+    LoseSegment { node: NodeName, partition: TopicPartition, offset: i64 },
+    /// Starts a service, or changes it.
+    Service { service: Rc<str>, instances: Option<u32>, settings: Rc<ServiceSettings> },
+    /// Lets time pass until a condition holds.
+    WaitUntil(Condition),
+    /// Prints the time since the previous `clock`.
+    Clock,
     /// Triggers a leader election (the `ElectLeaders` API).
     Elect { election: ElectionType, partition: TopicPartition },
     /// Reassigns a partition (the `AlterPartitionReassignments` API). `None` cancels the reassignment.
@@ -617,201 +676,4 @@ pub enum Command {
     Reseed(u64),
     /// Types a line into a terminal. Terminals are numbered from 1. `^C` and `^D` stand for those keys.
     Type { terminal: u8, line: Rc<str> },
-}
-
-impl fmt::Display for Promise {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Promise::NothingLost => f.write_str("promise nothing-lost"),
-            Promise::NothingReadLost => f.write_str("promise nothing-read-lost"),
-            Promise::StoredOnce => f.write_str("promise stored-once"),
-            Promise::KeyOrder => f.write_str("promise key-order"),
-            Promise::ReadWithin(span) => write!(f, "promise read-within {}", DisplayDuration(*span)),
-            Promise::OnlineWithin(span) => write!(f, "promise online-within {}", DisplayDuration(*span)),
-            Promise::ReadOnce => f.write_str("promise read-once"),
-            Promise::ReadAll => f.write_str("promise read-all"),
-            Promise::NoAbortedRead => f.write_str("promise no-aborted-read"),
-            Promise::EffectOnce => f.write_str("promise effect-once"),
-            Promise::Pipeline(Pipeline { input, output, is_by_key }) => {
-                write!(f, "promise effect-once in={input} out={output} by={}", if *is_by_key { "key" } else { "count" })
-            }
-            Promise::AllOrNothing => f.write_str("promise all-or-nothing"),
-            Promise::WriteWithin(span) => write!(f, "promise write-within {}", DisplayDuration(*span)),
-            Promise::Answer { what, answer } => write!(f, "promise {what} answer={}", QuoteIfNeeded(&answer.join("\n"))),
-        }
-    }
-}
-
-impl fmt::Display for Command {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Command::Cluster(cluster) => cluster.fmt(f),
-            Command::World(stored) => write!(f, "world {}", Positional(stored)),
-            Command::Broker { broker, rack } => {
-                write!(f, "broker {broker}")?;
-                write_option(f, "rack", &rack.as_deref().map(QuoteIfNeeded))
-            }
-            Command::Unregister { broker } => write!(f, "unregister {broker}"),
-            Command::Topic { topic, placement, configs: set } => {
-                write!(f, "topic {}", Positional(topic))?;
-                match placement {
-                    Placement::Automatic { partitions, replication_factor } => {
-                        write_option(f, "partitions", &Some(partitions).filter(|n| **n != -1))?;
-                        write_option(f, "replication", &Some(replication_factor).filter(|n| **n != -1))?;
-                    }
-                    Placement::Manual(lists) => {
-                        let lists: Vec<String> = lists.iter().map(|replicas| joined(replicas, ",")).collect();
-                        write!(f, " replicas={}", joined(&lists, "/"))?;
-                    }
-                    Placement::Existing(partitions) => {
-                        let leaders = partitions.iter().map(|p| if p.leader == NO_LEADER { "none".into() } else { p.leader.to_string() });
-                        write!(f, " leader={}", joined(&leaders.collect::<Vec<String>>(), "/"))?;
-                        let mut partitions = partitions.clone();
-                        for (name, ids) in PARTITION_LISTS {
-                            let lists: Vec<String> = partitions.iter_mut().map(|p| joined(ids(p), ",")).collect();
-                            if name == "isr" || lists.iter().any(|list| !list.is_empty()) {
-                                write!(f, " {name}={}", joined(&lists, "/"))?;
-                            }
-                        }
-                    }
-                }
-                write_configs(f, set)
-            }
-            Command::Partitions { topic, count } => write!(f, "partitions {} {count}", Positional(topic)),
-            Command::Config { resource, configs: set } => {
-                f.write_str("config")?;
-                match resource {
-                    ConfigResource::Topic(topic) => write!(f, " {}", Positional(topic))?,
-                    ConfigResource::Group(group) => write!(f, " group={}", QuoteIfNeeded(group))?,
-                    ConfigResource::Broker(Some(id)) => write!(f, " broker={id}")?,
-                    ConfigResource::Broker(None) => {}
-                }
-                write_configs(f, set)
-            }
-            Command::Delete { topic } => write!(f, "delete {}", Positional(topic)),
-            Command::DeleteRecords { partition, offset } => write!(f, "delete-records {} {offset}", partition_arg(partition)),
-            Command::Producer { producer, configs: set } => {
-                write!(f, "producer {}", Positional(producer))?;
-                write_configs(f, set)
-            }
-            Command::Produce { producer, send } => write!(f, "produce {producer} {}{send}", Positional(&send.topic)),
-            Command::Send { producer, send } => write!(f, "send {producer} {}{send}", Positional(&send.topic)),
-            Command::Await { producer } => write!(f, "await {producer}"),
-            Command::Rate { producer, rate, send } => write!(f, "rate {producer} {} {rate}{send}", Positional(&send.topic)),
-            Command::RateOff { producer } => write!(f, "rate {producer} off"),
-            Command::Begin { producer } => write!(f, "begin {producer}"),
-            Command::Commit { client } => write!(f, "commit {client}"),
-            Command::Abort { producer } => write!(f, "abort {producer}"),
-            Command::Offsets { producer, consumer, epoch } => {
-                write!(f, "offsets {producer} {consumer}")?;
-                write_option(f, "epoch", epoch)
-            }
-            Command::Consumer { consumer, subscription, group, process, configs: set } => {
-                write!(f, "consumer {}", Positional(consumer))?;
-                match subscription {
-                    SubscriptionSpec::Topics(topics) => write!(f, " topics={}", QuoteIfNeeded(&joined(topics, ",")))?,
-                    SubscriptionSpec::Partitions(partitions) => write!(f, " assign={}", QuoteIfNeeded(&joined(partitions, ",")))?,
-                }
-                write_option(f, "group", &group.as_deref().map(QuoteIfNeeded))?;
-                write_option(f, "process", &process.map(DisplayDuration))?;
-                write_configs(f, set)
-            }
-            Command::Subscribe { consumer, topics } => write!(f, "subscribe {consumer} topics={}", QuoteIfNeeded(&joined(topics, ","))),
-            Command::Poll { consumer, on } => write!(f, "poll {consumer} {}", keyword_for(ON_OFF, on)),
-            Command::Share { consumer, topics, group, configs: set } => {
-                write!(f, "share {} topics={} group={}", Positional(consumer), QuoteIfNeeded(&joined(topics, ",")), QuoteIfNeeded(group))?;
-                write_configs(f, set)
-            }
-            Command::Acknowledge { consumer, records, answer } => {
-                let records = records.as_ref().map(|records| records.iter().map(|(p, offset)| format!("{p}@{offset}")).collect::<Vec<_>>());
-                let records = records.map_or("all".to_owned(), |records| joined(&records, ","));
-                write!(f, "acknowledge {consumer} {} {}", Positional(&records), keyword_for(ACKNOWLEDGEMENTS, answer))
-            }
-            Command::Reset { group, partition, offset } => {
-                write!(f, "reset {} {}", Positional(group), Positional(&format!("{partition}@{offset}")))
-            }
-            Command::Read { consumer } => write!(f, "read {consumer}"),
-            Command::Seek { consumer, partition, offset } => write!(f, "seek {consumer} {} {offset}", partition_arg(partition)),
-            Command::Close { client } => write!(f, "close {client}"),
-            Command::Freeze { client } => write!(f, "freeze {client}"),
-            Command::Thaw { client } => write!(f, "thaw {client}"),
-            Command::Kill { node } => write!(f, "kill {node}"),
-            Command::Stop { node } => write!(f, "stop {node}"),
-            Command::Start { node, configs: set } => {
-                write!(f, "start {node}")?;
-                write_configs(f, set)
-            }
-            Command::Pause { node } => write!(f, "pause {node}"),
-            Command::Resume { node } => write!(f, "resume {node}"),
-            Command::PowerLoss { node, keep } => {
-                write!(f, "power-loss {node}")?;
-                let keep = keep.as_ref().map(|keep| {
-                    let items: Vec<String> = keep.iter().map(|(partition, records)| format!("{partition}:{records}")).collect();
-                    joined(&items, ",")
-                });
-                write_option(f, "keep", &keep.as_deref().map(QuoteIfNeeded))
-            }
-            Command::LoseDisk { node } => write!(f, "lose-disk {node}"),
-            Command::LoseDir { node, dir } => write!(f, "lose-dir {node} {}", Positional(dir)),
-            Command::Cut { from, to, one_way } => write!(f, "cut {from} {}{to}", if *one_way { "-> " } else { "" }),
-            Command::Isolate { nodes } => write!(f, "isolate {}", joined(nodes, ",")),
-            Command::HealNodes { nodes } => write!(f, "heal {}", joined(nodes, ",")),
-            Command::Heal { between: None } => f.write_str("heal"),
-            Command::Heal { between: Some((one, other)) } => write!(f, "heal {one} {other}"),
-            Command::Slow { from, to, latency, jitter, loss } => {
-                write!(f, "slow {from} {to} latency={}", DisplayDuration(*latency))?;
-                write_option(f, "jitter", &Some(DisplayDuration(*jitter)).filter(|jitter| jitter.0 != 0))?;
-                write_option(f, "loss", loss)
-            }
-            Command::Fail { node, partition } => write!(f, "fail {node} {}", partition_arg(partition)),
-            Command::Expire { node } => write!(f, "expire {node}"),
-            Command::Disk { node, latency } => write!(f, "disk {node} latency={}", DisplayDuration(*latency)),
-            Command::Elect { election, partition } => write!(f, "elect {} {}", keyword_for(ELECTIONS, election), partition_arg(partition)),
-            Command::Reassign { partition, replicas: None } => write!(f, "reassign cancel {}", partition_arg(partition)),
-            Command::Reassign { partition, replicas: Some(replicas) } => {
-                write!(f, "reassign {} {}", partition_arg(partition), Positional(&joined(replicas, ",")))
-            }
-            Command::After { delay, command } => write!(f, "after {} {command}", DisplayDuration(*delay)),
-            Command::On { occurrence, times, command } => {
-                write!(f, "on {occurrence}")?;
-                match times {
-                    Some(1) => {}
-                    Some(times) => write!(f, " times={times}")?,
-                    None => write!(f, " times={ALWAYS_KEYWORD}")?,
-                }
-                write!(f, " {command}")
-            }
-            Command::Off(None) => f.write_str("on off"),
-            Command::Off(Some(occurrence)) => write!(f, "on {occurrence} off"),
-            Command::Fault { fault, call } => {
-                FaultText(*fault).fmt(f)?;
-                let Some(RequestSelector { client, server, nth }) = call else { return Ok(()) };
-                write!(f, " {client} {server}")?;
-                write_option(f, "nth", &Some(nth).filter(|nth| **nth > 1))
-            }
-            Command::Wait { duration } => write!(f, "wait {}", DisplayDuration(*duration)),
-            Command::Reseed(number) => write!(f, "reseed {number}"),
-            Command::Type { terminal, line } => {
-                f.write_str("$")?;
-                if *terminal != 1 {
-                    write!(f, "{terminal}")?;
-                }
-                if line.is_empty() { Ok(()) } else { write!(f, " {line}") }
-            }
-            Command::WaitOn(None) => f.write_str("wait on"),
-            Command::WaitOn(Some(occurrence)) => write!(f, "wait on {occurrence}"),
-            Command::Describe(what) => what.fmt(f),
-            Command::Promise(promise) => promise.fmt(f),
-            Command::Outside(Outside::Connect { connection, client, broker, library }) => {
-                write!(f, "outside {connection} connect {} {broker}", Positional(client))?;
-                library.as_ref().map_or(Ok(()), |library| write!(f, " {} {}", Positional(&library.name), Positional(&library.version)))
-            }
-            Command::Outside(Outside::Request { connection, call, request }) => {
-                write!(f, "outside {connection} request {call} ")?;
-                print_request(request, f)
-            }
-            Command::Outside(Outside::Killed { client }) => write!(f, "outside 0 killed {client}"),
-            Command::Outside(Outside::Close { connection }) => write!(f, "outside {connection} close"),
-        }
-    }
 }

@@ -3,11 +3,14 @@
 //! A line is a list of words. A word of the form `name=value` is an option or a configuration. A word that begins with `#` begins a
 //! comment. A word or value that contains whitespace must be quoted: as a JSON string, or without escapes in single quotes.
 
+mod bytes;
 mod cluster;
+mod examples;
 mod node;
 mod on;
 mod outside;
 mod promise;
+mod service;
 mod setting;
 mod split;
 mod topic;
@@ -18,121 +21,19 @@ use std::rc::Rc;
 use crate::kafka::config::nearest::nearest_word;
 use crate::kafka::config::{self, Scope};
 use crate::language::command::{
-    Acknowledgement, Command, ConfigResource, Configs, DescribeTarget, ElectionType, Fraction, Micros, NodeName, Profile, Rate, SendSpec,
-    SubscriptionSpec, TopicPartition, TruncationProtocol, When,
+    Acknowledgement, Command, Condition, ConfigResource, Configs, DescribeTarget, ElectionType, Fraction, Micros, NodeName, Profile, Rate,
+    SendSpec, SubscriptionSpec, TopicPartition, TruncationProtocol, When,
 };
 use crate::language::limits::{Limit, MEGABYTE};
 use crate::sim::{EPOCH, SECOND};
 use cluster::CLUSTER_OPTIONS;
+pub use examples::COMMANDS;
 use node::{is_client, node_id};
 pub use on::trigger_names;
 pub(crate) use on::{ALWAYS_KEYWORD, CALL_PARTS, starts_action};
 pub(crate) use outside::{client_name, print_request};
 use split::words;
 pub(crate) use split::{Author, PLAIN_QUOTES};
-
-/// Every command with example arguments. `help` prints this list, and the parser rejects any command that is not in it.
-pub const COMMANDS: &[(&str, &[&str])] = &[
-    (
-        "cluster",
-        &[
-            "brokers=3 controllers=3",
-            "brokers=3 combined=1,2,3",
-            "brokers=6 controllers=3 racks=a,b,c controller-racks=a,b,c min.insync.replicas=2",
-            "brokers=3 profile=3.9-zk",
-        ],
-    ),
-    ("world", &["DATA"]),
-    ("broker", &["4", "4 rack=a"]),
-    ("unregister", &["broker-1"]),
-    ("topic", &["payments partitions=4 replication=3", "payments replicas=1,2,3/2,3,1 min.insync.replicas=2"]),
-    ("partitions", &["orders 6"]),
-    (
-        "config",
-        &[
-            "orders min.insync.replicas=1",
-            "unclean.leader.election.enable=true",
-            "broker=1 log.retention.ms=60000",
-            "group=g consumer.session.timeout.ms=50000",
-        ],
-    ),
-    ("delete", &["orders"]),
-    ("delete-records", &["orders-0 5"]),
-    ("producer", &["p2 acks=1"]),
-    ("produce", &["p1 orders key=apple value=1", "p1 orders partition=0 value=v count=3"]),
-    ("send", &["p1 orders key=apple value=1"]),
-    ("await", &["p1"]),
-    ("rate", &["p1 orders 5/s key=apple,lemon", "p1 off"]),
-    ("begin", &["p1"]),
-    ("commit", &["c1"]),
-    ("abort", &["p1"]),
-    ("offsets", &["p1 c1", "p1 c1 epoch=3"]),
-    ("consumer", &["c4 topics=orders group=g", "c4 assign=orders-0,orders-1 auto.offset.reset=earliest"]),
-    ("subscribe", &["c1 topics=orders,payments"]),
-    ("poll", &["c1 off", "c1 on"]),
-    ("share", &["s1 topics=orders group=s"]),
-    ("acknowledge", &["s1 orders-0@3 accept", "s1 all release"]),
-    ("reset", &["g orders-0@5"]),
-    ("read", &["c1"]),
-    ("seek", &["c1 orders-0 5"]),
-    ("close", &["c1"]),
-    ("freeze", &["c1"]),
-    ("thaw", &["c1"]),
-    ("expire", &["c1"]),
-    ("kill", &["broker-1", "controller-3001", "c1", "leader:orders-0"]),
-    ("stop", &["broker-1"]),
-    ("start", &["broker-1", "broker-1 log.flush.interval.messages=1"]),
-    ("pause", &["broker-1"]),
-    ("resume", &["broker-1"]),
-    ("power-loss", &["broker-1", "broker-1 keep=orders-0:3"]),
-    ("lose-disk", &["broker-1", "controller-3001"]),
-    ("lose-dir", &["broker-1 b"]),
-    ("cut", &["broker-1 broker-2", "broker-1 -> p1"]),
-    ("isolate", &["broker-1", "broker-1,controller-3001"]),
-    ("heal", &["broker-1 broker-2", "broker-1", ""]),
-    ("slow", &["broker-1 broker-2 latency=200ms", "broker-1 p1 latency=50ms jitter=10ms loss=1/10"]),
-    ("fail", &["broker-2 orders-0"]),
-    ("disk", &["broker-1 latency=50ms"]),
-    ("elect", &["preferred orders-0", "unclean orders-0"]),
-    ("reassign", &["orders-0 3,2,1", "cancel orders-0"]),
-    ("after", &["2m start broker-1"]),
-    (
-        "on",
-        &[
-            "Produce orders-0 nth=3 kill broker-1",
-            "OffsetCommit g times=2 error REBALANCE_IN_PROGRESS",
-            "Fetch orders from=c1 times=always delay response 500ms",
-            "LeaderElected orders-0 pause broker-2",
-            "Produce orders-0 lose response",
-            "off",
-        ],
-    ),
-    ("delay", &["request 2s p1 broker-1", "response 500ms c1 broker-1"]),
-    ("lose", &["response p1 broker-1", "request p1 broker-1 nth=2"]),
-    ("reseed", &["7"]),
-    ("wait", &["12s", "on LeaderElected orders-0", "on"]),
-    ("describe", &["topic orders", "log orders-0", "group g", "brokers", "quorum", "records", "records all"]),
-    (
-        "promise",
-        &[
-            "nothing-lost",
-            "nothing-read-lost",
-            "stored-once",
-            "key-order",
-            "read-all",
-            "read-once",
-            "no-aborted-read",
-            "all-or-nothing",
-            "effect-once",
-            "effect-once in=orders out=invoices by=key",
-            "write-within 30s",
-            "read-within 30s",
-            "online-within 30s",
-            "describe topic orders answer=\"orders-0 leader=* isr=1,2,3\"",
-        ],
-    ),
-    ("outside", &["1 connect checkout broker-1", "1 request 1 ApiVersions AQA", "1 close"]),
-];
 
 /// The Kafka versions that a cluster can simulate, by name.
 pub(crate) const PROFILES: &[(&str, Profile)] = &[
@@ -229,6 +130,10 @@ pub enum ExpectedSyntax {
     Duration,
     /// A rate, such as `5/s`.
     Rate,
+    /// A size, such as `10GB`.
+    Size,
+    /// A number of bytes per second, such as `100MB/s`.
+    ByteRate,
     /// A fraction, such as `1/10`.
     Fraction,
     /// A timestamp, such as `@9.5` or `@9.427123+2`.
@@ -370,7 +275,7 @@ fn brokers(text: &str) -> Option<Vec<i32>> {
 }
 
 /// Parses a sum of numbers with units, such as `250ms`, `1.5s` or `1m30s`. It must be a whole number of microseconds.
-fn duration(mut text: &str) -> Option<Micros> {
+pub(crate) fn duration(mut text: &str) -> Option<Micros> {
     let mut total: Micros = 0;
     loop {
         let (number, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
@@ -603,7 +508,10 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
         "config" => {
             let named = |name: &str| line.words.as_slice().first().filter(|word| word.name.as_deref() == Some(name));
             let (group, broker) = (named("group").map(Word::value), named("broker").map(Word::broker).transpose()?);
-            let (resource, scope) = if let Some(group) = group {
+            let (resource, scope) = if let Some(client) = named("client").map(Word::value) {
+                line.words.next();
+                (ConfigResource::Client(Some(client).filter(|client| **client != *"*")), Scope::Quota)
+            } else if let Some(group) = group {
                 line.words.next();
                 (ConfigResource::Group(group), Scope::Group)
             } else if broker.is_some() {
@@ -704,12 +612,16 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
         }
         "fail" => Command::Fail { node: line.node()?, partition: line.partition()? },
         "expire" => Command::Expire { node: line.node()? },
-        "disk" => {
-            let node = line.node()?;
-            let mut options = line.options(&["latency"], None)?;
-            let latency = options.read("latency", Word::duration)?;
-            Command::Disk { node, latency: latency.ok_or_else(|| options.missing(ExpectedSyntax::Given("latency")))? }
+        "disk" => bytes::parse_disk(line)?,
+        "network" => bytes::parse_network(line)?,
+        "fill" => bytes::parse_fill(line)?,
+        "service" => service::parse_service(line)?,
+        "lose-segment" => {
+            let (node, word) = (line.node()?, line.next(ExpectedSyntax::Record)?);
+            let (partition, offset) = word.record(&word.text)?;
+            Command::LoseSegment { node, partition, offset }
         }
+        "clock" => Command::Clock,
         "elect" => Command::Elect { election: line.choice(ELECTIONS)?, partition: line.partition()? },
         "reassign" => match line.next_if(|word| word.text == "cancel") {
             Some(_) => Command::Reassign { partition: line.partition()?, replicas: None },
@@ -725,7 +637,11 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
         "on" => on::parse_on(line)?,
         "delay" | "lose" => on::parse_request_fault(word, request, line)?,
         "reseed" => Command::Reseed(line.next(ExpectedSyntax::Number(0, i64::MAX))?.number(0, i64::MAX)? as u64),
-        "wait" => match line.next_if(|word| word.text == "on") {
+        "wait" => match line.next_if(|word| ["on", "in-sync", "caught-up"].contains(&&*word.text)).map(|word| word.text).as_deref() {
+            Some("in-sync") => Command::WaitUntil(Condition::InSync(line.topic()?)),
+            Some("caught-up") => {
+                Command::WaitUntil(Condition::CaughtUp { group: line.next(ExpectedSyntax::Group)?.value(), topic: line.topic()? })
+            }
             Some(_) => Command::WaitOn(on::parse_wait_trigger(line)?),
             None => Command::Wait { duration: line.next(ExpectedSyntax::Duration)?.duration()? },
         },
@@ -763,7 +679,7 @@ fn describe(line: &mut LineParser) -> Parsed<DescribeTarget> {
 
 fn send(line: &mut LineParser, counted: bool) -> Parsed<SendSpec> {
     let topic = line.topic()?;
-    let known: &[&str] = if counted { &["partition", "key", "value", "count"] } else { &["partition", "key", "value"] };
+    let known: &[&str] = if counted { &["partition", "key", "value", "size", "count"] } else { &["partition", "key", "value", "size"] };
     let mut options = line.options(known, None)?;
     let value = options.take("value").map(|value| value.value());
     let count = |word: &Word| {
@@ -777,6 +693,7 @@ fn send(line: &mut LineParser, counted: bool) -> Parsed<SendSpec> {
         partition: options.read("partition", Word::int)?,
         key: options.take("key").map(|key| key.value()),
         count: options.read("count", count)?,
+        size: options.read("size", Word::record_size)?,
         value,
     })
 }

@@ -4,3 +4,5 @@ pub mod command;
 pub mod grammar;
 pub mod limits;
 pub mod print;
+pub mod service;
+pub mod size;

@@ -158,6 +158,7 @@ impl fmt::Display for SendSpec {
         write_option(f, "partition", &self.partition)?;
         write_option(f, "key", &self.key.as_deref().map(QuoteIfNeeded))?;
         write_option(f, "value", &self.value.as_deref().map(QuoteIfNeeded))?;
+        write_option(f, "size", &self.size.map(|size| super::size::DisplaySize(size.into())))?;
         write_option(f, "count", &self.count)
     }
 }

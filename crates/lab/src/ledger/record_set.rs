@@ -117,6 +117,7 @@ impl RecordSet {
             held.for_each(|batch| missing.remove(OffsetRange { from: batch.base_offset, to: batch.next_offset(), ..range }));
         }
         let mut missing = missing.without(&missing.at_removed_offsets(log));
+        log.holes().iter().for_each(|hole| missing.add_all(&self.within(hole.clone())));
         // A log that has diverged has removed other records at these offsets.
         for other in log.appended_ranges() {
             for range in self.0.iter().filter(|range| range.epoch != other.epoch) {

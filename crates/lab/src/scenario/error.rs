@@ -129,6 +129,8 @@ impl fmt::Display for ExpectedSyntax {
             ExpectedSyntax::Client => r#"a client name, such as "p1""#,
             ExpectedSyntax::Duration => r#"a duration in us, ms, s, m or h, such as "250ms" or "1.5s", of at most 100 years"#,
             ExpectedSyntax::Rate => r#"a rate of 1 to 10000 records per duration, such as "5/s""#,
+            ExpectedSyntax::Size => r#"a size in B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as "10GB""#,
+            ExpectedSyntax::ByteRate => r#"a size per second, such as "100MB/s", or "off""#,
             ExpectedSyntax::Fraction => r#"a fraction up to 1, such as "1/10""#,
             ExpectedSyntax::Instant => r#"a time, such as "@9.5" or "@9.427123+2""#,
             ExpectedSyntax::StringEnd => "a closing quote at the end of the word, and only JSON's escapes between double quotes",
@@ -175,6 +177,7 @@ impl fmt::Display for Refusal {
             Refusal::Unexpected { found, expected } => write_unmet(f, &Code(found), expected),
             Refusal::Config(error) => error.fmt(f),
             Refusal::Answered(error) => write!(f, "Kafka answered {}.", Code(error)),
+            Refusal::TooManySegments(limit) => write!(f, "This history needs more than {limit} segments. Use a larger segment.bytes."),
             Refusal::World(LoadWorldError::Damaged) => {
                 f.write_str("The stored cluster is damaged: its text has changed since it was saved.")
             }
@@ -204,6 +207,7 @@ fn write_unmet(f: &mut fmt::Formatter<'_>, found: &Code, requirement: &Requireme
         Requirement::Follower(node) => write!(f, "{node} is not a follower of {found}."),
         Requirement::Request(server) => write!(f, "No request from {found} is on its way to {server}."),
         Requirement::Response(server) => write!(f, "{found} is not waiting for a response from {server}."),
+        Requirement::Service => write!(f, "There is no service {found}. A new one needs topics=."),
         Requirement::Directory(online) => write!(f, "{found} is not one of the log directories in use ({}).", Code(&online.join(","))),
     }
 }

@@ -8,7 +8,7 @@ use crate::kafka::fault::matches_pattern;
 use std::fmt::Write;
 
 use crate::language::command::{Command, When};
-use crate::language::grammar::{Author, COMMANDS, ExpectedSyntax, PLAIN_QUOTES, ParseError, parse_timed};
+use crate::language::grammar::{Author, COMMANDS, ExpectedSyntax, PLAIN_QUOTES, ParseError, duration as parse_duration, parse_timed};
 use crate::language::limits::Limit;
 use crate::scenario::error::{LineError, ScenarioError};
 use crate::scenario::input::normalize;
@@ -221,13 +221,18 @@ fn strip_line_ending(line: &str) -> &str {
     line.strip_suffix('\n').unwrap_or(line)
 }
 
-/// Whether an answer is as expected, line by line; `*` matches any text. Spaces around a line are ignored.
+/// Whether an answer is as expected, line by line; `*` matches any text, and `~20s` a similar duration. Spaces around a line are ignored.
 pub fn answer_matches(expected: &[String], actual: &[String]) -> bool {
     expected.len() == actual.len()
-        && expected
-            .iter()
-            .zip(actual)
-            .all(|(expected, actual)| matches_pattern(actual.trim(), expected.trim()) || matches_pattern(actual, expected))
+        && expected.iter().zip(actual).all(|(expected, actual)| {
+            matches_pattern(actual.trim(), expected.trim()) || matches_pattern(actual, expected) || is_about(expected.trim(), actual.trim())
+        })
+}
+
+/// Whether `expected` is a duration such as `~20s`, and `actual` is within 25 % of it.
+fn is_about(expected: &str, actual: &str) -> bool {
+    let both = expected.strip_prefix('~').and_then(parse_duration).zip(parse_duration(actual));
+    both.is_some_and(|(expected, actual)| (actual - expected).abs() * 4 <= expected)
 }
 
 /// Returns a scenario to which further lines can be appended. Only an empty line ends the expected answer of its last command.

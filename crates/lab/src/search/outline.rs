@@ -48,7 +48,7 @@ pub(super) fn node_hash(scope: &Scope, world: &World, node: NodeId) -> u64 {
             }
             log.map(|log| (log.start_offset(), log.durable_start(), log.end_offset(), log.flushed_to, &log.epochs)).hash(&mut state);
             // Removing a tombstone or a marker changes no offset or epoch, so count the records that compaction has left.
-            log.map(|log| log.batches(log.start_offset(), log.clean_to()).flat_map(|batch| batch.iter()).count()).hash(&mut state);
+            log.map(|log| log.batches(log.start_offset(), log.clean_to()).map(|batch| batch.records.len()).sum::<usize>()).hash(&mut state);
             replica.map(|replica| (replica.leader_epoch, replica.high_watermark, replica.waiting_produces.len())).hash(&mut state);
             let followers = replica.and_then(|replica| replica.leader_state()).into_iter().flat_map(|leader| leader.followers.iter());
             followers.for_each(|(id, known)| (id, known.log_end_offset).hash(&mut state));

@@ -35,7 +35,7 @@ const MAX_EXTRA_KEYS: usize = 26;
 pub fn stream_commands(world: &World, streams: Vec<(Rc<str>, Rc<str>)>, count: u32) -> Vec<Command> {
     let stream = |(producer, topic): (Rc<str>, Rc<str>)| {
         let keys = Vec::from_iter([STREAM_KEYS.to_owned()].into_iter().chain(extra_keys(world, &producer, &topic).unwrap_or_default()));
-        let send = SendSpec { topic, partition: None, key: Some(keys.join(",").into()), value: None, count: None };
+        let send = SendSpec { topic, partition: None, key: Some(keys.join(",").into()), value: None, count: None, size: None };
         Command::Rate { producer, rate: Rate { count, per: SECOND }, send }
     };
     streams.into_iter().map(stream).collect()
@@ -140,7 +140,7 @@ pub(super) fn to_partition(TopicPartition { topic, partition }: &TopicPartition)
 }
 
 pub(super) fn keyed(topic: &Rc<str>, keys: &str) -> SendSpec {
-    SendSpec { topic: topic.clone(), partition: None, key: Some(keys.into()), value: None, count: None }
+    SendSpec { topic: topic.clone(), partition: None, key: Some(keys.into()), value: None, count: None, size: None }
 }
 
 /// Returns the traffic of the systematic runs, and the partitions that differ from all that it writes to. The scenario's streams stop,

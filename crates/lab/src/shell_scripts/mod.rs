@@ -219,7 +219,10 @@ impl ShellScripts {
 
     fn write(&mut self, command: &Command) -> Option<ExportNote> {
         Some(match command {
-            Command::Wait { .. } | Command::WaitOn(_) | Command::Await { .. } | Command::Read { .. } => return None,
+            Command::Wait { .. } | Command::WaitOn(_) | Command::Await { .. } | Command::Read { .. } | Command::Clock => return None,
+            Command::Produce { send, .. } | Command::Send { send, .. } | Command::Rate { send, .. } if send.size.is_some() => {
+                self.scenario(command)
+            }
             Command::World(_) | Command::Outside(_) | Command::Reseed(_) | Command::Type { .. } => return None,
             Command::Producer { producer, configs } => {
                 self.producers.retain(|(name, _)| name != producer);
@@ -275,6 +278,8 @@ impl ShellScripts {
                     ConfigResource::Group(group) => format!("--entity-type groups {}", option("entity-name", group)),
                     ConfigResource::Broker(Some(id)) => format!("--entity-type brokers --entity-name {id}"),
                     ConfigResource::Broker(None) => "--entity-type brokers --entity-default".to_owned(),
+                    ConfigResource::Client(Some(id)) => format!("--entity-type clients {}", option("entity-name", id)),
+                    ConfigResource::Client(None) => "--entity-type clients --entity-default".to_owned(),
                 };
                 let Some(list) = config_list(configs) else { return Some(self.scenario(command)) };
                 let is_of_broker = matches!(resource, ConfigResource::Broker(_));

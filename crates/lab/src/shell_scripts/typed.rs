@@ -41,7 +41,7 @@ fn is_data_file(name: &str) -> bool {
 /// Whether an option names no file of settings, no class, no file in another folder, and no setting beyond those that are simulated.
 fn is_harmless(name: &str, value: &str) -> bool {
     let is_simulated = |name: &str| {
-        let scopes = [Scope::Topic, Scope::Broker, Scope::Group, Scope::Producer, Scope::Consumer];
+        let scopes = [Scope::Topic, Scope::Broker, Scope::Group, Scope::Quota, Scope::Producer, Scope::Consumer];
         name != "log.dirs" && scopes.into_iter().any(|scope| config::lookup(scope, name).is_some_and(|key| key.simulated))
     };
     let loads_file_or_class = LOADING_OPTION_ENDS.iter().any(|end| name.ends_with(end)) && !["add-config", "delete-config"].contains(&name);

@@ -1,9 +1,10 @@
-//! The files that the terminals share, and a read-only view of each broker's log directories.
+//! The files that the terminals share, each service's file of settings, and a view of each broker's log directories.
 
 use super::names;
 use super::process::{Environment, Io};
 use crate::cluster::Cluster;
 use crate::kafka::broker::Broker;
+use crate::kafka::fault::matches_pattern;
 use crate::kafka::log::Log;
 use crate::kafka::record::TopicPartition;
 use crate::language::command::Configs;
@@ -14,8 +15,11 @@ pub(super) const HOME: &str = "/playground";
 pub(super) const NULL_DEVICE: &str = "/dev/null";
 /// The log directory of a broker that has no `log.dirs`, as in the usual Docker images.
 pub(super) const DEFAULT_LOG_DIR: &str = "/var/lib/kafka/data";
+/// Where the host has the disk of each container: `/var/lib/docker/volumes/kafka-1/_data`. It can be reached while the broker is down.
+pub(super) const VOLUMES: &str = "/var/lib/docker/volumes";
+pub(super) const VOLUME_DATA: &str = "/_data";
 /// The last names of the log directories in other images and distributions.
-const OTHER_LOG_DIRS: [&str; 5] = ["kafka-logs", "kraft-combined-logs", "kraft-broker-logs", "kafka/data", "kafka-data"];
+const OTHER_LOG_DIRS: [&str; 6] = [VOLUME_DATA, "kafka-logs", "kraft-combined-logs", "kraft-broker-logs", "kafka/data", "kafka-data"];
 /// How much text all files may have together.
 const MAX_BYTES: usize = 16_000_000;
 
@@ -37,6 +41,12 @@ impl Files {
         }
         if !self.texts.contains_key(path) && is_on_broker_disk(cluster, path) {
             return Err("Read-only file system");
+        }
+        if appends
+            && self.get(path).is_none()
+            && let Some(settings) = super::services::settings_file(cluster, path)
+        {
+            return self.write(cluster, path, &(settings + text), false);
         }
         let replaced = if appends { 0 } else { self.get(path).map_or(0, str::len) };
         let bytes = self.bytes - replaced + text.len() + if self.texts.contains_key(path) { 0 } else { path.len() };
@@ -89,7 +99,7 @@ pub(super) fn log_dir_of(broker: &Broker, partition: &TopicPartition) -> Option<
     broker.disk.directories.iter().find(|directory| directory.id == id).map(|directory| log_dir(broker, &directory.name))
 }
 
-fn is_log_dir(broker: &Broker, path: &str) -> bool {
+pub(super) fn is_log_dir(broker: &Broker, path: &str) -> bool {
     broker.disk.directories.iter().any(|directory| log_dir(broker, &directory.name) == path)
         || OTHER_LOG_DIRS.iter().any(|name| path.ends_with(name))
 }
@@ -99,21 +109,27 @@ pub(super) fn is_on_broker_disk(cluster: &Cluster, path: &str) -> bool {
     parents.any(|parent| cluster.brokers.values().any(|broker| is_log_dir(broker, parent)))
 }
 
-/// The brokers whose disks a program sees: that of its container, or else all.
-fn visible_brokers<'a>(cluster: &'a Cluster, environment: &Environment) -> impl Iterator<Item = &'a Broker> + use<'a> {
-    let container = environment.container;
+/// The brokers on whose disks a path can be: that of the volume, that of the program's container, or else all.
+pub(super) fn visible_brokers<'a>(
+    cluster: &'a Cluster,
+    environment: &Environment,
+    path: &str,
+) -> impl Iterator<Item = &'a Broker> + use<'a> {
+    let volume = path.strip_prefix(VOLUMES).and_then(|rest| names::broker_number(rest.split('/').nth(1)?));
+    let container = volume.or(environment.container);
     cluster.brokers.values().filter(move |broker| container.is_none_or(|id| id == broker.id))
 }
 
 /// The log whose folder this is. The folder's name decides, because each tutorial has the log directory elsewhere.
 pub(super) fn log_in<'a>(cluster: &'a Cluster, environment: &Environment, folder: &str) -> Option<(TopicPartition, &'a Log)> {
     let partition = names::partition(folder.rsplit('/').next()?)?;
-    let log = visible_brokers(cluster, environment).find_map(|broker| broker.log(&partition))?;
+    let log = visible_brokers(cluster, environment, folder).find_map(|broker| broker.log(&partition))?;
     Some((partition, log))
 }
 
 pub(super) fn read(io: &mut Io, environment: &Environment, path: &str) -> Option<Rc<String>> {
     let path = absolute(environment, path);
+    let settings = || super::services::settings_file(io.cluster, &path);
     let on_disk = || {
         let (folder, name) = path.rsplit_once('/')?;
         let (partition, log) = log_in(io.cluster, environment, folder)?;
@@ -129,7 +145,13 @@ pub(super) fn read(io: &mut Io, environment: &Environment, path: &str) -> Option
             _ => None,
         }
     };
-    let text = io.host.files.texts.get(&path).cloned().or_else(|| (path == NULL_DEVICE).then(String::new).or_else(on_disk).map(Rc::new))?;
+    let text = io
+        .host
+        .files
+        .texts
+        .get(&path)
+        .cloned()
+        .or_else(|| (path == NULL_DEVICE).then(String::new).or_else(on_disk).or_else(settings).map(Rc::new))?;
     io.host.bytes += text.len() as u64;
     Some(text)
 }
@@ -140,17 +162,35 @@ pub(super) fn list(io: &Io, environment: &Environment, path: &str) -> Option<BTr
     let prefix = format!("{}/", path.trim_end_matches('/'));
     let own = io.host.files.texts.keys().filter_map(|file| file.strip_prefix(&prefix)?.split('/').next());
     let mut names: BTreeSet<String> = own.map(str::to_owned).collect();
-    if let Some((_, log)) = log_in(io.cluster, environment, &path) {
+    if path == HOME {
+        names.extend(io.cluster.services.names().map(|service| service.to_string()));
+    } else if super::services::settings_file(io.cluster, &format!("{prefix}{}", super::services::SETTINGS_FILE)).is_some() {
+        names.insert(super::services::SETTINGS_FILE.to_owned());
+    } else if path == VOLUMES {
+        names.extend(io.cluster.brokers.keys().map(|id| names::broker_name(*id)));
+    } else if let Some((_, log)) = log_in(io.cluster, environment, &path) {
         let endings = ["index", "log", "timeindex"];
-        names.extend(log.segment_base_offsets().flat_map(|offset| endings.map(|ending| format!("{offset:020}.{ending}"))));
+        names.extend(log.segment_files().flat_map(|(offset, _)| endings.map(|ending| format!("{offset:020}.{ending}"))));
         names.extend(["leader-epoch-checkpoint", "partition.metadata"].map(str::to_owned));
-    } else if let Some(broker) = visible_brokers(io.cluster, environment).find(|broker| is_log_dir(broker, &path)) {
+    } else if let Some(broker) = visible_brokers(io.cluster, environment, &path).find(|broker| is_log_dir(broker, &path)) {
         let is_here =
             |partition: &&TopicPartition| broker.disk.directories.len() == 1 || log_dir_of(broker, partition).as_ref() == Some(&path);
-        names.extend(broker.replicas.keys().filter(is_here).map(TopicPartition::to_string));
+        let logs = broker.disk.directories.iter().flat_map(|directory| broker.logs_in(directory.id));
+        names.extend(logs.map(|(partition, _)| partition).filter(is_here).map(TopicPartition::to_string));
         return Some(names);
     }
     (!names.is_empty() || path == absolute(environment, ".")).then_some(names)
+}
+
+/// The paths that a word stands for, in which `*` matches any part of a name. Without a match, that is the word itself.
+pub(super) fn expand(io: &Io, environment: &Environment, word: &str) -> Vec<String> {
+    let Some(star) = word.find('*') else { return vec![word.to_owned()] };
+    let (folder, rest) = word.split_at(word[..star].rfind('/').map_or(0, |slash| slash + 1));
+    let (pattern, rest) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    let names = list(io, environment, &format!("{folder}.")).unwrap_or_default();
+    let names = names.iter().filter(|name| matches_pattern(name, pattern) && !name.contains('*'));
+    let found = Vec::from_iter(names.flat_map(|name| expand(io, environment, &format!("{folder}{name}{rest}"))));
+    if found.is_empty() { vec![word.to_owned()] } else { found }
 }
 
 /// Parses a `.properties` file.

@@ -5,7 +5,7 @@ use super::{History, Subject, files, names};
 use crate::cluster::Cluster;
 use crate::cluster::trace::TraceEntry;
 use crate::kafka::errors::{ErrorCode, error_message};
-use crate::kafka::fact::{Fact, FactSubject, RemovalReason};
+use crate::kafka::fact::{Fact, FactSubject, Recovery, RemovalReason, StorageFailure};
 use crate::kafka::group::partition_for;
 use crate::kafka::metadata::registration::PartitionRegistration;
 use crate::kafka::record::{OFFSETS_TOPIC, TopicId, TopicPartition};
@@ -78,6 +78,7 @@ impl Logs {
             F::MemberJoined { .. } | F::MemberLeft { .. } | F::RebalanceStarted { .. } | F::GroupStable { .. } | F::GroupEmpty { .. } => {}
             F::PartitionsAssigned { .. } | F::PartitionsRevoked { .. } | F::PositionReset { .. } | F::PollOverdue { .. } => {}
             F::BatchRetried { .. } | F::ConnectionLost { .. } | F::IsrChanged { .. } => {}
+            F::DirectoryOffline { .. } | F::ListenerFailed { .. } => {}
             _ => return,
         }
         if !fact.is_internal() {
@@ -189,6 +190,27 @@ impl LogReader {
                     &format!("[ReplicaManager broker={id}] Stopping serving replicas in dir {directory}"),
                     "kafka.server.ReplicaManager",
                 );
+            }
+            Fact::DirectoryOffline { directory, cause } => {
+                let Some(broker) = cluster.brokers.get(&id) else { return };
+                let path = files::log_dir(broker, directory);
+                let (doing, exception) = match cause {
+                    StorageFailure::MissingFile => ("deleting segments", "java.nio.file.NoSuchFileException"),
+                    StorageFailure::Full | StorageFailure::WasFull => ("appending records", "java.io.IOException: No space left on device"),
+                };
+                let channel = "org.apache.kafka.storage.internals.log.LogDirFailureChannel";
+                out.at(entry.node, "ERROR", &format!("Error while {doing} in dir {path}"), channel);
+                out.lines.push((entry.node, exception.to_owned()));
+                let stopping = format!("[ReplicaManager broker={id}] Stopping serving replicas in dir {path}");
+                out.at(entry.node, "WARN", &stopping, "kafka.server.ReplicaManager");
+                if broker.disk.directories.len() == 1 {
+                    out.at(
+                        entry.node,
+                        "ERROR",
+                        &format!("Shutdown broker because all log dirs in {path} have failed"),
+                        "kafka.log.LogManager",
+                    );
+                }
             }
             // The controller of a ZooKeeper cluster has other lines.
             _ if is_broker => {}
@@ -387,6 +409,17 @@ impl LogReader {
             Fact::PollOverdue { .. } => {
                 let why = "the time between subsequent calls to poll() was longer than the configured max.poll.interval.ms";
                 ("WARN", format!("consumer poll timeout has expired. This means {why}."), format!("{CONSUMER}.ConsumerCoordinator"))
+            }
+            Fact::ListenerFailed { partition, offset, attempt, recovery } => {
+                let record = format!("{partition}@{offset}");
+                out.at(entry.node, "ERROR", &format!("Could not process {record}, attempt {attempt}"), "Listener");
+                let (level, message, logger) = match recovery {
+                    Recovery::Retry => ("INFO", "Record in retry and not yet recovered".to_owned(), "KafkaMessageListenerContainer"),
+                    Recovery::Skip => ("ERROR", format!("Backoff exhausted for {record}"), "DefaultErrorHandler"),
+                    Recovery::Forward(topic) => ("INFO", format!("Publishing {record} to {topic}"), "DeadLetterPublishingRecoverer"),
+                    Recovery::Crash => return,
+                };
+                return out.at(entry.node, level, &message, &format!("org.springframework.kafka.listener.{logger}"));
             }
             Fact::ConnectionLost { to, .. } => ("INFO", format!("Node {} disconnected.", to.0), super::tools::NETWORK_CLIENT.to_owned()),
             Fact::BatchRetried { partition, error, .. } => (

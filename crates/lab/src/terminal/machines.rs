@@ -5,10 +5,12 @@ use super::options::{Dashes, OptionError, Options, dashed};
 use super::programs::{exec, is_tool, run_scenario_command};
 use super::tool::{Function, Run, Stop, Style, Tool, fail, unsupported, usage};
 use super::tools::Table;
-use super::{Remark, Subject, names};
+use super::{Remark, Subject, names, services};
+use crate::cluster::Cluster;
 use crate::kafka::fact::Fact;
 use crate::language::command::{Command, NodeName};
 use crate::sim::{Micros, NodeId, SECOND};
+use std::rc::Rc;
 
 /// How long `docker stop` waits before it kills.
 const STOP_TIMEOUT_SECONDS: i64 = 10;
@@ -20,7 +22,9 @@ const DOCKER_HELP: &str = "Controls the containers: kafka-1, kafka-2, …, the c
 docker ps -a
 docker stop|kill|start|restart|pause|unpause kafka-2
 docker logs -f --tail 20 kafka-1
-docker exec -it kafka-1 bash";
+docker exec -it kafka-1 bash
+docker compose scale billing=3
+docker compose restart billing";
 
 pub(super) const PROGRAMS: &[Function] = &[
     Function {
@@ -78,8 +82,43 @@ fn find(tool: &mut Tool, name: &str) -> Run<(NodeId, String)> {
     Ok((node, own_name))
 }
 
-fn servers(tool: &mut Tool) -> Vec<String> {
-    tool.once(|io| io.cluster.servers().map(|node| names::container_name(io.cluster, node)).collect())
+/// The servers, and the instances of the services.
+fn all_nodes(cluster: &Cluster) -> impl Iterator<Item = NodeId> {
+    cluster.servers().chain(cluster.services.names().flat_map(|service| cluster.services.instances(service)))
+}
+
+/// The containers that these words name. No word names all.
+fn containers(tool: &mut Tool, words: &[String]) -> Vec<String> {
+    if words.is_empty() {
+        return tool.once(|io| all_nodes(io.cluster).map(|node| names::container_name(io.cluster, node)).collect());
+    }
+    words.iter().flat_map(|word| services::containers(tool, word)).collect()
+}
+
+fn service_of(tool: &mut Tool, node: NodeId) -> Option<Rc<str>> {
+    tool.once(|io| io.cluster.services.service_of(node).cloned())
+}
+
+/// `docker compose up`, which also applies edited settings.
+fn up(tool: &mut Tool, words: &[String]) -> Run {
+    let options =
+        parse("docker compose up", "d|detach scale= build wait force-recreate no-recreate no-deps remove-orphans", Dashes::Unix, words)?;
+    let services = tool.once(|io| Vec::from_iter(io.cluster.services.names().cloned()));
+    services.iter().try_for_each(|service| services::apply_file(tool, service))?;
+    scale(tool, options.all("scale"))?;
+    let named = Vec::from_iter(options.operands.iter().filter(|word| services.iter().any(|service| **service == ***word)).cloned());
+    containers(tool, &named).iter().try_for_each(|name| find(tool, name).and_then(|(node, _)| start(tool, node)))?;
+    if services.is_empty() {
+        tool.remark(Remark::AlreadyRunning);
+    }
+    Ok(())
+}
+
+fn scale<'a>(tool: &mut Tool, mut pairs: impl Iterator<Item = &'a str>) -> Run {
+    pairs.try_for_each(|pair| match pair.split_once('=') {
+        Some((service, instances)) => services::scale(tool, service, instances),
+        None => fail(format_args!("invalid scale specifier: {pair}")),
+    })
 }
 
 /// Whether a process runs, and whether it is paused.
@@ -98,13 +137,15 @@ fn stop(tool: &mut Tool, node: NodeId, timeout: Option<Micros>) -> Run {
     if is_paused {
         apply(tool, node, |node| Command::Resume { node }, None)?;
     }
-    if is_up && !apply(tool, node, |node| Command::Stop { node }, timeout)? && state(tool, node).0 {
+    let is_restarting = tool.once(|io| io.cluster.services.is_restarting(node));
+    if (is_up || is_restarting) && !apply(tool, node, |node| Command::Stop { node }, timeout)? && state(tool, node).0 {
         apply(tool, node, |node| Command::Kill { node }, None)?;
     }
     Ok(())
 }
 
 fn start(tool: &mut Tool, node: NodeId) -> Run {
+    service_of(tool, node).map(|service| services::apply_file(tool, &service)).transpose()?;
     // A person who types the next line finds the broker ready, unless it can't become so while others are down.
     if !state(tool, node).0 {
         apply(tool, node, |node| Command::Start { node, configs: Vec::new() }, Some(START_TIMEOUT))?;
@@ -131,13 +172,14 @@ fn docker(tool: &mut Tool, is_compose: bool, words: &[String]) -> Run {
             list(tool, options.has("a"))
         }
         "logs" => logs(tool, &parse(&program, "f|follow n|tail= t|timestamps", Dashes::Unix, words)?),
-        "up" | "run" | "pull" | "network" | "build" => {
+        "up" => up(tool, words),
+        "scale" if is_compose => scale(tool, words.iter().map(String::as_str)),
+        "run" | "pull" | "network" | "build" => {
             // `docker run IMAGE kafka-topics.sh …` is a way to get the tools.
             let is_kcat_image = |word: &String| word.contains("/kcat") || word.contains("kafkacat") || word.contains("cp-kcat");
             match (words.iter().rposition(|word| is_tool(word)), words.iter().rposition(is_kcat_image)) {
                 (Some(at), _) if verb == "run" => return exec(tool, &words[at..], None),
                 (_, Some(at)) if verb == "run" => return exec(tool, &[&["kcat".to_owned()], &words[at + 1..]].concat(), None),
-                _ if verb == "up" => servers(tool).iter().try_for_each(|name| find(tool, name).and_then(|(node, _)| start(tool, node)))?,
                 _ => {}
             }
             tool.remark(Remark::AlreadyRunning);
@@ -150,10 +192,10 @@ fn docker(tool: &mut Tool, is_compose: bool, words: &[String]) -> Run {
         "stop" | "kill" | "start" | "restart" | "pause" | "unpause" => {
             let options = parse(&program, "t|time|timeout=", Dashes::Unix, words)?;
             let timeout = options.number::<u16>("t")?.map_or(STOP_TIMEOUT_SECONDS, i64::from) * SECOND;
-            let mut containers = if is_compose && options.operands.is_empty() { servers(tool) } else { options.operands };
-            if containers.is_empty() {
+            if options.operands.is_empty() && !is_compose {
                 return fail(format_args!("docker: '{program}' requires at least 1 argument"));
             }
+            let mut containers = containers(tool, &options.operands);
             // Compose stops the brokers before what they depend on.
             if words.is_empty() && verb == "stop" {
                 containers.reverse();
@@ -179,13 +221,26 @@ fn control(tool: &mut Tool, verb: &str, name: &str, timeout: Micros, is_compose:
         (_, (_, false)) => refuse(format!("Container {name} is not paused")),
         _ => apply(tool, node, |node| Command::Resume { node }, None).map(|_| "Unpaused"),
     }?;
-    tool.print_about(Subject::Broker(node.0), if is_compose { format!(" Container {name}  {done}") } else { name });
+    let line = if is_compose { format!(" Container {name}  {done}\n") } else { name + "\n" };
+    tool.output(|io| io.write(line, subject(node).map(Rc::new)));
     Ok(())
+}
+
+fn subject(node: NodeId) -> Option<Subject> {
+    (node.0 < crate::cluster::FIRST_CLIENT).then_some(Subject::Broker(node.0))
 }
 
 /// Runs a command in the container that the first word names. The tools are in every container, so any name will do.
 fn enter(tool: &mut Tool, words: &[String]) -> Run {
     let [name, command @ ..] = words else { return fail("docker: 'docker exec' requires at least 2 arguments") };
+    let command = command.strip_prefix(&["--".to_owned()]).unwrap_or(command);
+    let instance = services::containers(tool, name).first().and_then(|name| tool.once(|io| io.cluster.client(name)));
+    if let Some(service) = instance.and_then(|node| service_of(tool, node)).filter(|_| !command.is_empty()) {
+        let mut launch = tool.launch.clone();
+        (launch.words, launch.environment.directory) = (command.to_vec(), Some(services::folder(&service).into()));
+        launch.environment.depth += 1;
+        return Err(Stop::Becomes(super::programs::spawn(launch)));
+    }
     let known = tool.once(|io| names::container(io.cluster, name).filter(|node| io.cluster.brokers.contains_key(&node.0)));
     let node = known.unwrap_or(NodeId(tool.once(|io| names::first_broker(io.cluster))));
     if known.is_none() && names::broker_number(name).is_some() {
@@ -195,7 +250,7 @@ fn enter(tool: &mut Tool, words: &[String]) -> Run {
     if own_name != *name {
         tool.remark(Remark::TakenFor { given: name.clone(), broker: node.0 });
     }
-    match (state(tool, node), command.strip_prefix(&["--".to_owned()]).unwrap_or(command)) {
+    match (state(tool, node), command) {
         ((false, _), _) => fail(format_args!("Error response from daemon: container {own_name} is not running")),
         ((_, true), _) => {
             fail(format_args!("Error response from daemon: Container {own_name} is paused, unpause the container before exec"))
@@ -218,24 +273,38 @@ fn list(tool: &mut Tool, includes_stopped: bool) -> Run {
             };
             let status = match (io.cluster.is_up(node), fact) {
                 (true, _) => format!("Up {age}{}", if io.cluster.is_paused(node) { " (Paused)" } else { "" }),
+                (false, Fact::Killed) if io.cluster.services.is_restarting(node) => format!("Restarting (1) {age} ago"),
+                (false, Fact::Stopped) if io.cluster.brokers.get(&node.0).is_some_and(|broker| broker.disk.has_storage_failure()) => {
+                    format!("Exited (1) {age} ago")
+                }
                 (false, Fact::Stopped) => format!("Exited (143) {age} ago"),
                 (false, _) => format!("Exited (137) {age} ago"),
             };
             let has_port = io.cluster.brokers.contains_key(&node.0) && io.cluster.is_up(node);
             let ports = if has_port { format!("0.0.0.0:{}->9092/tcp", names::port(node.0)) } else { String::new() };
             let id = format!("{:012x}", (node.0 as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 16);
-            Some((node, vec![id, "apache/kafka".to_owned(), status, ports, names::container_name(io.cluster, node)]))
+            Some((
+                node,
+                vec![
+                    id,
+                    io.cluster.services.service_of(node).map_or("apache/kafka", |service| service).to_owned(),
+                    status,
+                    ports,
+                    names::container_name(io.cluster, node),
+                ],
+            ))
         };
-        Vec::from_iter(io.cluster.servers().filter(|node| includes_stopped || io.cluster.is_up(*node)).filter_map(row))
+        let is_listed = |node: &NodeId| includes_stopped || io.cluster.is_up(*node) || io.cluster.services.is_restarting(*node);
+        Vec::from_iter(all_nodes(io.cluster).filter(is_listed).filter_map(row))
     });
     let mut table = Table::new(&["CONTAINER ID", "IMAGE", "STATUS", "PORTS", "NAMES"].map(|title| (title, 0)), "   ");
-    rows.into_iter().for_each(|(node, cells)| table.row(Some(Subject::Broker(node.0)), cells));
+    rows.into_iter().for_each(|(node, cells)| table.row(subject(node), cells));
     table.print(tool);
     Ok(())
 }
 
 fn logs(tool: &mut Tool, options: &Options) -> Run {
-    let containers = if options.operands.is_empty() { servers(tool) } else { options.operands.clone() };
+    let containers = containers(tool, &options.operands);
     let nodes = containers.iter().map(|name| find(tool, name).map(|(node, _)| node)).collect::<Run<_>>()?;
     let last_lines = if options.get("n") == Some("all") { None } else { options.number("n")? };
     Err(Stop::Becomes(Box::new(LogReader::new(nodes, last_lines, options.has("f")))))
@@ -244,12 +313,24 @@ fn logs(tool: &mut Tool, options: &Options) -> Run {
 fn kubectl(tool: &mut Tool, _: &Options) -> Run {
     let words = &tool.launch.words[1..];
     let (own, command) = words.split_at(words.iter().position(|word| word == "--").unwrap_or(words.len()));
-    let flags = "i|stdin t|tty c|container= n|namespace= f|follow tail= image= rm restart= q|quiet command";
+    let flags = "i|stdin t|tty c|container= n|namespace= f|follow tail= image= rm restart= q|quiet command replicas=";
     let options = parse("kubectl", flags, Dashes::Unix, own)?;
     match &Vec::from_iter(options.operands.iter().map(|word| word.rsplit('/').next().unwrap_or(word).to_owned()))[..] {
         [verb, rest @ ..] if verb == "exec" || (verb == "run" && !command.is_empty()) => enter(tool, &[rest, command].concat()),
+        [verb, .., service] if verb == "scale" => {
+            services::scale(tool, service, options.required("replicas")?)?;
+            tool.print(format_args!("deployment.apps/{service} scaled"));
+            Ok(())
+        }
+        [verb, action, .., service] if verb == "rollout" && action == "restart" => {
+            for name in services::containers(tool, service) {
+                find(tool, &name).and_then(|(node, _)| stop(tool, node, None).and_then(|()| start(tool, node)))?;
+            }
+            tool.print(format_args!("deployment.apps/{service} restarted"));
+            Ok(())
+        }
         [verb, pod] if verb == "logs" => {
-            let nodes = vec![find(tool, pod)?.0];
+            let nodes = services::containers(tool, pod).iter().map(|pod| Ok(find(tool, pod)?.0)).collect::<Run<_>>()?;
             Err(Stop::Becomes(Box::new(LogReader::new(nodes, options.number("tail")?, options.has("f")))))
         }
         words => unsupported(format_args!("kubectl {}", words.first().map_or("", String::as_str))),

@@ -13,6 +13,7 @@ mod process;
 mod programs;
 mod remark;
 mod screen;
+mod services;
 mod shell;
 mod syntax;
 mod tool;

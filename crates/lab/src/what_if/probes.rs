@@ -235,6 +235,6 @@ impl Probes {
 
 impl Writer {
     fn send(&self, key: &str) -> SendSpec {
-        SendSpec { topic: self.topic.clone(), partition: None, key: Some(key.into()), value: Some("v".into()), count: None }
+        SendSpec { topic: self.topic.clone(), partition: None, key: Some(key.into()), value: Some("v".into()), count: None, size: None }
     }
 }

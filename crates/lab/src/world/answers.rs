@@ -5,8 +5,8 @@ use crate::cluster::apply::{CommandId, Refusal};
 use crate::cluster::pending::{PendingCommand, SendOutcome, SendOutcomes};
 use crate::kafka::errors::Exception;
 use crate::kafka::fact::Fact;
-use crate::kafka::record::RecordId;
-use crate::language::command::Command;
+use crate::kafka::record::{RecordId, TopicPartition};
+use crate::language::command::{Command, Condition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::terminal::typed_command;
 use crate::world::later::DeferredCommands;
@@ -18,6 +18,10 @@ const FIRST_LEADER_BALANCE_DELAY: Micros = 6 * SECOND;
 /// How many records are kept per producer for a later `await`.
 const MAX_AWAITABLE_RECORDS: usize = 1_000;
 
+/// How long `wait` waits for a condition, and how often it checks at first. Later checks are half a percent of the wait apart.
+const MAX_WAIT: Micros = 6 * 3_600 * SECOND;
+const MIN_CHECK_INTERVAL: Micros = SECOND / 10;
+
 /// The pending commands, and the output of completed commands that has not been taken yet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct CommandTracker {
@@ -28,6 +32,8 @@ pub(super) struct CommandTracker {
     done: SortedMap<u64, Vec<String>>,
     /// The records of `send` commands that no `await` has claimed yet, by producer.
     sent: SortedMap<NodeId, SendOutcomes>,
+    /// The time of the last `clock` command.
+    pub(super) clock_at: Option<Micros>,
 }
 
 impl CommandTracker {
@@ -221,6 +227,14 @@ impl PendingCommand {
             }
             PendingCommand::Sent { .. } => done(true),
             PendingCommand::Typed => None,
+            PendingCommand::Until { check_at, .. } if now < *check_at => None,
+            PendingCommand::Until { condition, .. } if holds(cluster, condition) => done(true),
+            PendingCommand::Until { since, .. } if now - *since >= MAX_WAIT => Some(vec![Exception::TimedOut.to_string()]),
+            PendingCommand::Until { since, check_at, .. } => {
+                *check_at = now + MIN_CHECK_INTERVAL.max((now - *since) / 200);
+                cluster.set_alarm(*check_at);
+                None
+            }
             PendingCommand::Commit { node } => {
                 let client = &mut cluster.consumer_mut(*node)?.client;
                 (!client.is_committing()).then(|| client.take_commit_error().as_ref().map(Exception::to_string).into_iter().collect())
@@ -260,6 +274,28 @@ impl PendingCommand {
             PendingCommand::Answered { answer, at } => (now >= *at).then(|| std::mem::take(answer)),
         }
     }
+}
+
+fn holds(cluster: &Cluster, condition: &Condition) -> bool {
+    let (Condition::InSync(topic) | Condition::CaughtUp { topic, .. }) = condition;
+    let partitions = cluster.partitions(topic);
+    let holds_for = |partition: &TopicPartition| {
+        let state = cluster.metadata()?.partition(partition)?;
+        let leader = cluster.brokers.get(&state.leader)?.leader_replica(partition, -1).ok()?;
+        Some(match condition {
+            Condition::InSync(_) => {
+                state.adding_replicas.is_empty()
+                    && state.removing_replicas.is_empty()
+                    && state.replicas.iter().all(|id| state.isr.contains(id) && cluster.is_up(NodeId(*id)))
+            }
+            Condition::CaughtUp { group, .. } => {
+                let described = cluster.brokers.get(&cluster.coordinator(group)?)?.groups.describe(group)?;
+                let committed = described.committed.iter().find(|(other, _)| other == partition).map(|(_, committed)| committed.offset);
+                committed.unwrap_or(leader.log.start_offset()) >= leader.high_watermark
+            }
+        })
+    };
+    !partitions.is_empty() && partitions.iter().all(|partition| holds_for(partition) == Some(true))
 }
 
 /// Returns the command's (empty) output once the brokers are registered in ZooKeeper or the deadline has passed. In a new cluster, every

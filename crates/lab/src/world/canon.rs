@@ -277,6 +277,18 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::DataLost { partition, from, to } => write!(f, "DataLost {partition} from={from} to={to}"),
         Fact::DirectoryFailed { broker, directory, .. } => write!(f, "DirectoryFailed broker={broker} directory={directory}"),
         Fact::DiskSlowed { latency } => write!(f, "DiskSlowed latency={}", DisplayDuration(*latency)),
+        Fact::LimitSet { resource, limit } => {
+            write!(f, "LimitSet {resource:?}={}", limit.map_or("off".to_owned(), |bytes| bytes.to_string()))
+        }
+        Fact::HistoryAdded { partition, from, to, bytes } => write!(f, "HistoryAdded {partition} from={from} to={to} bytes={bytes}"),
+        Fact::DirectoryOffline { directory, cause } => write!(f, "DirectoryOffline {directory} cause={cause:?}"),
+        Fact::SegmentUnlinked { partition, base_offset } => write!(f, "SegmentUnlinked {partition}@{base_offset}"),
+        Fact::ClientThrottled { client, api, time } => {
+            write!(f, "ClientThrottled client={} {api:?} time={}", client.0, DisplayDuration(*time))
+        }
+        Fact::ListenerFailed { partition, offset, attempt, recovery } => {
+            write!(f, "ListenerFailed {partition}@{offset} attempt={attempt} recovery={recovery:?}")
+        }
         Fact::FaultInjected { api, client, fault } => {
             write!(f, "FaultInjected {} api={api} client={}", FaultText(*fault), cluster.name(*client))
         }

@@ -232,8 +232,10 @@ fn acked_but_unreplicated(world: &World) -> Vec<(TopicPartition, Option<OffsetAn
         let Some(leader) = log(registration.leader) else { continue };
         let end = |id: i32| log(id).map_or(0, Log::end_offset);
         let copied = registration.isr.iter().map(|id| end(*id)).min().unwrap_or(0);
-        let tail =
-            leader.batches(copied, leader.end_offset()).flat_map(|batch| batch.iter().map(|(offset, _)| (batch.leader_epoch, offset)));
+        let tail = leader
+            .batches(copied, leader.end_offset())
+            .filter(|batch| !batch.is_history())
+            .flat_map(|batch| batch.iter().map(|(offset, _)| (batch.leader_epoch, offset)));
         for (epoch, offset) in tail.filter(|(_, offset)| *offset >= copied) {
             let position = OffsetAndEpoch { epoch, offset };
             if world.ledger.fate(&partition, position).acknowledged {

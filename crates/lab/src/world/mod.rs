@@ -19,7 +19,7 @@ use crate::kafka::record::{RecordId, TopicPartition};
 use crate::language::command::Command;
 use crate::language::limits::SentVolume;
 use crate::ledger::{Fate, LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
-use crate::sim::{Micros, NodeId, Origin};
+use crate::sim::{Micros, NodeId, Origin, SECOND};
 use crate::terminal::Terminals;
 use answers::CommandTracker;
 pub use later::UnappliedCommand;
@@ -159,6 +159,10 @@ impl World {
     fn immediate_output(&mut self, command: &Command) -> Vec<String> {
         match command {
             Command::Describe(what) => describe::describe(self, what),
+            Command::Clock => {
+                let tenths = self.answers.clock_at.replace(self.cluster.now).map(|at| (self.now - at + SECOND / 20) / (SECOND / 10));
+                tenths.map(|tenths| format!("{}.{}s", tenths / 10, tenths % 10)).into_iter().collect()
+            }
             Command::Read { consumer } => match self.client(consumer) {
                 Some(node) => describe::take_read_output(&mut self.cluster, node),
                 None => Vec::new(),
@@ -371,7 +375,9 @@ impl World {
             _ => false,
         };
         // The request may still be queued on a broker with a slow disk.
-        let is_slow = |broker: &Broker| broker.disk.latency > 0 && self.is_up(NodeId(broker.id));
+        let is_slow = |broker: &Broker| {
+            (broker.disk.latency > 0 || broker.disk.rate.is_some() || broker.has_client_quotas()) && self.is_up(NodeId(broker.id))
+        };
         !self.messages().any(|(_, request, answer)| answer.is_none() && carries(request)) && !self.brokers.values().any(is_slow)
     }
 }

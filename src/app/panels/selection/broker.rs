@@ -165,7 +165,7 @@ fn faults(ui: &Ui, panel: &BrokerPanel) -> Html {
 
 fn slow_disk(view: &BrokerView) -> FaultButton {
     let is_on = view.disk_latency > 0;
-    let command = Command::Disk { node: NodeName::Node(view.id), latency: if is_on { 0 } else { SLOW_DISK_DELAY } };
+    let command = Command::disk_latency(NodeName::Node(view.id), if is_on { 0 } else { SLOW_DISK_DELAY });
     let value = is_on.then(|| FaultParameter {
         before: format!("disk {} latency=", view.id),
         value: DisplayDuration(view.disk_latency).to_string(),

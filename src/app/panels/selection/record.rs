@@ -57,7 +57,7 @@ pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, partition: &TopicPart
     let column = cluster.partition(partition)?;
     let batch = |id: i32| {
         let mut batches = world.brokers.get(&id)?.log(partition)?.batches(offset, offset + 1);
-        batches.find(|batch| batch.leader_epoch == epoch && batch.iter().any(|(at, _)| at == offset))
+        batches.find(|batch| batch.leader_epoch == epoch && batch.iter_from(offset).next().is_some_and(|(at, _)| at == offset))
     };
     let on: Vec<i32> = column.logs.iter().map(|log| log.broker).filter(|id| batch(*id).is_some()).collect();
     let record = on.first().and_then(|id| batch(*id)?.record_at(offset));

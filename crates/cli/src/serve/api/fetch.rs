@@ -93,6 +93,7 @@ pub(super) fn fetch(request: wire::FetchRequest, at: &RequestContext) -> Request
         let mut fetched: BTreeMap<_, _> = match response {
             Response::Fetch(fetched) => fetched.into_iter().map(|fetched| (fetched.partition.clone(), fetched)).collect(),
             Response::Error(error) => return wire::FetchResponse { error_code: error.code(), ..Default::default() },
+            Response::Throttled(time) => return wire::FetchResponse { throttle_time_ms: (time / 1_000) as i32, ..Default::default() },
             _ => BTreeMap::new(),
         };
         let data = entries.into_iter().filter_map(|(topic, partition, existed, error): (_, TopicPartition, bool, Option<ErrorCode>)| {

@@ -67,6 +67,7 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &RequestContext) -> Req
         return RequestPlan::without_response(sent, entries.iter().any(|entry| entry.batch.is_err()));
     }
     RequestPlan::single(sent, move |response, at| {
+        let throttle_time_ms = (response.throttle_time() / MILLISECOND) as i32;
         let mut produced = if let Response::Produce(produced) = response { produced } else { Vec::new() }.into_iter();
         let mut respond = |entry: &ProduceEntry| {
             let mut response = match &entry.batch {
@@ -87,7 +88,7 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &RequestContext) -> Req
         let node_endpoints = endpoints.collect();
         let topics =
             topics.into_iter().map(|((name, topic_id), partition_responses)| TopicProduceResponse { name, topic_id, partition_responses });
-        wire::ProduceResponse { responses: topics.collect(), node_endpoints, ..Default::default() }
+        wire::ProduceResponse { responses: topics.collect(), node_endpoints, throttle_time_ms, ..Default::default() }
     })
 }
 

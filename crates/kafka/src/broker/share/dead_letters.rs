@@ -80,10 +80,11 @@ impl Broker {
         let copies = self.group_config(&letter.key.group, "errors.deadletterqueue.copy.record.enable");
         let copies = copies.is_some_and(is_true);
         let log = self.replicas.get(&letter.key.partition).map(|replica| &replica.log).filter(|_| copies);
-        let original = |offset: i64| log?.batches(offset, offset + 1).flat_map(|b| b.iter()).find(|(at, _)| *at == offset).map(|(_, r)| r);
+        let original =
+            |offset: i64| log?.batches(offset, offset + 1).flat_map(|b| b.iter_from(offset)).find(|(at, _)| *at == offset).map(|(_, r)| r);
         let copy = |offset: i64| {
-            let (key, value) = original(offset).map_or((None, None), |record| (record.key.clone(), record.value.clone()));
-            Record { id: None, key, value, timestamp_ms: now.div_euclid(MILLISECOND), coordinator: None, headers: None }
+            let Record { key, value, filler_bytes, .. } = original(offset).cloned().unwrap_or_default();
+            Record { key, value, filler_bytes, timestamp_ms: now.div_euclid(MILLISECOND), ..Record::default() }
         };
         (letter.batch.first..=letter.batch.last).map(copy).collect()
     }

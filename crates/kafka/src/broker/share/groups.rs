@@ -150,8 +150,15 @@ impl Broker {
         };
         let typed = CoordinatorRecord::ShareGroup { group: group.clone(), metadata: None };
         let timestamp_ms = now.div_euclid(MILLISECOND);
-        let tombstone =
-            Record { id: None, key: Some(group.clone()), value: None, timestamp_ms, coordinator: Some(Rc::new(typed)), headers: None };
+        let tombstone = Record {
+            id: None,
+            key: Some(group.clone()),
+            value: None,
+            timestamp_ms,
+            coordinator: Some(Rc::new(typed)),
+            headers: None,
+            filler_bytes: 0,
+        };
         let partition = TopicPartition::new(&OFFSETS_TOPIC.into(), partition);
         self.write_coordinator_batch(now, &partition, &RecordBatch::new([tombstone]), AppendCallback::Share(Some(answer)), out);
     }

@@ -141,7 +141,7 @@ impl ZkController {
             if &*name == "unclean.leader.election.enable" && value.as_deref().is_some_and(is_true) {
                 let topic = match resource {
                     ConfigResource::Topic(topic) => Some(topic),
-                    ConfigResource::Broker(_) | ConfigResource::Group(_) => None,
+                    ConfigResource::Broker(_) | ConfigResource::Group(_) | ConfigResource::Client(_) => None,
                 };
                 self.bring_partitions_online(topic);
             }

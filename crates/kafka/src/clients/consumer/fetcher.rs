@@ -65,6 +65,10 @@ impl PartitionPosition {
         matches!(self.state, FetchState::Fetching | FetchState::AwaitValidation).then_some(self.offset)
     }
 
+    pub(super) fn pause_until(&mut self, at: Micros) {
+        self.retry_at = at;
+    }
+
     pub(super) fn reset(&mut self) {
         self.state = FetchState::AwaitReset;
         self.pending_call = None;
@@ -326,21 +330,30 @@ impl Consumer {
         let mut session = self.sessions.remove(&reply.from).unwrap_or_default();
         match &reply.result {
             Ok(Response::Fetch(fetched)) => {
-                // With no processing time the application polls again immediately, so `max.poll.records` has no effect.
-                let limit = if self.config.processing_time > 0 { self.config.max_poll_records } else { usize::MAX };
+                // An application that takes no time polls again immediately, so `max.poll.records` has no effect.
+                let takes_time = self.config.processing_time > 0 || self.listener.is_some();
+                let limit = if takes_time { self.config.max_poll_records } else { usize::MAX };
                 let limit = limit.min(self.record_limit.unwrap_or(usize::MAX));
+                let asked = ShortVec::from_iter(fetched.iter().filter_map(|got| Some((session.partition(&got.partition)?.clone(), got))));
+                self.sessions.insert(reply.from, session);
                 let mut records = 0;
-                for got in fetched {
-                    if let Some(asked) = session.partition(&got.partition) {
-                        records += self.on_fetched_partition(now, asked, got, limit - records, out);
+                for (asked, got) in &asked {
+                    let room = if limit == usize::MAX { limit } else { limit - records };
+                    let obstacle = self.listener().and_then(|listener| listener.find_obstacle(now, got, asked.fetch_offset, room));
+                    let taken =
+                        self.on_fetched_partition(now, asked, got, obstacle.as_ref().map_or(room, |obstacle| obstacle.records), out);
+                    records += taken;
+                    if self.on_polled(now, &got.partition, taken, obstacle, out) {
+                        break;
                     }
                 }
                 self.record_limit = self.record_limit.map(|limit| limit - records);
-                if self.config.processing_time > 0 && records > 0 {
-                    self.sessions.insert(reply.from, session);
-                    return self.process(now, records, out);
+                if takes_time && records > 0 {
+                    self.process(now, records, out);
                 }
+                return;
             }
+            Ok(Response::Throttled(_)) => {}
             Ok(Response::Error(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => session.reset(),
             Ok(_) => {
                 let at = now + self.config.client.retry_backoff;
@@ -510,7 +523,11 @@ fn deliver(
     isolation: Isolation,
     out: &mut Effects,
 ) -> usize {
+    let before = received.total;
     let delivery = got.deliver(position.offset, limit, |offset, record| received.push(&got.partition, offset, record.clone()));
+    // Most records of history are only counted.
+    let counted = before + delivery.records as u64 - received.total;
+    (received.total, received.dropped) = (received.total + counted, received.dropped + counted);
     position.high_watermark = got.high_watermark;
     position.offset = delivery.next_offset;
     position.offset_epoch = delivery.leader_epoch.unwrap_or(position.offset_epoch);

@@ -549,6 +549,7 @@ impl Consumer {
             .positions
             .iter()
             .filter(|(_, position)| position.state == FetchState::Fetching)
+            .filter(|(partition, _)| self.listener().is_none_or(|listener| listener.has_processed(partition)))
             .map(|(partition, position)| (partition.clone(), position.offset, position.offset_epoch))
             .collect();
         if offsets.is_empty() {

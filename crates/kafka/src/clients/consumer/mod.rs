@@ -4,6 +4,7 @@ pub mod assignor;
 mod config;
 mod consumer_protocol;
 mod fetcher;
+pub mod listener;
 mod membership;
 mod poll_interval;
 
@@ -71,6 +72,7 @@ pub struct Consumer {
     closed: bool,
     /// How many more records the application takes before it calls [`Consumer::drain_records`], or `None` if it takes all.
     record_limit: Option<usize>,
+    listener: Option<Box<listener::Listener>>,
 }
 
 impl Consumer {
@@ -115,6 +117,7 @@ impl Consumer {
             close_deadline: 0,
             closed: false,
             record_limit: None,
+            listener: None,
         }
     }
 
@@ -188,7 +191,8 @@ impl Consumer {
 
     /// Whether the application is in `poll()` now. It has one thread, which `commitSync` blocks.
     fn is_in_poll(&self) -> bool {
-        self.polling && self.busy_until.is_none() && (self.closing || !self.is_committing())
+        let is_working = self.busy_until.is_some() || self.listener().is_some_and(listener::Listener::is_working);
+        self.polling && !is_working && (self.closing || !self.is_committing())
     }
 
     /// The time at which the member will leave its group for exceeding `max.poll.interval.ms`. Returns `None` if the application is in
@@ -214,6 +218,7 @@ impl Consumer {
     fn process(&mut self, now: Micros, records: usize, out: &mut Effects) {
         // `poll()` sends the next fetch before it returns.
         self.poll_positions(now, out);
+        self.begin_work();
         self.last_poll = self.last_poll.map(|_| now);
         self.busy_until = i64::try_from(records).ok().map(|records| now + records * self.config.processing_time);
     }
@@ -301,6 +306,7 @@ impl Consumer {
         self.busy_until = None;
         self.deferred_replies.clear();
         self.close_deadline = now + CLOSE_TIMEOUT;
+        self.stop_listener(now, out);
         if self.config.auto_commit && self.may_commit() {
             self.start_commit(now, CommitPurpose::Closing, out);
         }
@@ -349,6 +355,7 @@ impl Consumer {
             Request::ListOffsets { partitions, .. } => {
                 self.metadata.update_connection(now, &reply);
                 self.on_list_offsets(now, partitions, &reply, out);
+                self.commit_reset_positions(now, out);
             }
             Request::OffsetForLeaderEpoch { partitions } => {
                 self.metadata.update_connection(now, &reply);
@@ -372,6 +379,7 @@ impl Consumer {
         let ConsumerTimer::Poll = timer;
         self.alarm.on_fired(now);
         self.busy_until.take_if(|until| *until <= now);
+        self.finish_work(now, out);
         self.poll(now, out);
     }
 

@@ -40,6 +40,7 @@ struct BlockedRecord {
     value: Option<Rc<str>>,
     sent_at: Micros,
     headers: Headers,
+    filler_bytes: u32,
 }
 
 /// A Produce request in flight.
@@ -166,12 +167,12 @@ impl Producer {
     /// Sends a record at time `at`, which can be later than `now` if the application is delayed. The record's outcome is emitted as a fact,
     /// either immediately or later.
     pub fn send(&mut self, now: Micros, at: Micros, record: ProducerRecord, out: &mut Effects) -> RecordId {
-        let ProducerRecord { topic, partition, key, value, headers } = record;
+        let ProducerRecord { topic, partition, key, value, headers, filler_bytes } = record;
         let id = self.next_record_id();
         self.next_number += 1;
         self.metadata.track_topic(&topic);
         self.topic_used_at.insert(topic.clone(), at);
-        self.waiting.push_back(BlockedRecord { id, topic, partition, key, value, sent_at: at, headers });
+        self.waiting.push_back(BlockedRecord { id, topic, partition, key, value, sent_at: at, headers, filler_bytes });
         self.poll(now, out);
         id
     }
@@ -331,10 +332,13 @@ impl Producer {
             timestamp_ms: waiting.sent_at / MILLISECOND,
             coordinator: None,
             headers: waiting.headers.clone(),
+            filler_bytes: waiting.filler_bytes,
         };
         let text = |text: &Option<Rc<str>>| text.as_ref().map_or(0, |text| text.len() as i64);
-        let upper_bound =
-            i64::from(BATCH_HEADER_BYTES + RECORD_OVERHEAD_BYTES + record.header_bytes()) + text(&record.key) + text(&record.value);
+        let upper_bound = i64::from(BATCH_HEADER_BYTES + RECORD_OVERHEAD_BYTES + record.header_bytes())
+            + text(&record.key)
+            + text(&record.value)
+            + i64::from(record.filler_bytes);
         if upper_bound > i64::from(self.config.max_request_size) || upper_bound > self.config.buffer_memory {
             return AppendResult::Failed(ErrorCode::MessageTooLarge);
         }

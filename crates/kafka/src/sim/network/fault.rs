@@ -7,7 +7,7 @@ use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId};
 use std::rc::Rc;
 
-impl<Q, A> Network<Q, A> {
+impl<Q: super::Payload, A: super::Payload> Network<Q, A> {
     /// The requests in flight from a client to a server, oldest first, each with its flight id.
     pub fn requests_in_flight(&self, client: NodeId, server: NodeId) -> impl Iterator<Item = (u64, &Rc<Q>)> {
         self.flights().filter(move |flight| !flight.held && (flight.from, flight.to) == (client, server)).filter_map(|flight| match &flight

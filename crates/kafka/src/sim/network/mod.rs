@@ -3,6 +3,7 @@
 //! A server handles one request per connection at a time, as Kafka's `SocketServer` does. The caller tells the network which processes are
 //! running; the network knows nothing else about nodes.
 
+mod bandwidth;
 mod connection;
 mod fault;
 mod wire;
@@ -10,6 +11,8 @@ mod wire;
 use super::rng::Rng;
 use super::{MILLISECOND, Micros, NodeId, Origin, SECOND};
 use crate::sim::SortedMap;
+use bandwidth::Interface;
+pub use bandwidth::Payload;
 use connection::{Connection, ConnectionKey, ConnectionPhase, OutboundCall, ReceivedRequest};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
@@ -155,6 +158,7 @@ impl<Q, A> Default for Network<Q, A> {
                 next_id: 0,
                 schedule: Vec::new(),
                 origin: Origin::Fact(0),
+                interfaces: SortedMap::new(),
             },
             up: BTreeSet::new(),
             paused: BTreeSet::new(),
@@ -167,7 +171,7 @@ impl<Q, A> Default for Network<Q, A> {
     }
 }
 
-impl<Q, A> Network<Q, A> {
+impl<Q: Payload, A: Payload> Network<Q, A> {
     // ---- getters
 
     /// All messages in flight, ordered by id, including those that open and close connections.
@@ -309,6 +313,19 @@ impl<Q, A> Network<Q, A> {
                 *floor = (*floor).max(arrives_at);
             }
         }
+    }
+
+    /// The bytes per second that a machine can send, and receive. `None` if there is no limit.
+    pub fn bandwidth(&self, node: NodeId) -> Option<i64> {
+        self.wire.interfaces.get(&node).map(|interface| interface.rate)
+    }
+
+    /// Limits the bandwidth for the messages that are sent from now on.
+    pub fn set_bandwidth(&mut self, node: NodeId, rate: Option<i64>) {
+        self.wire.interfaces.remove(&node);
+        self.wire
+            .interfaces
+            .extend(rate.map(|rate| (node, Interface { rate, sending: Default::default(), receiving: Default::default() })));
     }
 
     // ---- processes
@@ -514,6 +531,13 @@ impl<Q, A> Network<Q, A> {
         if let Some(call) = c.queued.back_mut() {
             call.deadline = now.saturating_add(call.timeout);
             self.wire.schedule.push((call.deadline, NetworkEvent::UnsentDeadline(c.id)));
+        }
+    }
+
+    /// Gives the calls in flight on a connection more time, because the server throttles it (`InFlightRequests.incrementThrottleTime`).
+    pub fn extend_timeouts(&mut self, from: NodeId, to: NodeId, number: u64, by: Micros) {
+        if let Some(c) = self.by_peer.get(&(from, to, number)).and_then(|id| self.connections.get_mut(id)) {
+            c.in_flight.iter_mut().for_each(|call| call.deadline = call.deadline.saturating_add(by));
         }
     }
 

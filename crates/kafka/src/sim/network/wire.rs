@@ -1,5 +1,6 @@
 //! The links between nodes, and the messages in flight on them.
 
+use super::bandwidth::{Interface, Payload};
 use super::connection::{Connection, OutboundCall};
 use super::{Flight, FlightBody, NetworkDelivery, NetworkEvent};
 use crate::sim::rng::Rng;
@@ -61,9 +62,11 @@ pub(super) struct Wire<Q, A> {
     pub(super) schedule: Vec<(Micros, NetworkEvent)>,
     /// The origin that is attached to newly created messages and deliveries.
     pub(super) origin: Origin,
+    /// The machines whose bandwidth is limited.
+    pub(super) interfaces: SortedMap<NodeId, Interface>,
 }
 
-impl<Q, A> Wire<Q, A> {
+impl<Q: Payload, A: Payload> Wire<Q, A> {
     pub(super) fn default_link(&self, from: NodeId, to: NodeId) -> NetworkLink {
         if self.outside.contains(&from) || self.outside.contains(&to) {
             NetworkLink::OUTSIDE
@@ -100,8 +103,9 @@ impl<Q, A> Wire<Q, A> {
         if self.max_processing_delay > 0 && !self.outside.contains(&to) {
             delay += rng.skewed_up_to(self.max_processing_delay);
         }
+        let transferred_at = if held || self.interfaces.is_empty() || from == to { now } else { self.transfer(now, from, to, &body) };
         let floor = c.earliest_arrival_mut(from);
-        let arrives_at = (now + delay).max(*floor);
+        let arrives_at = (transferred_at + delay).max(*floor);
         self.next_id += 1;
         if !held {
             *floor = arrives_at;
@@ -118,6 +122,21 @@ impl<Q, A> Wire<Q, A> {
             origin: self.origin,
             body,
         });
+    }
+
+    /// The time at which a message has passed the interfaces of both machines.
+    fn transfer(&mut self, now: Micros, from: NodeId, to: NodeId, body: &FlightBody<Q, A>) -> Micros {
+        let bytes = match body {
+            FlightBody::Request { request, .. } => request.record_bytes(),
+            FlightBody::Response { response, .. } => response.record_bytes(),
+            FlightBody::Open | FlightBody::Accept | FlightBody::Refuse | FlightBody::Close => 0,
+        };
+        if bytes == 0 {
+            return now;
+        }
+        let sent = self.interfaces.get_mut(&from).map(|interface| interface.sending.transfer(now, bytes, interface.rate));
+        let received = self.interfaces.get_mut(&to).map(|interface| interface.receiving.transfer(now, bytes, interface.rate));
+        sent.max(received).unwrap_or(now)
     }
 
     /// Sends a request. For a one-way request, the client immediately gets a `Reply` without a response.

@@ -61,7 +61,7 @@ impl Recorder {
         let last_markers = stored.batches(0, i64::MAX).filter(|batch| matches!(batch.kind, BatchKind::Commit | BatchKind::Abort));
         let last_markers: BTreeMap<i64, i64> = last_markers.map(|batch| (batch.producer_id, batch.base_offset)).collect();
         let mut transactions = BTreeMap::new();
-        for batch in stored.batches(0, i64::MAX) {
+        for batch in stored.batches(0, i64::MAX).filter(|batch| !batch.is_history()) {
             let (epoch, producer_id) = (batch.leader_epoch, batch.producer_id);
             let first = OffsetAndEpoch { epoch, offset: batch.base_offset };
             if let BatchKind::Commit | BatchKind::Abort = batch.kind {

@@ -47,6 +47,10 @@ impl Command {
             | Command::Share { configs, .. } => {
                 configs.iter_mut().filter(|(name, _)| is_password(name)).for_each(|(_, value)| *value = HIDDEN_VALUE.into());
             }
+            Command::Service { settings, .. } => {
+                let configs = std::rc::Rc::make_mut(settings).configs.iter_mut();
+                configs.filter(|(name, _)| is_password(name)).for_each(|(_, value)| *value = HIDDEN_VALUE.into());
+            }
             _ => {}
         }
         copy
@@ -76,6 +80,9 @@ impl Command {
         match self {
             Command::Producer { .. } => is_known(Scope::Producer),
             Command::Consumer { .. } | Command::Share { .. } => is_known(Scope::Consumer),
+            Command::Service { settings, .. } => {
+                settings.topics.is_some() && (is_known(Scope::Consumer) || ["on-error", "attempts", "backoff", "instances"].contains(&name))
+            }
             Command::Topic { .. } => Command::is_topic_setting(name),
             Command::Cluster(_) => {
                 CLUSTER_OPTIONS.contains(&name) || (is_known(Scope::Broker) && !is_known(Scope::Topic) && !is_of_clients)

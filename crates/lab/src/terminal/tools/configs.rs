@@ -17,11 +17,11 @@ use std::rc::Rc;
 
 pub(super) const CONFIGS: Function = Function {
     name: "kafka-configs",
-    help: "Shows and changes the settings of topics, brokers and groups.
+    help: "Shows and changes the settings of topics, brokers and groups, and the quotas of clients.
 kafka-configs.sh --bootstrap-server localhost:9092 --describe --topic orders
 kafka-configs.sh --bootstrap-server localhost:9092 --alter --topic orders --add-config retention.ms=60000",
     options: "bootstrap-server= command-config= describe alter all entity-type= entity-name= entity-default topic= broker= broker-defaults \
-        group= add-config= add-config-file= delete-config= !bootstrap-controller= !client= !client-defaults !user= !user-defaults !ip= \
+        group= add-config= add-config-file= delete-config= !bootstrap-controller= client= client-defaults !user= !user-defaults !ip= \
         !ip-defaults !broker-logger= !client-metrics=",
     style: Style::Message(""),
     run,
@@ -39,9 +39,16 @@ pub(super) fn sources(cluster: &Cluster, broker: &Broker) -> ConfigSources {
 
 fn run(tool: &mut Tool, options: &Options) -> Run {
     let action = options.action(&["describe", "alter"], "--describe, --alter")?;
-    let short = [("topic", "topics"), ("broker", "brokers"), ("broker-defaults", "brokers"), ("group", "groups")]
-        .into_iter()
-        .find(|(name, _)| options.has(name));
+    let short = [
+        ("topic", "topics"),
+        ("broker", "brokers"),
+        ("broker-defaults", "brokers"),
+        ("group", "groups"),
+        ("client", "clients"),
+        ("client-defaults", "clients"),
+    ]
+    .into_iter()
+    .find(|(name, _)| options.has(name));
     let Some(kind) = options.get("entity-type").or(short.map(|(_, kind)| kind)) else {
         return usage("At least one entity type must be specified");
     };
@@ -63,18 +70,22 @@ fn run(tool: &mut Tool, options: &Options) -> Run {
             Err(_) => return usage(format_args!("The entity name for brokers must be a valid integer broker id, but it is: {id}")),
         },
         ("brokers", None) if options.has("entity-default") || options.has("broker-defaults") => Some(ConfigResource::Broker(None)),
-        ("topics" | "groups" | "brokers", None) => None,
-        // The simulated cluster has no quotas, so there is nothing to list.
-        ("clients" | "users" | "ips", None) if action == "describe" => return Ok(()),
+        _ if options.all("entity-type").count() > 1 => return unsupported("kafka-configs with two entity types"),
+        ("clients", Some(id)) => Some(ConfigResource::Client(Some(id.into()))),
+        ("clients", None) if options.has("entity-default") || options.has("client-defaults") => Some(ConfigResource::Client(None)),
+        ("topics" | "groups" | "brokers" | "clients", None) => None,
+        // Only client ids can have quotas here, so there is nothing to list.
+        ("users" | "ips", None) if action == "describe" => return Ok(()),
         _ => return unsupported(format_args!("kafka-configs --entity-type {kind}")),
     };
     if let Some(ConfigResource::Topic(topic)) = &resource {
         tool.name_topic(topic);
     }
     let done = match (action, resource) {
+        ("describe", resource) if kind == "clients" => describe_quotas(tool, options, resource.as_ref()),
         ("describe", resource) => describe(tool, options, kind, resource),
         (_, Some(resource)) => alter(tool, options, resource),
-        (_, None) if kind == "brokers" => {
+        (_, None) if kind == "brokers" || kind == "clients" => {
             usage("An entity-name or default entity must be specified with --alter of users, clients, brokers or ips")
         }
         (_, None) => usage(format_args!("An entity name must be specified with --alter of {kind}")),
@@ -92,6 +103,7 @@ fn label(resource: &ConfigResource) -> (&'static str, String) {
     match resource {
         ConfigResource::Topic(topic) => ("topic", topic.to_string()),
         ConfigResource::Group(group) => ("group", group.to_string()),
+        ConfigResource::Client(id) => ("client", id.as_deref().unwrap_or_default().to_owned()),
         ConfigResource::Broker(id) => ("broker", id.map(|id| id.to_string()).unwrap_or_default()),
     }
 }
@@ -121,9 +133,33 @@ fn alter(tool: &mut Tool, options: &Options, resource: ConfigResource) -> Run {
     Admin::new(tool, options)?.connect(tool, "incrementalAlterConfigs")?.change(tool, "incrementalAlterConfigs", [request])?;
     match (&resource, label(&resource)) {
         (ConfigResource::Broker(None), _) => tool.print("Completed updating default config for brokers in the cluster."),
+        (ConfigResource::Client(None), _) => tool.print("Completed updating default config for clients in the cluster."),
         (_, (kind, name)) => tool.print(format_args!("Completed updating config for {kind} {name}.")),
     }
     Ok(())
+}
+
+fn describe_quotas(tool: &mut Tool, options: &Options, wanted: Option<&ConfigResource>) -> Run {
+    let admin = Admin::new(tool, options)?.connect(tool, "describeClientQuotas")?;
+    for (resource, quotas) in
+        admin.image.configs.iter().filter(|(resource, quotas)| wanted.is_none_or(|wanted| wanted == *resource) && !quotas.is_empty())
+    {
+        let ConfigResource::Client(id) = resource else { continue };
+        let entity = id.as_ref().map_or_else(|| "the default client-id".to_owned(), |id| format!("client-id '{id}'"));
+        let quotas = in_name_map_order(quotas.iter(), DEFAULT_CAPACITY, |(name, _)| name);
+        let quotas = Vec::from_iter(quotas.into_iter().map(|(name, value)| format!("{name}={}", java_double(value))));
+        tool.print(format_args!("Quota configs for {entity} are {}", quotas.join(", ")));
+    }
+    Ok(())
+}
+
+/// A whole number as `Double.toString` prints it.
+fn java_double(digits: &str) -> String {
+    match digits.split_at_checked(1) {
+        _ if !digits.bytes().all(|digit| digit.is_ascii_digit()) => digits.to_owned(),
+        Some((first, rest)) if rest.len() >= 7 => format!("{first}.{:0<1}E{}", rest.trim_end_matches('0'), rest.len()),
+        _ => format!("{digits}.0"),
+    }
 }
 
 fn describe(tool: &mut Tool, options: &Options, kind: &str, resource: Option<ConfigResource>) -> Run {

@@ -20,7 +20,10 @@ docker exec kafka-1 kafka-dump-log.sh --print-data-log --files /var/lib/kafka/da
 
 /// The size of a batch on disk, and its checksum.
 pub(super) fn size_and_crc(batch: &RecordBatch) -> (usize, u32) {
-    let header = batch.to_bytes(0).and_then(|(start, rest)| BatchHeader::parse(&[&start[..], &rest].concat()).ok());
+    // Encoding would take the memory that records without content save.
+    let has_filler = batch.is_history() || batch.records.simulated().iter().any(|(_, record)| record.filler_bytes > 0);
+    let header =
+        (!has_filler).then(|| batch.to_bytes(0)).flatten().and_then(|(start, rest)| BatchHeader::parse(&[&start[..], &rest].concat()).ok());
     header.map_or((batch.size_bytes() as usize, 0), |header| (header.size, header.crc))
 }
 
@@ -35,7 +38,7 @@ fn run(tool: &mut Tool, options: &Options) -> Run {
         tool.print(format_args!("Dumping {name}\nLog starting offset: {base_offset}"));
         let segment = tool.once(|io| {
             let (partition, log) = files::log_in(io.cluster, environment, folder)?;
-            let offsets = log.segment_base_offsets().any(|offset| offset == base_offset).then(|| log.segment_offsets(base_offset))?;
+            let offsets = log.segment_files().any(|(offset, _)| offset == base_offset).then(|| log.segment_offsets(base_offset))?;
             Some((partition, Vec::from_iter(log.batches(offsets.start, offsets.end).cloned())))
         });
         let Some((partition, batches)) = segment else {
@@ -67,7 +70,8 @@ fn print_batch(io: &mut Io, options: &Options, partition: &TopicPartition, batch
     let is_deep = options.has("print-data-log") || options.has("deep-iteration");
     for (offset, record) in is_deep.then(|| batch.decode().ok()).flatten().unwrap_or_default() {
         let length = |text: &Option<Rc<str>>| text.as_ref().map_or(-1, |text| text.len() as i64);
-        let (key_size, value_size) = if marker.is_some() { (4, 6) } else { (length(&record.key), length(&record.value)) };
+        let (key_size, value_size) =
+            if marker.is_some() { (4, 6) } else { (length(&record.key), length(&record.value) + i64::from(record.filler_bytes)) };
         let sequence = if base_sequence < 0 { -1 } else { i64::from(base_sequence) + offset - base_offset };
         let (time, headers) = (record.timestamp_ms, Vec::from_iter(record.headers().iter().map(|(name, _)| &**name)).join(","));
         let mut line = format!(

@@ -23,7 +23,8 @@ kafka-producer-perf-test.sh --bootstrap-server localhost:9092 --topic orders --n
 
 /// The simulation keeps every record in memory.
 const MAX_RECORDS: u64 = 1_000_000;
-const MAX_BYTES: u64 = 100_000_000;
+/// The values of a larger load are all filler, which takes no memory.
+const MAX_LETTERS: u64 = 10_000_000;
 const REPORT_INTERVAL: Micros = 5 * SECOND;
 
 /// The latencies of some records, and when the first could be sent.
@@ -65,10 +66,13 @@ fn run(tool: &mut Tool, options: &Options) -> Run {
     let Some(servers) = options.get("bootstrap-server").or(properties.get("bootstrap.servers").map(|servers| &**servers)) else {
         return wrong("At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.".to_owned());
     };
-    let (count, size) = (options.number::<u64>("num-records")?.unwrap_or(0), options.number::<u64>("record-size")?);
-    if count > MAX_RECORDS || count.saturating_mul(size.unwrap_or(0)) > MAX_BYTES {
+    let (count, size) = (
+        options.number::<u64>("num-records")?.unwrap_or(0),
+        options.number::<u32>("record-size")?.map(|size| u64::from(size.min(1 << 30))),
+    );
+    if count > MAX_RECORDS {
         tool.suggest(crate::terminal::Replaced::Size, r"(num-records[= ]+)\d+", "${1}1000");
-        return unsupported(format_args!("more than {MAX_RECORDS} records or {} MB", MAX_BYTES / 1_000_000));
+        return unsupported(format_args!("more than {MAX_RECORDS} records"));
     }
     let per_second = options.number::<i64>("throughput")?.filter(|rate| *rate > 0);
     let (servers, topic) = (bootstrap_servers(tool, servers)?, options.required("topic")?);
@@ -140,9 +144,10 @@ impl Source for Load {
         if self.sent == self.count {
             return Next::End;
         }
-        let value = self.size.map_or(self.sent.to_string(), |size| (0..size).map(|_| self.letter()).collect());
+        let filler = self.size.filter(|size| size * self.count > MAX_LETTERS).unwrap_or(0);
+        let value = self.size.map_or(self.sent.to_string(), |size| (filler..size).map(|_| self.letter()).collect());
         self.sent += 1;
-        Next::Record(ProducerRecord { value: Some(value.into()), ..ProducerRecord::default() })
+        Next::Record(ProducerRecord { value: Some(value.into()), filler_bytes: filler as u32, ..ProducerRecord::default() })
     }
 
     fn reads_input(&self) -> bool {

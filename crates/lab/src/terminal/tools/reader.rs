@@ -87,7 +87,10 @@ impl<P: Printer> Reader<P> {
             return;
         }
         (self.count, self.active_at) = (self.count + records.len(), io.cluster.now);
-        for record in &records {
+        for record in &mut records {
+            if record.record.filler_bytes > 0 {
+                record.record.value = record.record.whole_value().map(Into::into);
+            }
             let text = self.printer.format(io, record);
             io.write(text, Some(Subject::Record(record.partition.clone(), record.offset).into()));
         }

@@ -161,6 +161,12 @@ fn leading_number(text: &str) -> i128 {
     sign * format!("0{}{:0<6.6}", parts.next().unwrap_or_default(), parts.next().unwrap_or_default()).parse::<i128>().unwrap_or(0)
 }
 
+/// The number at the start of a text, times the unit after it, as in `1.5G`.
+fn leading_size(text: &str) -> i128 {
+    let unit = text.trim_start().chars().find(|letter| !letter.is_ascii_digit() && *letter != '.');
+    leading_number(text).saturating_mul(1 << (10 * unit.and_then(|unit| "KMGTP".find(unit)).map_or(0, |power| power + 1)))
+}
+
 impl Filter {
     /// Handles a line. Returns false if the rest of the input is not needed.
     fn on_line(&mut self, line: Text, io: &mut Io) -> bool {
@@ -252,7 +258,11 @@ impl Filter {
                             Vec::from_iter(all.into_iter().take(end).skip(first)).join(options.get("t").unwrap_or(" "))
                         },
                     );
-                    if options.has("n") { (leading_number(&text), String::new()) } else { (0, text) }
+                    match (options.has("h"), options.has("n")) {
+                        (true, _) => (leading_size(&text), String::new()),
+                        (_, true) => (leading_number(&text), String::new()),
+                        _ => (0, text),
+                    }
                 };
                 held.sort_by_cached_key(|line| (key(line), if options.has("u") { String::new() } else { line.text.clone() }));
                 if options.has("u") {

@@ -1,8 +1,8 @@
 //! The shell's own commands, and the few Unix programs that tutorials put around Kafka's tools.
 
+mod disks;
 mod filters;
 
-use super::Remark;
 use super::files;
 use super::options::{Dashes, Options};
 use super::process::{Activity, INTERRUPTED, Io, Output, Program};
@@ -53,8 +53,10 @@ pub(super) const PROGRAMS: &[Function] = &[
     wrapper("sudo"),
     wrapper("nohup"),
     wrapper("winpty"),
-    unix("ls", "1 a", ls),
-    unix("rm", "f r", rm),
+    unix("ls", "1 a l h", disks::ls),
+    unix("df", "h k m", disks::df),
+    unix("du", "s h k m b d|max-depth=", disks::du),
+    unix("rm", "f r|R", disks::rm),
     unix("cat", "", filters::cat),
     unix("less", "", filters::cat),
     unix("more", "", filters::cat),
@@ -63,7 +65,7 @@ pub(super) const PROGRAMS: &[Function] = &[
     words("head", filters::head_or_tail),
     words("tail", filters::head_or_tail),
     unix("wc", "l w c", filters::wc),
-    unix("sort", "r n u k= t=", filters::sort),
+    unix("sort", "r n h u k= t=", filters::sort),
     unix("uniq", "c d u", filters::uniq),
 ];
 
@@ -182,32 +184,6 @@ fn shell(tool: &mut Tool, _: &Options) -> Run {
         },
         _ => unsupported("bash with these arguments or this input"),
     }
-}
-
-fn ls(tool: &mut Tool, options: &Options) -> Run {
-    let environment = &tool.launch.environment;
-    for path in if options.operands.is_empty() { vec![".".to_owned()] } else { options.operands.clone() } {
-        match tool.once(|io| files::list(io, environment, &path)) {
-            Some(names) => names.iter().for_each(|name| tool.print(name)),
-            None if tool.read_file(&path).is_some() => tool.print(&path),
-            None => return fail(format_args!("ls: cannot access '{path}': No such file or directory")),
-        }
-    }
-    Ok(())
-}
-
-fn rm(tool: &mut Tool, options: &Options) -> Run {
-    for name in &options.operands {
-        let path = files::absolute(&tool.launch.environment, name);
-        if tool.once(|io| files::is_on_broker_disk(io.cluster, &path)) {
-            tool.remark(Remark::NothingToRemove);
-            return fail(format_args!("rm: cannot remove '{name}': Read-only file system"));
-        }
-        if !tool.once(|io| io.host.files.remove(&path)) && !options.has("f") {
-            return fail(format_args!("rm: cannot remove '{name}': No such file or directory"));
-        }
-    }
-    Ok(())
 }
 
 /// Replaces a file with the lines of its input. The page shows a text area for it.
