@@ -145,6 +145,8 @@ impl Generator<'_> {
             "PartitionIndexes" if self.api == "WriteTxnMarkers" => self.pick(json!([[0], [0, 1]]), json!([[], [2], [7, 0]])),
             "Partitions" if self.api == "AlterShareGroupOffsets" => json!([{"StartOffset": self.pick(json!([0, 1, 2]), json!([-1, 99]))}]),
             "Components" => self.pick(json!([[{"EntityType": "user", "MatchType": 2}]]), json!([[]])),
+            // All conversations would share a quota.
+            "Entries" if self.api == "AlterClientQuotas" => json!([]),
             "Assignments" if self.api == "CreateTopics" && self.rng.bool() => json!([]),
             "Configs" if self.api.ends_with("AlterConfigs") || self.api == "CreateTopics" => {
                 let settings = json!([

@@ -156,6 +156,7 @@ impl Message {
             _ => {
                 match kind {
                     "bool" => out.push((value == true).into()),
+                    "float64" => out.extend(value.as_f64().or(value.is_null().then_some(0.0)).ok_or_else(wrong)?.to_be_bytes()),
                     "uuid" => out.extend(BASE64_URL_SAFE_NO_PAD.decode(value.as_str().unwrap_or(ZERO_UUID)).map_err(|_| wrong())?),
                     _ => out.extend(&value.as_i64().or(value.is_null().then_some(0)).ok_or_else(wrong)?.to_be_bytes()[8 - width(kind)..]),
                 }
@@ -220,6 +221,7 @@ impl Message {
             },
             "bool" => (from.int(1)? != 0).into(),
             "uuid" => BASE64_URL_SAFE_NO_PAD.encode(from.take(16)?).into(),
+            "float64" => f64::from_bits(from.int(8)? as u64).into(),
             "uint16" => (from.int(2)? as u16).into(),
             "int16" if text(&field["name"]).ends_with("ErrorCode") => error_name(from.int(2)?),
             kind if is_struct(kind) => self.decode_struct(field, from)?,

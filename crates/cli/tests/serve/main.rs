@@ -1,5 +1,6 @@
 //! Tests `kafka-playground serve` with minimal clients that send Kafka protocol requests directly.
 
+mod bytes;
 mod cluster;
 mod fixture;
 mod hostile;

@@ -11,15 +11,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-const ONE_BROKER: &str = "cluster brokers=1 default.replication.factor=1 min.insync.replicas=1\ntopic orders replicas=1\n";
+pub(crate) const ONE_BROKER: &str = "cluster brokers=1 default.replication.factor=1 min.insync.replicas=1\ntopic orders replicas=1\n";
 
-fn new_path(name: &str) -> PathBuf {
+pub(crate) fn new_path(name: &str) -> PathBuf {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     _ = fs::remove_file(&path);
     path
 }
 
-fn program(arguments: &[&str]) -> Output {
+pub(crate) fn program(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(arguments).output().expect("the program starts")
 }
 

@@ -6,7 +6,6 @@ use crate::serve::plan::{AdminOutcome, RequestPlan, default_message, distinct, g
 use kafka_playground::kafka::broker::describe_configs::CONTROLLER_PORT;
 use kafka_playground::kafka::controller::Controller;
 use kafka_playground::kafka::errors::ErrorCode;
-use kafka_playground::kafka::log::Log;
 use kafka_playground::kafka::metadata::MetadataImage;
 use kafka_playground::kafka::protocol::{AdminRequest, ElectionType, ReadOnlyApi, Request, Response};
 use kafka_playground::kafka::record::{Topic, TopicId, TopicPartition};
@@ -128,27 +127,26 @@ pub(super) fn describe_log_dirs(request: wire::DescribeLogDirsRequest) -> Reques
             let partitions = replicas.map(|(partition, replica)| {
                 let described = DescribeLogDirsPartition {
                     partition_index: partition.partition,
-                    partition_size: size(&replica.log),
+                    partition_size: replica.log.size_bytes(),
                     offset_lag: (replica.high_watermark - replica.log.end_offset()).max(0),
                     ..Default::default()
                 };
                 (partition.clone(), described)
             });
             let topics = group_by_topic(partitions).into_iter();
+            // Kafka reports -1 for a volume whose size it does not know.
+            let capacity = broker.disk.capacity.filter(|_| directory.online);
             DescribeLogDirsResult {
                 error_code: if directory.online { ErrorCode::None } else { ErrorCode::KafkaStorageError }.code(),
                 log_dir: (&*directory.name).into(),
                 topics: topics.map(|(topic, partitions)| DescribeLogDirsTopic { name: (&*topic).into(), partitions }).collect(),
-                // The logs are in memory, so there is no volume whose size could be reported.
+                total_bytes: capacity.unwrap_or(-1),
+                usable_bytes: capacity.map_or(-1, |capacity| (capacity - broker.used_bytes(at.now_micros(), directory)).max(0)),
                 ..Default::default()
             }
         });
         wire::DescribeLogDirsResponse { results: results.collect(), ..Default::default() }
     })
-}
-
-fn size(log: &Log) -> i64 {
-    log.batches(log.start_offset(), log.end_offset()).map(|batch| i64::from(batch.size_bytes())).sum()
 }
 
 /// Handles ElectLeaders. If the request lists no partitions, elects a leader for every partition that needs one.

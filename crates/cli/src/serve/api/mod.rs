@@ -9,6 +9,7 @@ mod groups;
 mod metadata;
 mod offsets;
 mod produce;
+mod quotas;
 mod security;
 mod share;
 mod share_fetch;
@@ -38,12 +39,13 @@ pub(super) fn plan_request(request: Request, at: &RequestContext) -> RequestPlan
         Request::IncrementalAlterConfigs(request) => configs::incremental_alter_configs(request, at),
         Request::AlterConfigs(request) => configs::alter_configs(request, at),
         Request::ListConfigResources(request) => configs::list_config_resources(request),
+        Request::DescribeClientQuotas(request) => quotas::describe_client_quotas(request),
+        Request::AlterClientQuotas(request) => quotas::alter_client_quotas(request),
         Request::SaslHandshake(_) => security::sasl_handshake(),
         Request::SaslAuthenticate(_) => security::sasl_authenticate(),
         Request::DescribeAcls(request) => security::describe_acls(request),
         Request::CreateAcls(request) => security::create_acls(request),
         Request::DeleteAcls(request) => security::delete_acls(request),
-        Request::DescribeClientQuotas(_) => security::describe_client_quotas(),
         Request::DescribeUserScramCredentials(request) => security::describe_user_scram_credentials(request),
         Request::DescribeCluster(request) => cluster::describe_cluster(request),
         Request::DescribeQuorum(request) => cluster::describe_quorum(request),

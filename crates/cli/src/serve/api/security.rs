@@ -1,4 +1,4 @@
-//! Handlers for SASL, ACLs, SCRAM users and quotas. They respond like a cluster that has none of these configured.
+//! Handlers for SASL, ACLs and SCRAM users. They respond like a cluster that has none of these configured.
 
 use crate::serve::plan::{RequestPlan, distinct};
 use kafka_playground::kafka::errors::ErrorCode;
@@ -56,10 +56,6 @@ pub(super) fn delete_acls(request: wire::DeleteAclsRequest) -> RequestPlan {
     let refused =
         DeleteAclsFilterResult { error_code: DISABLED.code(), error_message: Some(NO_AUTHORIZER.into()), matching_acls: Vec::new() };
     RequestPlan::fixed(wire::DeleteAclsResponse { filter_results: vec![refused; request.filters.len()], ..Default::default() })
-}
-
-pub(super) fn describe_client_quotas() -> RequestPlan {
-    RequestPlan::fixed(wire::DescribeClientQuotasResponse::default())
 }
 
 pub(super) fn describe_user_scram_credentials(request: wire::DescribeUserScramCredentialsRequest) -> RequestPlan {
