@@ -133,7 +133,11 @@ pub struct SceneCounts {
 
 impl SceneCounts {
     pub fn from_view(view: &ClusterView) -> SceneCounts {
-        let lines = |member: &ConsumerView| member.positions.len().max(1) + usize::from(member.is_outside || member.last_value.is_some());
+        let lines = |member: &ConsumerView| {
+            member.positions.len().max(1)
+                + usize::from(member.is_outside || member.last_value.is_some())
+                + 2 * usize::from(member.failure.is_some())
+        };
         SceneCounts {
             brokers: view.brokers.len(),
             partitions: view.topics_in_view().map(|t| t.partitions.len()).collect(),

@@ -1,19 +1,25 @@
-//! Metrics with Kafka's JMX names, computed from a run's facts. Each metric is a series of points. A gauge's point holds its value until
+//! Metrics with Kafka's JMX names, computed from a run's facts and samples. Each metric is a series of points. A gauge's point holds its value until
 //! the next point. A meter's point is a count of events.
 
 use super::cursor::FactCursor;
+use super::names::broker_name;
 use crate::cluster::FIRST_CONTROLLER;
 use crate::cluster::trace::TraceEntry;
+use crate::kafka::broker::traffic::Traffic;
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{Topic, TopicPartition};
 use crate::lab::facts::Facts;
-use crate::sim::{Micros, SECOND, SortedMap};
+use crate::lab::samples::Sample;
+use crate::sim::{MILLISECOND, Micros, SECOND, SortedMap};
 use crate::world::World;
+use std::collections::VecDeque;
 use std::ops::Range;
+use std::rc::Rc;
 
 /// The maximum number of points kept for a meter. Beyond this limit, the older half of the points is merged in pairs.
 const MAX_METER_POINTS: usize = 20_000;
+const MAX_IN_FLIGHT: usize = 100;
 /// The time over which a meter's rate is averaged.
 const RATE_WINDOW: Micros = 10 * SECOND;
 
@@ -28,6 +34,15 @@ pub enum Metric {
     ActiveControllerCount,
     /// Fenced brokers that are still registered.
     FencedBrokerCount,
+    /// The records after the committed offsets of all groups.
+    ConsumerGroupLag,
+    /// The longest time in milliseconds that a producer has waited for a response, within a second.
+    RequestLatencyMax,
+    BytesInPerSec,
+    BytesOutPerSec,
+    ReplicationBytesInPerSec,
+    /// The bytes in the logs of all running brokers.
+    LogSize,
     /// The number of times that leaders shrank an ISR.
     IsrShrinksPerSec,
     /// The number of times that leaders expanded an ISR.
@@ -41,19 +56,27 @@ pub enum Metric {
 
 impl Metric {
     /// All metrics, gauges first.
-    pub const ALL: [Metric; 10] = [
+    pub const ALL: [Metric; 16] = [
         Metric::UnderReplicatedPartitions,
         Metric::UnderMinIsrPartitionCount,
         Metric::OfflinePartitionsCount,
         Metric::ActiveControllerCount,
         Metric::FencedBrokerCount,
+        Metric::ConsumerGroupLag,
+        Metric::RequestLatencyMax,
+        Metric::BytesInPerSec,
+        Metric::BytesOutPerSec,
+        Metric::ReplicationBytesInPerSec,
+        Metric::LogSize,
         Metric::IsrShrinksPerSec,
         Metric::IsrExpandsPerSec,
         Metric::UncleanLeaderElectionsPerSec,
         Metric::FailedProduceRequestsPerSec,
         Metric::MessagesInPerSec,
     ];
-    const GAUGE_COUNT: usize = 5;
+    const GAUGE_COUNT: usize = 11;
+    /// The number of gauges that count partitions and nodes. They come first.
+    const STATE_GAUGE_COUNT: usize = 5;
 
     /// Returns the metric's JMX name and the name of its MBean.
     pub const fn jmx_names(self) -> (&'static str, &'static str) {
@@ -66,12 +89,39 @@ impl Metric {
             Metric::OfflinePartitionsCount => ("OfflinePartitionsCount", CONTROLLER),
             Metric::ActiveControllerCount => ("ActiveControllerCount", CONTROLLER),
             Metric::FencedBrokerCount => ("FencedBrokerCount", CONTROLLER),
+            Metric::ConsumerGroupLag => ("kafka_consumergroup_lag", "kafka_exporter"),
+            Metric::RequestLatencyMax => ("request-latency-max", "kafka.producer:type=producer-metrics"),
+            Metric::BytesInPerSec => ("BytesInPerSec", TOPICS),
+            Metric::BytesOutPerSec => ("BytesOutPerSec", TOPICS),
+            Metric::ReplicationBytesInPerSec => ("ReplicationBytesInPerSec", TOPICS),
+            Metric::LogSize => ("Size", "kafka.log:type=Log"),
             Metric::IsrShrinksPerSec => ("IsrShrinksPerSec", REPLICAS),
             Metric::IsrExpandsPerSec => ("IsrExpandsPerSec", REPLICAS),
             Metric::UncleanLeaderElectionsPerSec => ("UncleanLeaderElectionsPerSec", "kafka.controller:type=ControllerStats"),
             Metric::FailedProduceRequestsPerSec => ("FailedProduceRequestsPerSec", TOPICS),
             Metric::MessagesInPerSec => ("MessagesInPerSec", TOPICS),
         }
+    }
+
+    /// The value of each broker or group at the later of two samples. `None` for a metric that is not sampled.
+    pub fn parts(self, before: &Sample, sample: &Sample) -> Option<Vec<(String, i64)>> {
+        let rates = |bytes: fn(&Traffic) -> i64| {
+            let rate = |(id, traffic, _): &(i32, Traffic, i64)| {
+                let earlier = before.brokers.iter().find(|(other, ..)| other == id).map_or(0, |(_, traffic, _)| bytes(traffic));
+                let per_second =
+                    i128::from((bytes(traffic) - earlier).max(0)) * i128::from(SECOND) / i128::from((sample.at - before.at).max(1));
+                (broker_name(*id), per_second as i64)
+            };
+            sample.brokers.iter().map(rate).collect()
+        };
+        Some(match self {
+            Metric::ConsumerGroupLag => sample.lags.iter().map(|(group, lag)| (group.to_string(), *lag)).collect(),
+            Metric::BytesInPerSec => rates(|traffic| traffic.bytes_in),
+            Metric::BytesOutPerSec => rates(|traffic| traffic.bytes_out),
+            Metric::ReplicationBytesInPerSec => rates(|traffic| traffic.replication_bytes_in),
+            Metric::LogSize => sample.brokers.iter().map(|(id, _, used)| (broker_name(*id), *used)).collect(),
+            _ => return None,
+        })
     }
 
     /// Whether the metric is a meter (a count of events) rather than a gauge.
@@ -81,8 +131,29 @@ impl Metric {
 
     /// Whether any nonzero value of this metric indicates a problem.
     pub const fn indicates_problem(self) -> bool {
-        !matches!(self, Metric::ActiveControllerCount | Metric::IsrExpandsPerSec | Metric::MessagesInPerSec)
+        matches!(self.unit(), Unit::Count)
+            && !matches!(
+                self,
+                Metric::ActiveControllerCount | Metric::IsrExpandsPerSec | Metric::MessagesInPerSec | Metric::ConsumerGroupLag
+            )
     }
+
+    pub const fn unit(self) -> Unit {
+        match self {
+            Metric::RequestLatencyMax => Unit::Milliseconds,
+            Metric::BytesInPerSec | Metric::BytesOutPerSec | Metric::ReplicationBytesInPerSec => Unit::BytesPerSecond,
+            Metric::LogSize => Unit::Bytes,
+            _ => Unit::Count,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unit {
+    Count,
+    Milliseconds,
+    Bytes,
+    BytesPerSecond,
 }
 
 /// The state of a partition that the gauges need.
@@ -147,6 +218,10 @@ pub struct Metrics {
     fenced: Vec<i32>,
     /// The time of the latest fact that may have changed a gauge. Reset to `None` when the gauges are sampled.
     changed_at: Option<Micros>,
+    /// When each producer has sent the batches of a partition that have no response yet.
+    in_flight: SortedMap<(i32, TopicPartition), VecDeque<Micros>>,
+    /// The number of samples that have been read, and the time of the last.
+    sampled: (usize, Micros),
     points: [Vec<(Micros, i64)>; Metric::ALL.len()],
 }
 
@@ -198,6 +273,29 @@ impl Metrics {
         self.sample_gauges();
     }
 
+    /// Reads the samples of a run. Call it after [`Metrics::catch_up`].
+    pub fn read_samples(&mut self, samples: &[Rc<Sample>]) {
+        let latest = (samples.len(), samples.last().map_or(0, |last| last.at));
+        if std::mem::replace(&mut self.sampled, latest) == latest {
+            return;
+        }
+        for metric in Metric::ALL {
+            let total = |pair: &[Rc<Sample>]| Some((pair[1].at, metric.parts(&pair[0], &pair[1])?.iter().map(|(_, value)| value).sum()));
+            if let Some(mut points) = samples.windows(2).map(total).collect::<Option<Vec<_>>>().filter(|points| !points.is_empty()) {
+                points.dedup_by_key(|(_, value)| *value);
+                self.points[metric as usize] = points;
+            }
+        }
+    }
+
+    fn on_response(&mut self, at: Micros, latency: Micros) {
+        let (points, value) = (&mut self.points[Metric::RequestLatencyMax as usize], latency / MILLISECOND);
+        match points.last_mut() {
+            Some((since, longest)) if at - *since < SECOND => *longest = value.max(*longest),
+            _ => points.push((at, value)),
+        }
+    }
+
     fn count(&mut self, metric: Metric, at: Micros, many: i64) {
         let Some(points) = self.points.get_mut(metric as usize) else { return };
         match points.last_mut().filter(|(t, _)| *t == at) {
@@ -214,7 +312,7 @@ impl Metrics {
     /// Adds a point to every gauge that has changed.
     fn sample_gauges(&mut self) {
         let Some(at) = self.changed_at.take() else { return };
-        let mut values = [0; Metric::GAUGE_COUNT];
+        let mut values = [0; Metric::STATE_GAUGE_COUNT];
         for (_, part) in self.partitions.iter() {
             // A leader that is down reports nothing.
             let is_counted = part.leader != NO_LEADER && !self.down.contains(&part.leader);
@@ -249,6 +347,16 @@ impl Metrics {
             Fact::Appended { base_offset, last_offset, .. } => {
                 self.count(Metric::MessagesInPerSec, at, last_offset - base_offset + 1);
                 return;
+            }
+            Fact::BatchSent { partition, .. } => {
+                let sent = self.in_flight.entry((node, partition.clone())).or_insert_with(VecDeque::new);
+                // With acks=0, there is never a response.
+                sent.drain(..sent.len().saturating_sub(MAX_IN_FLIGHT));
+                return sent.push_back(at);
+            }
+            Fact::BatchAcknowledged { partition, .. } | Fact::RequestFailed { partition: Some(partition), .. } => {
+                let sent_at = self.in_flight.get_mut(&(node, partition.clone())).and_then(VecDeque::pop_front);
+                return sent_at.into_iter().for_each(|sent_at| self.on_response(at, at - sent_at));
             }
             Fact::MarkerAppended { .. } => {
                 self.count(Metric::MessagesInPerSec, at, 1);
@@ -303,6 +411,7 @@ impl Metrics {
                 }
             }
             Fact::Killed | Fact::Stopped | Fact::PowerLost | Fact::DiskLost => {
+                self.in_flight.retain(|(producer, _), _| *producer != node);
                 set_membership(&mut self.down, node, true);
                 set_membership(&mut self.active, node, false);
             }

@@ -27,6 +27,7 @@ pub mod read;
 pub mod refusal;
 mod share;
 pub mod space_time;
+mod strain;
 pub mod summary;
 pub mod terminal;
 pub mod theme;

@@ -281,6 +281,7 @@ pub fn reader(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> Co
     let has_partitions = is_member || up && (client.members.is_empty() || loaded_group(world, client).is_none());
     ConsumerView {
         last_value: None,
+        failure: None,
         node,
         name: client.name.clone(),
         library: client.library.clone(),

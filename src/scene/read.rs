@@ -5,7 +5,7 @@ use super::layout::LayoutMode;
 use super::memory::SceneHistory;
 use super::topics::{TopicChoice, topics_in_view};
 use super::view::*;
-use super::{health, outside, share};
+use super::{health, outside, share, strain};
 use crate::cluster::{ADMIN, ConsumerNode};
 use crate::kafka::broker::replica::{Replica, ReplicaRole};
 use crate::kafka::broker::{Broker, BrokerState as State};
@@ -201,6 +201,7 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicColumnsView], options: 
         leads,
         session,
         disk_latency: broker.disk.latency,
+        disk_use: strain::disk_use(world, broker),
     }
 }
 
@@ -339,11 +340,12 @@ fn replica(
             }));
         }
     }
+    let is_fetching = live.is_some_and(|replica| is_fetching(world, broker.id, replica));
     ReplicaView {
         broker: broker.id,
         partition: partition.clone(),
         role,
-        is_fetching: live.is_some_and(|replica| is_fetching(world, broker.id, replica)),
+        is_fetching,
         leader_epoch: live.map_or(log.latest_epoch(), |r| r.leader_epoch),
         in_isr: registration.isr.contains(&broker.id),
         listing: replica_listing(registration, broker.id),
@@ -354,6 +356,8 @@ fn replica(
         base,
         behind: if is_far_behind { (leader_end - log.end_offset()).max(0) } else { 0 },
         has_older_records: log.start_offset() < base && log.end_offset() > log.start_offset(),
+        copy: live.filter(|_| is_far_behind && is_fetching).and_then(|replica| strain::copy(world, replica, leader_end)),
+        failing: if role == DisplayedRole::Leader && with_cells { strain::failing_offsets(world, partition) } else { Vec::new() },
         cells,
     }
 }
@@ -525,6 +529,7 @@ fn consumer(world: &World, node: NodeId, consumer: &ConsumerNode, missing: &[Rc<
         received: consumer.client.received().total_count(),
         unanswered: 0,
         last_value: None,
+        failure: strain::failures(consumer).max_by_key(|(at, failure)| (failure.is_blocking(), *at)).map(|(_, failure)| failure),
     }
 }
 

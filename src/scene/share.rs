@@ -41,6 +41,7 @@ pub(super) fn member(world: &World, node: NodeId, share: &ShareNode) -> Consumer
     };
     ConsumerView {
         last_value: None,
+        failure: None,
         node,
         name: share.name.clone(),
         is_outside: false,

@@ -1,9 +1,11 @@
 //! The values the page draws. They implement `PartialEq`, so a panel re-renders only when what it shows has changed.
 
+use crate::kafka::broker::traffic::Forecast;
 use crate::kafka::clients::library::Library;
 use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::clients::producer::partitioner::KeyHash;
 use crate::kafka::controller::quorum::QuorumRole;
+use crate::kafka::fact::Recovery;
 use crate::kafka::group::state::GroupState;
 use crate::kafka::record::{BatchKind, RecordId, Topic, TopicPartition};
 use crate::ledger::OffsetAndEpoch;
@@ -81,6 +83,8 @@ pub struct BrokerView {
     pub session: Option<u8>,
     /// The latency added to each of the broker's disk writes.
     pub disk_latency: Micros,
+    /// How much of its fullest log directory is in use, in percent. `None` if the disk has no limit.
+    pub disk_use: Option<u8>,
 }
 
 /// A topic, drawn as neighbouring columns.
@@ -223,6 +227,26 @@ pub struct ReplicaView {
     pub cells: Vec<CellView>,
     /// Whether the log has records before `base`.
     pub has_older_records: bool,
+    /// The progress of a follower that has been far behind for a while.
+    pub copy: Option<CopyView>,
+    /// The offsets on which an application is stuck, if this is the leader.
+    pub failing: Vec<i64>,
+}
+
+/// How far a follower has got in copying its leader's log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CopyView {
+    pub percent: u8,
+    pub forecast: Forecast,
+}
+
+/// The latest record on which an application has failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FailureView {
+    pub partition: TopicPartition,
+    pub offset: i64,
+    pub attempts: u32,
+    pub recovery: Recovery,
 }
 
 impl ReplicaView {
@@ -442,6 +466,7 @@ pub struct ConsumerView {
     pub unanswered: usize,
     /// The value of the last record that the consumer got, if the scene shows the text of records.
     pub last_value: Option<Rc<str>>,
+    pub failure: Option<FailureView>,
 }
 
 impl ConsumerView {

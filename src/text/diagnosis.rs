@@ -126,6 +126,9 @@ pub fn describe_cause(lang: Lang, cause: &Cause, here: &[i32]) -> Rich {
             "`acks=1`이면 %0의 리더는 팔로워가 레코드를 받기 전에 응답합니다.",
             &[Code(partition)],
         ),
+        Cause::SegmentDeleted { partition, broker } => {
+            say("A segment file of %0 was deleted on %1.", "%1에서 %0의 세그먼트 파일이 삭제됐습니다.", &[Code(partition), Broker(*broker)])
+        }
         Cause::NoAck => say(
             "With `acks=0`, a producer does not learn that a record was not stored.",
             "`acks=0`이면 프로듀서는 레코드가 저장되지 않았다는 것을 알지 못합니다.",

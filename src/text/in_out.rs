@@ -1,5 +1,6 @@
 //! The sentences of "In & out": how a pasted cluster description was interpreted, and notes for the exported Kafka scripts.
 
+use super::bytes::{format_byte_rate, format_bytes};
 use super::errors::expected_config_value;
 use super::say::{broker_names, say};
 use super::{Arg, Lang, Rich, Word, format_list};
@@ -52,6 +53,7 @@ fn expected(lang: Lang, expected: &PasteExpected) -> String {
         PasteExpected::Config => ("name=value sensitive=… synonyms={…}", "name=value sensitive=… synonyms={…}"),
         PasteExpected::Valid(error) => return expected_config_value(lang, error).text(),
         PasteExpected::Nodes => ("a list of nodes in brackets", "대괄호로 묶은 노드 목록"),
+        PasteExpected::LogDirs => ("the whole JSON of kafka-log-dirs.sh, on one line", "한 줄로 된 kafka-log-dirs.sh의 JSON 전체"),
         PasteExpected::Status => ("Leader, Follower or Observer", "Leader, Follower, Observer 중 하나"),
     };
     lang.pick(en, ko).to_owned()
@@ -212,6 +214,12 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
             "KRaft is assumed, but a cluster with ZooKeeper can lose more in unclean elections. If yours uses it, add its `zookeeper.connect` line",
             "KRaft를 쓴다고 가정. ZooKeeper 클러스터는 unclean 선출로 유실이 더 많을 수 있음. ZooKeeper를 쓴다면 `zookeeper.connect` 줄을 추가하세요",
             &[],
+        ),
+        ImportNote::Sizes { bytes, rate } => say(
+            lang,
+            "The partitions hold %0. Each broker's network is assumed to carry %1; the `network` command changes that",
+            "파티션에 %0|이 들어 있음. 브로커의 네트워크 속도는 %1|로 가정하며, `network` 명령으로 바꿀 수 있음",
+            &[Arg::Text(&format_bytes(*bytes)), Arg::Text(&format_byte_rate(*rate))],
         ),
         ImportNote::AssumedQuorum => say(
             lang,

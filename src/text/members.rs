@@ -6,9 +6,11 @@ use super::time::format_clock;
 use super::{Arg, Lang, Rich};
 use crate::judge::Reread;
 use crate::kafka::clients::consumer::assignor::Assignor;
+use crate::kafka::fact::Recovery;
 use crate::lab::group_protocol::GroupProtocol;
 use crate::scene::inside::members::{MemberCategory, MemberTile, MembersInside};
 use crate::scene::memory::LAG_WINDOW_DURATION;
+use crate::scene::view::FailureView;
 use crate::sim::{EPOCH, NodeId, SECOND};
 use std::rc::Rc;
 
@@ -136,4 +138,20 @@ pub fn group_summary(lang: Lang, view: &MembersInside) -> (Rich, Rich) {
         }
     };
     explain(lang, en, ko, &args)
+}
+
+/// Says how often an application has failed on a record, and what it does with it.
+pub fn failure_labels(lang: Lang, failure: &FailureView) -> [String; 2] {
+    let (offset, attempts) = (failure.offset, failure.attempts);
+    let failed = match lang {
+        Lang::En => format!("offset {offset} failed {attempts}×"),
+        Lang::Ko => format!("오프셋 {offset}: {attempts}번 실패"),
+    };
+    let next = match &failure.recovery {
+        Recovery::Retry => lang.pick("↻ tries again", "↻ 다시 시도").to_owned(),
+        Recovery::Skip => lang.pick("skipped", "건너뜀").to_owned(),
+        Recovery::Crash => lang.pick("↻ crashes", "↻ 비정상 종료").to_owned(),
+        Recovery::Forward(topic) => format!("→ {topic}"),
+    };
+    [failed, next]
 }

@@ -255,6 +255,26 @@ pub fn explain_metric(lang: Lang, metric: Metric) -> &'static str {
         Metric::FencedBrokerCount => {
             ("The controller counts registered brokers that are fenced.", "컨트롤러가 등록된 브로커 중 차단된 브로커를 셉니다.")
         }
+        Metric::ConsumerGroupLag => (
+            "The records after a group's committed offsets, as LAG in kafka-consumer-groups. Brokers have no such metric, so an exporter computes it.",
+            "그룹의 커밋 오프셋 뒤에 남은 레코드 수로, kafka-consumer-groups의 LAG와 같습니다. 브로커에는 이 메트릭이 없어 익스포터가 계산합니다.",
+        ),
+        Metric::RequestLatencyMax => (
+            "The longest time that a simulated producer waited for the response to a write, in the last second that had one.",
+            "시뮬레이션 프로듀서가 쓰기 응답을 가장 오래 기다린 시간입니다. 응답이 있었던 마지막 1초가 기준입니다.",
+        ),
+        Metric::BytesInPerSec => ("The bytes that leaders append to their logs.", "리더가 로그에 저장하는 바이트입니다."),
+        Metric::BytesOutPerSec => (
+            "The bytes that brokers send to consumers. Replication is not counted.",
+            "브로커가 컨슈머에 보내는 바이트입니다. 복제는 세지 않습니다.",
+        ),
+        Metric::ReplicationBytesInPerSec => {
+            ("The bytes that followers copy from their leaders.", "팔로워가 리더에서 복제해 오는 바이트입니다.")
+        }
+        Metric::LogSize => (
+            "The bytes in the logs of each running broker, with deleted segments whose files are still there.",
+            "실행 중인 브로커의 로그가 차지하는 바이트입니다. 삭제됐지만 파일이 남아 있는 세그먼트도 포함합니다.",
+        ),
         Metric::IsrShrinksPerSec => (
             "Counts how often leaders shrink an ISR. It does not count when the controller removes a fenced broker.",
             "리더가 직접 ISR을 줄인 횟수입니다. 컨트롤러가 차단한 브로커를 ISR에서 뺀 경우는 세지 않습니다.",

@@ -1,12 +1,13 @@
 //! The texts of "What if": the question, the cells of its table, and what was measured.
 
+use super::bytes::{format_bytes, format_estimate};
 use super::say::say;
 use super::search::first_few;
 use super::{Arg, Lang, Rich, Word, broker_names};
 use crate::judge::ClientStats;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, SECOND};
-use crate::what_if::{Coverage, Failure, FailureMode, FailureScope, Finding, WhatIfRow};
+use crate::what_if::{Backlog, Coverage, Failure, FailureMode, FailureScope, Finding, WhatIfRow};
 use std::collections::BTreeSet;
 
 /// The words of the question for what fails.
@@ -148,4 +149,12 @@ pub fn describe_controllers_elsewhere(lang: Lang) -> Rich {
         "컨트롤러의 랙을 알 수 없어 다른 곳에 있다고 가정했습니다. 컨트롤러의 과반수가 랙과 함께 중단되면 리더가 선출되지 않습니다.",
         &[],
     )
+}
+
+/// Says what a broker has to copy after its return.
+pub fn describe_backlog(lang: Lang, backlog: Backlog) -> Rich {
+    let (bytes, time) = (format_bytes(backlog.bytes), format_estimate(lang, backlog.min_duration / SECOND));
+    let (en, ko) =
+        ("Once it is back, %0 has to copy %1, which takes at least %2.", "%0|은 돌아온 뒤 %1|를 복제해야 하며, 최소 %2 걸립니다.");
+    say(lang, en, ko, &[Arg::Broker(backlog.broker), Arg::Text(&bytes), Arg::Text(&time)])
 }

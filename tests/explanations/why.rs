@@ -145,6 +145,7 @@ kinds! { Fact, FACTS, fact_name:
     BrokerFenced DirectoriesOffline BrokerUnfenced ShutdownStarted SessionEnded BrokerNodeExists ControllerElected ControllerResigned
     BrokerUnregistered LeaderElected IsrChanged TopicCreated TopicDeleted PartitionsAdded ConfigChanged ConfigNotSimulated AdminRefused AdminRequestOutdated Started
     Killed StopRequested ProcessKilled SessionsExpired Stopped Connected Disconnected PowerLost DiskLost DataLost DirectoryFailed DiskSlowed Paused Resumed LinkCut LinkSlowed LinkHealed ConnectionLost FaultInjected
+    LimitSet HistoryAdded DirectoryOffline SegmentUnlinked ClientThrottled ListenerFailed
 }
 
 kinds! { WaitReason, WAITS, waiting_name:
@@ -153,6 +154,19 @@ kinds! { WaitReason, WAITS, waiting_name:
 
 /// Scenarios that together produce every kind of fact and every waiting state.
 const SCENES: &[&str] = &[
+    // A service fails on a record, a producer exceeds its quota, and a disk fills up.
+    "cluster brokers=1 seed=1
+     topic t
+     fill t 1MB
+     disk 1 size=2MB
+     config client=* producer_byte_rate=10000
+     service app topics=t fails=bad attempts=2
+     producer p
+     wait 5s
+     produce p t value=bad size=120kB
+     lose-segment 1 t-0@0
+     send p t size=950kB
+     wait 5s",
     // An admin client deletes the group `g`.
     "cluster brokers=1 seed=1
      topic t

@@ -10,3 +10,4 @@ mod layout;
 mod outside_cards;
 mod refusals;
 pub(crate) mod space_time;
+mod strain;

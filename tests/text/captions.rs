@@ -92,7 +92,7 @@ fn record_at(world: &World, broker: i32, partition: &TopicPartition, offset: i64
     let identity = |batch: &RecordBatch, record: &Record| match &batch.records {
         // Each batch of the stock client has one record, and all of them differ, so the CRC identifies the record.
         BatchRecords::Raw(sent) => Some(RecordId { producer: -1, number: sent.crc() }),
-        BatchRecords::Simulated(_) => record.id,
+        BatchRecords::Simulated(_) | BatchRecords::History(_) => record.id,
     };
     let mut all = log.batches(offset, offset + 1).flat_map(|batch| batch.iter().map(move |(at, record)| (at, identity(batch, record))));
     all.find(|(at, _)| *at == offset)?.1

@@ -7,7 +7,7 @@ use kafka_playground::paste::parse_tool_output;
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::Lang;
 use kafka_playground::text::diagnosis::describe_cause;
-use kafka_playground::text::what_if::{describe_coverage, describe_stopped, outage_label};
+use kafka_playground::text::what_if::{describe_backlog, describe_coverage, describe_stopped, outage_label};
 use kafka_playground::what_if::{Failure, FailureImpact, FailureMode, FailureScope, Fork, WhatIfTable};
 
 const PASTED: &str = "\
@@ -282,4 +282,18 @@ fn a_broker_comes_back_from_a_short_crash_with_zookeeper_too() {
     let lab = run("cluster brokers=3 profile=3.9-zk · topic t replicas=1");
     let impact = assert_row(&lab, Failure { duration: Some(10 * SECOND), ..CRASH }, &[1], "…t-0 has its only replica here.");
     assert!(!impact.no_writes.is_ongoing && impact.no_writes.amount < 30 * SECOND);
+}
+
+#[test]
+fn pasted_sizes_say_how_long_a_new_disk_takes_to_fill() {
+    let replica = |number| format!(r#"{{"partition":"orders-{number}","size":50000000000,"offsetLag":0,"isFuture":false}}"#);
+    let directory = format!(r#"{{"logDir":"/data","error":null,"partitions":[{},{}]}}"#, replica(0), replica(1));
+    let json = format!(r#"{{"version":1,"brokers":[{{"broker":1,"logDirs":[{directory}]}}]}}"#);
+    let text =
+        format!("Querying brokers for log directories information\nReceived log directory information from brokers 1\n{json}\n{PASTED}");
+    assert_eq!((parse_tool_output(&text).error_count(), parse_tool_output(&json[..100]).error_count()), (0, 1));
+    let (lab, failure) = (paste(&text, ""), Failure { duration: Some(10 * SECOND), ..CRASH });
+    assert_eq!(measure(&lab, failure, &[1]).backlog, None);
+    let backlog = measure(&lab, Failure { mode: FailureMode::DiskLoss, ..failure }, &[1]).backlog.expect("a backlog");
+    assert_eq!(describe_backlog(Lang::En, backlog).text(), "Once it is back, broker-1 has to copy 99.4 GB, which takes at least 13 min.");
 }

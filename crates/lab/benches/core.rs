@@ -247,6 +247,21 @@ fn snapshots() {
     }
 }
 
+/// Moves 500 GB to another broker, as one partition and as a hundred.
+fn moves() {
+    println!();
+    for partitions in [1, 100] {
+        let mut scenario = format!("cluster brokers=4\ntopic t replicas={}\n", vec!["1,2,3"; partitions].join("/"));
+        scenario += "fill t 500GB\nnetwork 1,2,3,4 rate=125MB/s\n";
+        scenario.extend((0..partitions).map(|partition| format!("reassign t-{partition} 1,2,4\n")));
+        let began = Instant::now();
+        let world = world(&(scenario + "wait in-sync t"));
+        let (time, memory) = (began.elapsed(), resident_kib().unwrap_or(0) / 1024);
+        let simulated = (world.now - EPOCH) / SECOND;
+        println!("500 GB in {partitions:>3} partitions: {simulated} s simulated, {} events, {time:.2?}, {memory} MiB resident", world.step);
+    }
+}
+
 /// Measures the default search of three brokers and twelve partitions on one core, as the page runs it: until it has tried all single
 /// faults, or has found a loss and its remedy.
 fn searches() {
@@ -304,12 +319,14 @@ fn main() {
         // `cargo test` only checks that the benchmark runs.
         [] if !std::env::args().any(|a| a == "--bench") => run(&mut world("cluster brokers=1\nwait 1s"), 100),
         [] => {
+            moves();
             speed();
             outside();
             seeks();
             snapshots();
             searches();
         }
+        ["moves"] => moves(),
         ["speed"] => speed(),
         ["outside"] => outside(),
         ["seeks"] => seeks(),
@@ -323,7 +340,9 @@ fn main() {
             }
         }
         found => {
-            println!("found {found:?}, expected speed, outside, seeks, snapshots, search, instructions, or nothing for the first five")
+            println!(
+                "found {found:?}, expected moves, speed, outside, seeks, snapshots, search, instructions, or nothing for the first six"
+            )
         }
     }
 }

@@ -18,4 +18,5 @@ mod shell_scripts;
 mod sites;
 mod stock_clients;
 mod stored;
+mod strain;
 mod terminal;

@@ -6,6 +6,7 @@ use crate::app::timeline::charts;
 use crate::app::ui::open::OpenPanels;
 use crate::app::ui::{Ui, set_if_changed};
 use kafka_playground::scene::metrics::{Metric, Metrics};
+use kafka_playground::text::bytes::format_value;
 use kafka_playground::text::{Word, explain_metric};
 use yew::prelude::*;
 
@@ -19,6 +20,8 @@ pub(crate) struct MetricsState {
     described: Metric,
     /// Each metric's value, and its rate if it is a meter.
     values: Vec<(i64, Option<f64>)>,
+    /// The value of each broker or group, for the chosen metrics that have them.
+    parts: Vec<Vec<(String, i64)>>,
 }
 
 impl Default for MetricsState {
@@ -34,6 +37,7 @@ impl Default for MetricsState {
             ],
             described: Metric::UnderReplicatedPartitions,
             values: Vec::new(),
+            parts: Vec::new(),
         }
     }
 }
@@ -65,6 +69,10 @@ impl MetricsState {
         let lab = &run.session.borrow().player.lab;
         if self.has_charts || screen.open.page == RailPage::Metrics {
             self.metrics.catch_up(lab.first_facts(usize::MAX), lab.world());
+            self.metrics.read_samples(lab.samples());
+            let latest = lab.samples().windows(2).rfind(|pair| pair[1].at <= lab.now());
+            let parts = |metric: &Metric| latest.filter(|_| self.chosen.contains(metric)).and_then(|pair| metric.parts(&pair[0], &pair[1]));
+            self.parts = Metric::ALL.iter().map(|metric| parts(metric).unwrap_or_default()).collect();
             let rate = |metric: Metric| metric.is_meter().then(|| self.metrics.rate_at(metric, lab.now()));
             self.values = Metric::ALL.iter().map(|metric| (self.metrics.value_at(*metric, lab.now()), rate(*metric))).collect();
         }
@@ -82,7 +90,14 @@ impl MetricsState {
         html! {
             <section class="panel metrics">
                 { ui.panel_header(Word::Metrics, html! { <span class="kicker">{ ui.translate(Word::MetricsLead) }</span> }) }
-                <ul class="metrics-list">{ for Metric::ALL.iter().zip(&self.values).map(|(metric, value)| row(ui, &self.chosen, *metric, *value)) }</ul>
+                <ul class="metrics-list">
+                    for ((metric, value), parts) in Metric::ALL.iter().zip(&self.values).zip(&self.parts) {
+                        { row(ui, &self.chosen, *metric, *value) }
+                        for (name, value) in parts {
+                            <li class="metrics-part dim"><span class="mono">{ name }</span><span class="num">{ format_value(metric.unit(), *value) }</span></li>
+                        }
+                    }
+                </ul>
                 <div class="note"><b>{ name }</b><p class="mono">{ bean }</p><p>{ explain_metric(ui.lang, self.described) }</p></div>
             </section>
         }
@@ -108,7 +123,7 @@ fn row(ui: &Ui, chosen: &[Metric], metric: Metric, (value, rate): (i64, Option<f
                     <b>{ format!("{rate:.1}/{}", ui.lang.pick("s", "초")) }</b>
                     <small class="dim">{ ui.translate(Word::InTotal) }{ ": " }{ value }</small>
                 } else {
-                    <b>{ value }</b>
+                    <b>{ format_value(metric.unit(), value) }</b>
                 }
             </span>
         </li>

@@ -2,7 +2,7 @@
 
 use super::hit::HitTarget;
 use super::input::{FocusTarget, tab_index};
-use super::pieces::{cross, format_number_ranges, hexagon, rect};
+use super::pieces::{cross, format_number_ranges, gauge, hexagon, rect};
 use super::replica::role_or_isr_status;
 use super::rows::BrokerGrid;
 use crate::app::ui::aria_bool;
@@ -11,6 +11,7 @@ use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_t
 use kafka_playground::scene::names::broker_name;
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{BrokerStatus, BrokerView};
+use kafka_playground::text::bytes::disk_use_label;
 use kafka_playground::text::{
     Word, broker_state_label, count_of_total, describe_stale_leader, leads_partitions_label, led_partitions_label, partition_numbers_label,
     power_button_label,
@@ -19,6 +20,10 @@ use yew::prelude::*;
 
 /// The default interval between broker heartbeats, in units of 1/40 of the session timeout.
 const HEARTBEAT_GAP_FORTIETHS: u8 = 10;
+
+/// The size of a disk's gauge, and the use in percent from which it is drawn as a fault.
+const DISK_GAUGE: (f64, f64) = (64.0, 14.0);
+const ALARMING_DISK_USE: u8 = 85;
 
 impl BrokerGrid<'_> {
     pub(super) fn broker_header(&self, row: usize, at: Rect, broker: &BrokerView) -> Html {
@@ -45,6 +50,9 @@ impl BrokerGrid<'_> {
         }
         if let Some(rack) = &broker.rack {
             label = format!("{label}, {} {rack}", ui.translate(Word::Rack));
+        }
+        if let Some(percent) = broker.disk_use {
+            label = format!("{label}, {}", disk_use_label(ui.lang, percent));
         }
         // The text may slightly exceed the header's width: the estimate assumes a wide font, and the first column has some spare room.
         let room = if layout.mode == LayoutMode::Narrow { 140.0 } else { anatomy.face.w + 10.0 };
@@ -100,12 +108,23 @@ impl BrokerGrid<'_> {
         // A short row has room for either the rack or the state. Show the rack, because the lamp already shows the state.
         let has_rack = broker.rack.is_some() && self.layout.zoom == Zoom::Bars;
         let words = if has_rack { self.rack_label(broker, at.x + anatomy.power.x - x - 15.0) } else { state.to_owned() };
+        let disk = self.disk_gauge(broker, x - 3.0, at.y + anatomy.state + 1.0);
+        if let Some(disk) = disk.filter(|_| self.layout.zoom == Zoom::Bars && broker.state == BrokerStatus::Alive) {
+            return disk;
+        }
         html! {
             <>
                 { lamp(broker.state, x + 4.0, at.y + anatomy.lamp) }
                 <text class={classes!(state_class(broker.state), self.state_differs(broker))} x={svg_number(x + 13.0)} y={svg_number(at.y + anatomy.state)}>{ words }</text>
             </>
         }
+    }
+
+    /// Renders the use of a disk that has a limit, in place of a text that would begin at `x` and `baseline`.
+    fn disk_gauge(&self, broker: &BrokerView, x: f64, baseline: f64) -> Option<Html> {
+        let (percent, (w, h)) = (broker.disk_use?, DISK_GAUGE);
+        let at = Rect { x, y: baseline - 10.5, w, h };
+        Some(gauge(at, percent, disk_use_label(self.ui.lang, percent), percent >= ALARMING_DISK_USE))
     }
 
     /// The label of the broker's rack, shortened to fit `room` pixels even at the largest font size. Empty if the broker has no rack.
@@ -129,8 +148,12 @@ impl BrokerGrid<'_> {
             - estimate_text_width("broker-0000 ", FontFace::Strong, 12.0)
             - estimate_text_width(&last, FontFace::Sans, 11.0);
         let more = if broker.rack.is_some() { format!(" {}", self.rack_label(broker, room)) } else { port(broker) };
+        let after_name = at.x + anatomy.text_x + estimate_text_width(&format!("{} ", broker_name(broker.id)), FontFace::Strong, 12.0);
+        let disk = self.disk_gauge(broker, after_name + 2.0, at.y + anatomy.name);
+        let more = if disk.is_some() { String::new() } else { more };
         html! {
             <>
+                { disk }
                 { lamp(broker.state, at.x + 14.0, at.y + anatomy.lamp) }
                 <text class="text-12" x={svg_number(at.x + anatomy.text_x)} y={svg_number(at.y + anatomy.name)}>
                     <tspan class="strong">{ broker_name(broker.id) }</tspan>
@@ -185,7 +208,11 @@ impl BrokerGrid<'_> {
                 } else if broker.combined_with.is_some() && broker.state != BrokerStatus::Down {
                     { hexagon(at.x + 104.0, at.y + anatomy.state - 4.0, 0.8, "controller-sign is-follower") }
                 }
-                <text {class} x={x.clone()} y={svg_number(last)}>{ words }</text>
+                if let Some(disk) = self.disk_gauge(broker, at.x + anatomy.text_x - 1.0, last).filter(|_| broker.disk_latency == 0) {
+                    { disk }
+                } else {
+                    <text {class} x={x.clone()} y={svg_number(last)}>{ words }</text>
+                }
                 if let Some(passed) = broker.session.filter(|passed| *passed > 0) {
                     <g class={(passed <= HEARTBEAT_GAP_FORTIETHS && broker.state == BrokerStatus::Alive).then_some("detail")}>
                         <rect class="session" x={x.clone()} y={svg_number(last + 6.0)} width="48" height="4" rx="2" />

@@ -9,6 +9,7 @@ use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::scene::layout::CardSize;
 use kafka_playground::scene::names::client_label;
 use kafka_playground::scene::view::{ConsumerView, GroupView, PositionView, RequestFailure};
+use kafka_playground::text::members::failure_labels;
 use kafka_playground::text::outside::{member_count_label, more_label};
 use kafka_playground::text::{Word, group_state_label, lag_aria_label, unread_records_label};
 use std::rc::Rc;
@@ -158,6 +159,7 @@ fn consumer_card(ui: &Ui, view: &ConsumerView, group: Option<&GroupView>, style:
                 }
                 { positions_table(ui, &view.positions) }
                 { last_value(view) }
+                { failed_record(ui, view, style.card) }
             </div>
         };
     }
@@ -170,12 +172,23 @@ fn consumer_card(ui: &Ui, view: &ConsumerView, group: Option<&GroupView>, style:
                 { client_kind(ui.translate(Word::Consumer), &view.name) }
             }
             { name }
-            { last_value(view).unwrap_or_else(|| partition_summary(ui, view, style.names_topics)) }
+            { failed_record(ui, view, style.card).or_else(|| last_value(view)).unwrap_or_else(|| partition_summary(ui, view, style.names_topics)) }
             if total > 0 {
                 { lag(ui, total) }
             }
         </div>
     }
+}
+
+/// Renders the record on which the application has failed, and what becomes of it.
+fn failed_record(ui: &Ui, view: &ConsumerView, card: CardSize) -> Option<Html> {
+    let failure = view.failure.as_ref()?;
+    let [failed, next] = failure_labels(ui.lang, failure);
+    let title = format!("{}: {failed}, {next}", failure.partition);
+    let failed = if card == CardSize::Full { failed } else { format!("✕{}", failure.attempts) };
+    Some(
+        html! { <span class="consumer-failure" data-failed={failure.attempts.to_string()} {title}><b>{ failed }</b>{ " " }<span>{ next }</span></span> },
+    )
 }
 
 fn last_value(view: &ConsumerView) -> Option<Html> {

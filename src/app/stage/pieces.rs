@@ -85,3 +85,15 @@ pub(crate) fn transaction_marker_symbol(kind: BatchKind) -> Option<&'static str>
         BatchKind::Data | BatchKind::Transactional => None,
     }
 }
+
+/// Renders a bar that is filled to `percent`, with a label on it.
+pub(super) fn gauge(at: Rect, percent: u8, label: String, is_alarming: bool) -> Html {
+    let level = Rect { x: at.x + 0.5, y: at.y + 0.5, w: (at.w - 1.0) * f64::from(percent) / 100.0, h: at.h - 1.0 };
+    html! {
+        <g class={is_alarming.then_some("is-alarming")} data-gauge={percent.to_string()}>
+            { rect("gauge", at, "3") }
+            { rect("gauge-level", level, "2.5") }
+            <text class="text-10 num" text-anchor="middle" x={svg_number(at.middle_x())} y={svg_number(at.middle_y() + 3.7)}>{ label }</text>
+        </g>
+    }
+}

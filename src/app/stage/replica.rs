@@ -2,19 +2,22 @@
 
 use super::hit::HitTarget;
 use super::input::{FocusTarget, GridCell, tab_index};
-use super::pieces::{cross, rect, transaction_marker_symbol};
+use super::pieces::{cross, gauge, rect, transaction_marker_symbol};
 use crate::app::ui::{Ui, term_name};
+use kafka_playground::kafka::broker::traffic::Forecast;
 use kafka_playground::scene::difference::{RecordDifference, ReplicaDifference};
 use kafka_playground::scene::layout::{Rect, RowGeometry, Zoom};
 use kafka_playground::scene::measure::{FontFace, condensed_width, estimate_text_width, offset_label, truncate_to_width};
 use kafka_playground::scene::path::svg_number;
-use kafka_playground::scene::view::{CellMark, CellView, DisplayedRole, ReplicaListing, ReplicaView};
+use kafka_playground::scene::view::{CellMark, CellView, CopyView, DisplayedRole, ReplicaListing, ReplicaView};
+use kafka_playground::text::bytes::copy_labels;
 use kafka_playground::text::{Term, Word, replica_aria_label, replica_lag_label, replica_listing_label};
 use std::rc::Rc;
 use yew::prelude::*;
 
 /// No cell has room for more characters of a value.
 const MAX_LABEL_CHARS: usize = 40;
+const MAX_COPY_BAR_WIDTH: f64 = 320.0;
 
 /// A replica's position in the scene and its level of detail.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -96,10 +99,11 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
                 <title>{ label }</title>
             }
             { rect("hit-area", Rect { x: geometry.lane.0, y: geometry.top + inset, w: geometry.lane.1, h: height }, "5") }
-            { match geometry.zoom {
-                Zoom::Cells => records(ui, view, geometry, *is_selected, differs.as_deref()),
-                Zoom::Bars => bar(view, geometry),
-                Zoom::Glyphs | Zoom::Pixels => glyph(view, geometry),
+            { match (geometry.zoom, view.copy) {
+                (Zoom::Cells | Zoom::Bars, Some(copy)) => copy_progress(ui, view, geometry, copy),
+                (Zoom::Cells, None) => records(ui, view, geometry, *is_selected, differs.as_deref()),
+                (Zoom::Bars, None) => bar(view, geometry),
+                (Zoom::Glyphs | Zoom::Pixels, _) => glyph(view, geometry),
             } }
         </g>
     }
@@ -151,6 +155,9 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, is_selected:
             for cell in view.cells.iter().filter(|cell| is_within(cell.offset)) {
                 { record(cell, Rect { x: x(cell.offset), y, w: slot - 1.0, h: height }, radius, top + anatomy.digits, beside(cell), geometry.shows_text) }
             }
+            for offset in view.failing.iter().filter(|offset| is_within(**offset)) {
+                { rect("log-failing", Rect { x: x(*offset) - 1.5, y: y - 1.5, w: slot + 2.0, h: height + 3.0 }, "3") }
+            }
             if !view.is_frozen() && is_within(view.end_offset) {
                 { rect("log-end", next, radius) }
             }
@@ -165,6 +172,21 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, is_selected:
                     { watermark(view, geometry, x(view.high_watermark.max(view.base)) - 0.5, is_selected) }
                 </g>
             }
+        </>
+    }
+}
+
+/// Renders a follower that is copying a long log as a bar, with its progress and the time that it still needs.
+fn copy_progress(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, copy: CopyView) -> Html {
+    let (y, h) = geometry.log(if geometry.zoom == Zoom::Cells { view.role } else { DisplayedRole::Leader });
+    let at = Rect { x: geometry.cells, y, w: (geometry.right() - 4.0 - geometry.cells).min(MAX_COPY_BAR_WIDTH), h };
+    let fitting = copy_labels(ui.lang, copy).into_iter().find(|label| estimate_text_width(label, FontFace::Sans, 10.5) <= at.w);
+    html! {
+        <>
+            if geometry.anatomy.role > 0.0 {
+                { role_line(ui, view, geometry) }
+            }
+            { gauge(at, copy.percent, fitting.unwrap_or_default(), copy.forecast == Forecast::Never) }
         </>
     }
 }

@@ -3,15 +3,17 @@
 
 use super::lanes::format_percent;
 use super::read::X;
-use kafka_playground::scene::metrics::{Metric, Metrics};
+use kafka_playground::scene::metrics::{Metric, Metrics, Unit};
 use kafka_playground::scene::timeline::{TIMELINE_WIDTH, TimeAxis};
 use kafka_playground::sim::Micros;
+use kafka_playground::text::bytes::format_value;
 use yew::prelude::*;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ChartView {
     pub(crate) name: AttrValue,
     pub(crate) is_meter: bool,
+    pub(crate) unit: Unit,
     /// Whether any value above zero indicates a problem.
     pub(crate) indicates_problem: bool,
     /// The height, in multiples of a small chart's height.
@@ -53,6 +55,7 @@ pub(crate) fn build_charts(metrics: &Metrics, chosen: &[Metric], axis: &TimeAxis
         ChartView {
             name: metric.jmx_names().0.into(),
             is_meter: metric.is_meter(),
+            unit: metric.unit(),
             indicates_problem: metric.indicates_problem(),
             rows: 1,
             points,
@@ -133,7 +136,7 @@ fn chart(chart: &ChartView, lived: X, looks_at: Option<X>) -> Html {
     };
     html! {
         <div class={classes!("chart", (chart.rows > 1).then_some("is-tall"))} data-chart={&chart.name}>
-            <b class={classes!("num", is_bad.then_some("bad"))}>{ value }</b>
+            <b class={classes!("num", is_bad.then_some("bad"))}>{ format_value(chart.unit, value) }</b>
             <svg width="100%" height={chart.height().to_string()} aria-hidden="true">
                 <line class="timeline-rule" x1="0" x2="100%" y1={ground.clone()} y2={ground} />
                 { if chart.is_meter { bars(chart) } else if chart.rows > 1 { area(chart, lived) } else { steps(chart, lived) } }

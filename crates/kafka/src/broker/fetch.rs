@@ -208,7 +208,6 @@ impl Broker {
         let bytes = size_bytes(&answer);
         if fetch.replica.is_some() {
             self.record_replication_sent(now, &answer);
-            self.traffic.0.replication_bytes_out += bytes;
         } else if let Some(time) = self.throttle_fetch(now, ticket, bytes, out) {
             return out.respond(ticket, Response::Throttled(time));
         } else {

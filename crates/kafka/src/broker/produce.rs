@@ -78,7 +78,6 @@ impl Broker {
                 self.append(now, partition, batch, acks == -1, Some(incoming.from), out)
             };
             if let Err(error) = done {
-                self.traffic.0.failed_produces += 1;
                 out.fact(Fact::ProduceRefused { partition: partition.clone(), error, is_unverified: unverified == Some(error) });
             }
             statuses.push(ProducePartitionStatus::new(partition, done, acks == -1));

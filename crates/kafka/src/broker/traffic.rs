@@ -13,9 +13,6 @@ pub struct Traffic {
     pub bytes_in: i64,
     pub bytes_out: i64,
     pub replication_bytes_in: i64,
-    pub replication_bytes_out: i64,
-    /// The batches that the broker has refused.
-    pub failed_produces: i64,
 }
 
 /// Two earlier instants since a follower has fallen behind the high watermark, each with the number of records that it lacked then.
@@ -28,11 +25,23 @@ impl CatchUp {
         self.0 = (lag > 0).then_some(if now - newer.0 >= PACE_INTERVAL { [newer, (now, lag)] } else { [older, newer] });
     }
 
-    /// How long the follower still needs for `lag` records at its recent pace. The inner `None` means that it is not gaining on the
-    /// leader, and the outer one that it is too early to say.
-    pub fn time_left(&self, now: Micros, lag: i64) -> Option<Option<Micros>> {
+    /// What the follower's recent pace means for `lag` records. `None` if it has not been behind for long.
+    pub fn forecast(&self, now: Micros, lag: i64) -> Option<Forecast> {
         let [(since, before), _] = self.0.filter(|[(since, _), _]| now - since >= MIN_PACE_INTERVAL)?;
-        let left = || (i128::from(now - since) * i128::from(lag) / i128::from(before - lag)).min(Micros::MAX.into()) as Micros;
-        Some((before > lag).then(left))
+        let left = || (i128::from(now - since) * i128::from(lag) / i128::from(before - lag)).min((Micros::MAX / 2).into()) as Micros;
+        Some(match before > lag {
+            true => Forecast::SecondsLeft(left() / SECOND + 1),
+            false if now - since < PACE_INTERVAL / 2 => Forecast::Unknown,
+            false => Forecast::Never,
+        })
     }
+}
+
+/// When a follower will have caught up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Forecast {
+    Unknown,
+    SecondsLeft(i64),
+    /// It is not gaining on the leader.
+    Never,
 }

@@ -201,7 +201,7 @@ pub fn is_password(name: &str) -> bool {
 /// A value from a stock client as it may be recorded. Like Kafka, this takes the value of an unknown configuration for a password
 /// (`KafkaConfig.maybeSensitive`).
 pub fn without_secret(name: &str, value: Rc<str>) -> Rc<str> {
-    let is_known = [Scope::Broker, Scope::Topic, Scope::Group].into_iter().any(|scope| lookup(scope, name).is_some());
+    let is_known = [Scope::Broker, Scope::Topic, Scope::Group, Scope::Quota].into_iter().any(|scope| lookup(scope, name).is_some());
     if is_known && !is_password(name) { value } else { HIDDEN_VALUE.into() }
 }
 

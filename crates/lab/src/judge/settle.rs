@@ -15,6 +15,8 @@ use crate::world::World;
 
 /// The cluster counts as stuck after this long without progress. That is longer than a write or a session lasts by default.
 const MAX_QUIET_DURATION: Micros = 130 * SECOND;
+/// Offset commits and other chatter stay below this.
+const MIN_COPIED_BYTES: i64 = 1 << 20;
 /// The intervals between two checks double from the first to the second, because a check takes time in proportion to the history.
 const MIN_CHECK_INTERVAL: Micros = 50 * MILLISECOND;
 const MAX_CHECK_INTERVAL: Micros = 4 * SECOND;
@@ -55,12 +57,18 @@ pub fn settle(world: World, recorder: Recorder, promises: &[Promise]) -> Settled
     run.recorder.history.healed_at = Some(run.world.now);
     run.heal();
     let healed_at = run.world.now.max(run.recorder.remarks.delayed_until);
+    let copied = |world: &World| world.brokers.values().map(|broker| broker.traffic.0.replication_bytes_in).sum::<i64>();
+    let mut copy = (copied(&run.world), healed_at);
     run.run_while(last_step, |run| {
         // A broker that was still shutting down can be started only now.
         let is_starting = run.start_stopped_servers();
         let is_progress = |event: &&Event| matches!(event.op, Op::Ack { .. } | Op::Fail { .. } | Op::Deliver { .. } | Op::Log { .. });
         let progress_at = run.recorder.history.events.iter().rfind(is_progress).map_or(healed_at, |event| event.at.max(healed_at));
-        (is_starting || !run.is_at_rest() || run.judgement().is_waiting()).then_some(progress_at + MAX_QUIET_DURATION)
+        // Copying a long log is progress for the clients that wait for it.
+        if copied(&run.world) - copy.0 > MIN_COPIED_BYTES {
+            copy = (copied(&run.world), if run.judgement().is_waiting() { run.world.now } else { copy.1 });
+        }
+        (is_starting || !run.is_at_rest() || run.judgement().is_waiting()).then_some(progress_at.max(copy.1) + MAX_QUIET_DURATION)
     });
     run
 }
@@ -84,7 +92,7 @@ impl Settled {
     }
 
     /// Runs as long as `deadline` returns a time that has not come.
-    fn run_while(&mut self, last_step: u64, deadline: impl Fn(&mut Settled) -> Option<Micros>) {
+    fn run_while(&mut self, last_step: u64, mut deadline: impl FnMut(&mut Settled) -> Option<Micros>) {
         let mut interval = MIN_CHECK_INTERVAL;
         while let Some(deadline) = deadline(self).filter(|deadline| self.world.now < *deadline && self.world.step < last_step) {
             let until = deadline.min(self.world.now + interval);

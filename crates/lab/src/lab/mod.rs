@@ -21,6 +21,7 @@ mod prefix;
 pub mod review;
 pub mod routine;
 pub mod runner;
+pub mod samples;
 mod scenario;
 mod stored;
 pub mod storm;
@@ -38,6 +39,7 @@ use crate::sim::{EPOCH, Micros, NodeId};
 use crate::world::World;
 use facts::Facts;
 use follow::RemoteRun;
+use samples::{Sample, Samples};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use stored::Source;
@@ -80,6 +82,7 @@ struct RunHistory {
     /// Half-open index ranges of commands that are undone together as one user action.
     undo_groups: Vec<(usize, usize)>,
     snapshots: Vec<Rc<Replay>>,
+    samples: Samples,
     facts: VecDeque<Rc<TraceEntry>>,
     /// How many of the oldest facts have been dropped from `facts`.
     dropped_facts: u64,
@@ -119,6 +122,7 @@ impl Lab {
             user_actions: Vec::new(),
             undo_groups: Vec::new(),
             snapshots: Vec::new(),
+            samples: Samples::default(),
             facts: VecDeque::new(),
             dropped_facts: 0,
             end_step: 0,
@@ -155,6 +159,11 @@ impl Lab {
     /// All commands of the run, including those after the playhead.
     pub fn commands(&self) -> &[RecordedCommand] {
         &self.run.commands
+    }
+
+    /// The samples of the whole run, oldest first.
+    pub fn samples(&self) -> &[Rc<Sample>] {
+        &self.run.samples.all
     }
 
     /// The recorded command with this id.
@@ -280,6 +289,7 @@ impl Lab {
         self.run.user_actions.retain(|index| *index < applied);
         self.run.undo_groups.retain(|(_, end)| *end <= applied);
         self.run.snapshots.retain(|s| s.world.step <= step && s.applied <= applied);
+        self.run.samples.truncate(self.playhead.world.now);
         self.run.end_step = step;
         self.run.end_at = self.playhead.world.now;
     }
@@ -476,6 +486,7 @@ impl RunHistory {
         }
         self.end_step = self.end_step.max(at.world.step);
         self.end_at = self.end_at.max(at.world.now);
+        self.samples.take_if_due(&at.world);
         let last = self.snapshots.last().map_or(0, |s| s.world.step);
         if at.world.step >= last + SNAPSHOT_STEPS {
             self.snapshot(at);

@@ -22,6 +22,8 @@ pub struct Storm {
     rng: Rng,
     /// A separate random stream for generating `on` commands.
     trigger_rng: Rng,
+    /// The random stream for sizes, rates and failing applications, which every third seed has.
+    strain_rng: Option<Rng>,
     /// Every command so far, as a scenario that replays the storm.
     pub script: String,
     brokers: i32,
@@ -55,6 +57,7 @@ impl Storm {
             checker: Checker::new(),
             rng,
             trigger_rng: Rng::stream(seed, "later"),
+            strain_rng: (seed % 3 == 2).then(|| Rng::stream(seed, "strain")),
             script: String::new(),
             brokers,
             controllers,
@@ -236,6 +239,33 @@ impl Storm {
         Command::parse(&line).is_ok().then_some(line)
     }
 
+    /// A random command about sizes, rates or a failing application. The world may reject it.
+    fn random_strain(&mut self) -> Option<String> {
+        let rng = self.strain_rng.as_mut()?;
+        let (broker, topic, amount) = (1 + rng.below(self.brokers as u64), ["t", "u"][rng.below(2) as usize], 1 + rng.below(9));
+        let handler = ["retry", "skip", "dead-letter", "retry-topics", "crash"][rng.below(5) as usize];
+        Some(match rng.below(14) {
+            0 => format!("fill {topic} {amount}MB record=50kB"),
+            1 => format!("send all {topic} value=big size={amount}0kB count=5"),
+            2 => format!("network {broker} rate={amount}MB/s"),
+            3 => format!("disk {broker} rate={amount}MB/s"),
+            4 => format!("disk {broker} size={amount}MB"),
+            5 | 6 => format!("disk {broker} size=off"),
+            7 => format!("config {topic} leader.replication.throttled.replicas=* follower.replication.throttled.replicas=*"),
+            8 => format!(
+                "config broker={broker} leader.replication.throttled.rate={amount}000000 follower.replication.throttled.rate={amount}000000"
+            ),
+            9 => format!("config client=* producer_byte_rate={amount}0000 consumer_byte_rate={amount}00000"),
+            // Kafka does not notice a deleted segment, so only a topic that may lose records gets this fault.
+            10 if self.allows_data_loss => format!("lose-segment {broker} u-0@{}", amount * 10),
+            11 => format!(
+                "service app topics=u fails=poison on-error={handler} attempts={amount} instances={} session.timeout.ms=6000",
+                1 + amount % 2
+            ),
+            _ => "send all u value=poison".into(),
+        })
+    }
+
     fn is_healthy(&self) -> bool {
         self.world.has_healed(0) && self.world.network.changed_links().all(|(_, link)| !link.cut)
     }
@@ -251,6 +281,9 @@ impl Storm {
                 self.run_command(&line)?;
             }
             self.run_command(&fault)?;
+            if let Some(line) = self.random_strain() {
+                self.run_command(&line)?;
+            }
             let pause = match self.below(4) {
                 0 => 1 + self.below(20),
                 1 => self.below(500),
@@ -269,6 +302,10 @@ impl Storm {
     pub(crate) fn settle(&mut self) -> Result<(), String> {
         self.run_command("on off")?;
         self.run_command("heal")?;
+        if self.strain_rng.is_some() {
+            self.run_command("service app instances=0")?;
+            (1..=self.brokers).try_for_each(|id| self.run_command(&format!("disk {id} size=off")))?;
+        }
         let mut nodes = self.controller_nodes();
         nodes.extend((1..=self.brokers).map(|id| id.to_string()));
         for node in &nodes {

@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// The largest size is a petabyte, so that sums and transfer times can't overflow.
-const MAX_BYTES: i64 = 1_000_000_000_000_000;
+pub(crate) const MAX_BYTES: i64 = 1_000_000_000_000_000;
 
 /// The units by size. Printing prefers the decimal ones.
 const UNITS: [(&str, i64); 9] = [

@@ -1,4 +1,4 @@
-//! Builds the scenario that recreates a pasted cluster, with the same ids, racks, assignments, leaders and ISRs, but empty logs.
+//! Builds the scenario that recreates a pasted cluster, with the same ids, racks, assignments, leaders, ISRs and sizes.
 
 use super::{ImportNote, PastedCluster, PastedPartition, PastedTopic};
 use crate::cluster::FIRST_CONTROLLER;
@@ -175,6 +175,9 @@ impl PastedCluster {
                 });
             }
         }
+        let sizes = self.size_commands();
+        // A new partition's leader needs a moment to create its log.
+        commands.extend((!sizes.is_empty()).then(wait).into_iter().chain(sizes));
         commands.extend(needed_voters.iter().map(stop));
         let process_of = |controller: &i32| self.combined.get((controller - FIRST_CONTROLLER) as usize).copied().unwrap_or(*controller);
         commands.extend(self.stopped_controllers.iter().map(|controller| stop(&process_of(controller))));

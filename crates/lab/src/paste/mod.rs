@@ -1,5 +1,5 @@
-//! Parses the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe`, `kafka-metadata-quorum.sh describe` and
-//! `kafka-features.sh describe`. Every line is either understood or reported as an error, and an error affects only its own line.
+//! Parses the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe`, `kafka-metadata-quorum.sh describe`,
+//! `kafka-features.sh describe` and `kafka-log-dirs.sh --describe`. A line that is not understood is an error, which affects only itself.
 //!
 //! The parser follows the output formats of `TopicCommand`, `ConfigCommand` and `MetadataQuorumCommand` in Kafka 4.1.1. It also accepts
 //! older formats.
@@ -7,6 +7,7 @@
 mod build;
 mod configs;
 mod quorum;
+mod sizes;
 
 use crate::kafka::broker::truncation::TruncationProtocol;
 use crate::kafka::config::nearest::{edit_distance, nearest_word};
@@ -57,6 +58,8 @@ pub enum PasteExpected {
     Nodes,
     /// A quorum role: `Leader`, `Follower` or `Observer`.
     Status,
+    /// The JSON of `kafka-log-dirs.sh`, whole and on one line.
+    LogDirs,
 }
 
 /// An error in a pasted line.
@@ -192,6 +195,8 @@ pub enum ImportNote {
     NotInProfile { name: String },
     /// These brokers are also controllers.
     Combined { brokers: Vec<i32> },
+    /// The partitions get this many bytes of history, and each broker's network is assumed to have this rate.
+    Sizes { bytes: i64, rate: i64 },
 }
 
 impl ImportNote {
@@ -201,7 +206,7 @@ impl ImportNote {
         match self {
             Profile(_) | AssumedProfile(_) | AssumedElr | AssumedMetadataStore { .. } | AssumedQuorum | MaybeInherited { .. } => 0,
             UnknownRacks { .. } | UnknownControllerRacks | UnknownRoles { .. } | Stopped { .. } | VoterBehind { .. } => 0,
-            NoUncleanElections | OldMessageFormat | Contradictory { .. } => 0,
+            NoUncleanElections | OldMessageFormat | Contradictory { .. } | Sizes { .. } => 0,
             NotPreferred { .. } | OutOfIsr { .. } | Reassigning { .. } | Observers { .. } | Undescribed { .. } | NoPartitions { .. } => 2,
             _ => 1,
         }
@@ -260,6 +265,8 @@ pub struct PastedCluster {
     pub(crate) running: Vec<i32>,
     /// The quorum's observers: brokers and non-voting controllers that replicate the metadata log.
     pub(crate) observers: Vec<i32>,
+    /// The bytes in each partition, by its name.
+    pub(crate) sizes: BTreeMap<String, i64>,
     pub remarks: Vec<ImportNote>,
 }
 
@@ -462,8 +469,10 @@ fn is_noise(line: &str) -> bool {
         "slf4j",
         "log4j",
         "defaulted container ",
+        "querying brokers ",
+        "received log directory ",
     ];
-    const TOOLS: &[&str] = &["kafka-topics", "kafka-configs", "kafka-metadata-quorum", "kafka-features"];
+    const TOOLS: &[&str] = &["kafka-topics", "kafka-configs", "kafka-metadata-quorum", "kafka-features", "kafka-log-dirs"];
     let line = line.to_ascii_lowercase();
     BEGINNINGS.iter().any(|beginning| line.starts_with(beginning)) || TOOLS.iter().any(|tool| line.contains(tool))
 }
@@ -545,6 +554,9 @@ impl PastedCluster {
             && trimmed.starts_with('{')
         {
             return self.nodes(Part { at: first.at, text: trimmed }, are_voters).map(|()| LineStatus::Understood);
+        }
+        if trimmed.starts_with('{') && trimmed.contains("\"logDirs\"") {
+            return self.log_dirs(Part { at: first.at, text: trimmed }).map(|()| LineStatus::Understood);
         }
         if is_noise(trimmed) {
             return Ok(LineStatus::LeftOut);
@@ -857,6 +869,7 @@ impl PastedCluster {
             self.remark(ImportNote::Renumbered { ids: self.brokers.iter().map(|broker| broker.id).collect() });
         }
         self.add_partition_remarks();
+        self.add_size_remark();
         self.stop_lagging_voters();
         self.add_quorum_remarks();
         if !self.unsimulated.is_empty() {

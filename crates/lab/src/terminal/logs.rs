@@ -62,6 +62,7 @@ impl Logs {
     pub(super) fn on_fact(&mut self, cluster: &Cluster, TraceEntry { at, node, fact, .. }: &TraceEntry) {
         use Fact as F;
         match fact {
+            F::ConsumerStarted { .. } => _ = Rc::make_mut(&mut self.lifecycle).insert(*node, (*at, F::Started)),
             F::Started | F::Stopped | F::Killed | F::PowerLost | F::DiskLost => {
                 Rc::make_mut(&mut self.lifecycle).insert(*node, (*at, fact.clone()));
                 // The only voter reports no election.

@@ -39,6 +39,28 @@ pub struct Finding {
     pub cause: Option<Cause>,
 }
 
+/// What a broker has yet to copy from the leaders.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Backlog {
+    pub broker: i32,
+    pub bytes: i64,
+    /// The time that this takes if the copy has the broker's network and disk for itself.
+    pub min_duration: Micros,
+}
+
+impl Backlog {
+    fn of(world: &World, id: i32) -> Option<Backlog> {
+        let broker = world.brokers.get(&id)?;
+        let rate = world.network.bandwidth(NodeId(id)).into_iter().chain(broker.disk.rate).min()?;
+        let missing = |partition: TopicPartition| {
+            let leader = world.brokers.get(&world.leader(&partition)?)?.log(&partition)?;
+            Some((leader.size_bytes() - broker.log(&partition)?.size_bytes()).max(0))
+        };
+        let bytes = world.user_topics().flat_map(|topic| world.partitions(topic)).filter_map(missing).sum();
+        Some(Backlog { broker: id, bytes, min_duration: (bytes / rate).saturating_mul(SECOND) }).filter(|backlog| backlog.min_duration > 0)
+    }
+}
+
 /// What a failure costs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FailureImpact {
@@ -52,6 +74,8 @@ pub struct FailureImpact {
     pub stopped: Vec<TopicPartition>,
     /// What kept the coordinator of a group from working for most of the failure. Its members may go on reading, but can't commit.
     pub no_commits: Option<Cause>,
+    /// The longest copy that a broker has before it once it is back, if its network or disk has a rate.
+    pub backlog: Option<Backlog>,
     pub coverage: Coverage,
     pub report: ClientImpactReport,
     /// The commands of the fork up to the failure, each with its time.
@@ -121,6 +145,7 @@ pub struct Fork {
     facts: Vec<TraceEntry>,
     /// Evenly spaced states since the failure.
     samples: Vec<World>,
+    backlog: Option<Backlog>,
 }
 
 impl Fork {
@@ -138,6 +163,7 @@ impl Fork {
             recorder: None,
             facts: Vec::new(),
             samples: Vec::new(),
+            backlog: None,
         };
         fork.apply(fork.probes.clients());
         fork
@@ -197,6 +223,7 @@ impl Fork {
             }
             Phase::Failing if elapsed >= watched && downtime.is_none() => return Some(self.finish()),
             Phase::Failing if elapsed >= watched => {
+                self.backlog = self.nodes.iter().filter_map(|id| Backlog::of(&self.world, *id)).max_by_key(|backlog| backlog.min_duration);
                 let streams = self.world.producers().filter(|(_, producer)| producer.rate.is_some());
                 let stops = streams.map(|(_, producer)| Command::RateOff { producer: producer.name.clone() });
                 self.enter(Phase::Draining, stops.chain([Command::Off(None)]).collect());
@@ -334,6 +361,7 @@ impl Fork {
             lost,
             stopped: stopped.unwrap_or_default(),
             no_commits,
+            backlog: self.backlog,
             coverage: self.probes.coverage.clone(),
             report,
             commands: self.commands.clone(),

@@ -5,7 +5,7 @@
 mod fork;
 mod probes;
 
-pub use fork::{FailureImpact, Finding, Fork};
+pub use fork::{Backlog, FailureImpact, Finding, Fork};
 pub use probes::Coverage;
 
 use crate::lab::diagnosis::is_out_of_sync;

@@ -9,8 +9,9 @@ use kafka_playground::text::diagnosis::{applied_remedy_label, describe_cause, re
 use kafka_playground::text::promise::describe_harm;
 use kafka_playground::text::report::describe_note;
 use kafka_playground::text::what_if::{
-    describe_controllers_elsewhere, describe_coverage, describe_remaining, describe_stopped, describe_unwritable, describe_weak_brokers,
-    failing_nodes_label, failure_duration_label, failure_mode_label, failure_scope_label, outage_label, rows_measured_label,
+    describe_backlog, describe_controllers_elsewhere, describe_coverage, describe_remaining, describe_stopped, describe_unwritable,
+    describe_weak_brokers, failing_nodes_label, failure_duration_label, failure_mode_label, failure_scope_label, outage_label,
+    rows_measured_label,
 };
 use kafka_playground::text::{Lang, Rich, Word, format_duration_us};
 use kafka_playground::what_if::{Failure, FailureImpact, FailureMode, FailureScope, Finding, WhatIfRow};
@@ -174,6 +175,7 @@ fn explanation(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow, impact: &
     sentences.retain(|sentence| first == sentence.text() || !first.starts_with(&sentence.text()));
     sentences.dedup();
     sentences.extend(describe_stopped(ui.lang, &impact.stopped));
+    sentences.extend(impact.backlog.map(|backlog| describe_backlog(ui.lang, backlog)));
     // Harm that has no column. A record that comes twice is usual after a failure, so only an expanded row mentions that.
     let harms = if is_open { &[Harm::Skipped, Harm::StoredTwice, Harm::OutOfOrder, Harm::ReadTwice][..] } else { &[Harm::Skipped] };
     // A lost record counts as skipped too.

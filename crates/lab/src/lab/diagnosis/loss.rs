@@ -19,6 +19,7 @@ impl Cause {
     ) -> Option<Cause> {
         // The brokers whose latest fault took a disk, and those that have lost the record, each with whether that was the reason.
         let (mut without_disk, mut destroyed, mut unclean_leader) = (BTreeSet::new(), BTreeMap::new(), None);
+        let mut unlinked = BTreeSet::new();
         for TraceEntry { node, fact, .. } in facts {
             match fact {
                 Fact::MetadataLost { topics } if topics.contains(&partition.topic) => {
@@ -26,6 +27,9 @@ impl Cause {
                 }
                 Fact::DiskLost | Fact::DirectoryFailed { .. } => _ = without_disk.insert(node.0),
                 Fact::PowerLost => _ = without_disk.remove(&node.0),
+                Fact::SegmentUnlinked { partition: of, base_offset } if of == partition && *base_offset <= position.offset => {
+                    _ = unlinked.insert(node.0)
+                }
                 Fact::Appended { leader_epoch, .. }
                     if *leader_epoch == position.epoch && fact.is_about_record(partition, position.offset) =>
                 {
@@ -45,6 +49,9 @@ impl Cause {
         let (fate, partition) = (world.ledger.fate(partition, position), partition.clone());
         if fate.acknowledged && !fate.committed {
             return Some(Cause::EarlyAck { partition });
+        }
+        if let Some(broker) = unlinked.into_iter().find(|broker| destroyed.contains_key(broker)) {
+            return Some(Cause::SegmentDeleted { partition, broker });
         }
         if let Some(broker) = unclean_leader {
             return Some(Cause::UncleanElection { is_enabled: world.allows_unclean_elections(&partition.topic), partition, broker });

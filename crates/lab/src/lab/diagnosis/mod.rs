@@ -114,6 +114,11 @@ pub enum Cause {
     EarlyAck {
         partition: TopicPartition,
     },
+    /// Someone has deleted a segment file of the partition on this broker.
+    SegmentDeleted {
+        partition: TopicPartition,
+        broker: i32,
+    },
     /// The record was sent with `acks=0`.
     NoAck,
     /// A replica that lacked the record became the leader. `is_enabled` says whether `unclean.leader.election.enable` allowed that.

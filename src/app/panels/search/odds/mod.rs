@@ -15,6 +15,7 @@ use crate::app::timeline::read::X;
 use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use kafka_playground::language::command::Promise;
 use kafka_playground::scene::layout::LayoutMode;
+use kafka_playground::scene::metrics::Unit;
 use kafka_playground::scene::timeline::TimeAxis;
 use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::job::{JobControl, JobProgress, JobRequest};
@@ -316,6 +317,7 @@ fn loss_chart(lang: Lang, count: &LossCount, axis: &TimeAxis, [now, end]: [Micro
     ChartView {
         name: chart_title(lang, &count.setting, count.runs).into(),
         is_meter: false,
+        unit: Unit::Count,
         indicates_problem: true,
         rows: CHART_ROWS,
         points,
