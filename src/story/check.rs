@@ -3,7 +3,7 @@
 
 use super::StoryError;
 use super::caption::{CaptionTrigger, Sentences};
-use super::figure::{Figure, FigureCheck};
+use super::figure::{Figure, FigureCheck, FigureDetail};
 use super::playback::{ControlPress, MAX_STEPS, Playback};
 use crate::kafka::config::nearest::nearest_word;
 use crate::lab::runner::Runner;
@@ -71,12 +71,14 @@ impl Figure {
 
     fn check_size(&self, playback: &Playback) -> Result<(), StoryError> {
         let cluster = playback.figure_view().cluster;
+        // On a phone, a card with attempts takes the whole width.
+        let max_consumers = if self.has_detail(FigureDetail::Attempts) { 1 } else { MAX_CONSUMERS };
         let counts = [
             ("brokers", cluster.brokers.len(), 1..=MAX_BROKERS),
             ("topics", cluster.topics.len(), 1..=1),
             ("partitions", cluster.partitions().count(), 1..=MAX_PARTITIONS),
             ("producers", cluster.producers.len(), 1..=1),
-            ("consumers", cluster.consumers().count(), 0..=MAX_CONSUMERS),
+            ("consumers", cluster.consumers().count(), 0..=max_consumers),
             ("keys to choose from", if self.choice_restarts { 0 } else { self.choices.len() }, 0..=MAX_KEYS),
         ];
         match counts.into_iter().find(|(_, count, room)| !room.contains(count)) {

@@ -16,6 +16,8 @@ pub enum FigureDetail {
     Offsets,
     /// The first consumer's position.
     Bookmark,
+    /// The latest record on which a service has failed, and how often it has tried.
+    Attempts,
     /// How the chosen key is hashed to a partition.
     Hash,
     /// The controller, drawn only after the first broker failure.

@@ -10,6 +10,7 @@ use crate::lab::Lab;
 use crate::ledger::{LedgerSend, OffsetAndEpoch, SendStatus};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -126,6 +127,7 @@ pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros, hori
     let mut last_news = script_end.max(lab.now());
     let mut next_fact = lab.facts().next_number();
     let mut has_refusal = false;
+    let mut reads = BTreeSet::new();
     let mut now = lab.now();
     loop {
         let arriving = lab.world().network.flights().filter(|flight| flight.arrives_at == now);
@@ -140,6 +142,13 @@ pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros, hori
         has_refusal |= is_first_refusal;
         if is_first_refusal || facts.iter().any(|entry| is_progress(&entry.fact)) {
             forecast.flights.push(departure.unwrap_or(now)..now);
+        }
+        // Reading a record again is no news. Otherwise the forecast would never end if a service retries for ever.
+        let is_news = |entry: &&&TraceEntry| match &entry.fact {
+            Fact::RecordsRead { partition, first_offset, .. } => reads.insert((entry.node, partition.clone(), *first_offset)),
+            _ => true,
+        };
+        if facts.iter().filter(|entry| is_progress(&entry.fact)).filter(is_news).count() > 0 || is_first_refusal {
             last_news = last_news.max(now);
         }
         for entry in &facts {

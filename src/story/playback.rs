@@ -485,9 +485,9 @@ impl Playback {
     }
 }
 
-/// The id that the figure's producer will give to its next record.
+/// The id that the figure's producer will give to its next record. A service's own producer is part of another process.
 fn next_record_id(world: &World) -> Option<RecordId> {
-    world.producers().next().map(|(_, producer)| producer.client.next_record_id())
+    world.producers().find(|(node, _)| world.process_of(**node) == **node).map(|(_, producer)| producer.client.next_record_id())
 }
 
 /// Replaces `key=a,b,c` with one of those keys. Each button press picks the next key, round-robin.

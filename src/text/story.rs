@@ -11,6 +11,7 @@ pub enum StoryLabel {
     Leader,
     Follower,
     Topic,
+    DeadLetterTopic,
     Group,
     Key,
     NoKey,
@@ -61,6 +62,7 @@ impl StoryLabel {
             StoryLabel::Leader => ("leader", "리더"),
             StoryLabel::Follower => ("follower", "팔로워"),
             StoryLabel::Topic => ("Topic", "토픽"),
+            StoryLabel::DeadLetterTopic => ("Dead-letter topic", "데드 레터 토픽"),
             StoryLabel::Group => ("Group", "그룹"),
             StoryLabel::Key => ("Key", "키"),
             StoryLabel::NoKey => ("no key", "키 없음"),
@@ -134,6 +136,13 @@ pub fn partitions_label(lang: Lang, numbers: &[i32]) -> String {
         [] => StoryLabel::NoPartitions.text(lang).to_owned(),
         [first, _, .., last] if (last - first) as usize == numbers.len() - 1 => format!("{noun} {first}–{last}"),
         _ => format!("{noun} {}", super::format_list(numbers)),
+    }
+}
+
+pub fn failed_attempt_label(lang: Lang, attempt: u32) -> String {
+    match lang {
+        Lang::En => format!("attempt {attempt} failed"),
+        Lang::Ko => format!("{attempt}번째 시도 실패"),
     }
 }
 

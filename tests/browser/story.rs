@@ -94,7 +94,7 @@ fn a_record_flows_and_survives_its_leader() -> TestResult {
 fn whole_story(lang: Lang, options: &Options) -> TestResult {
     // Each entry holds a figure's name, the controls to press, and its last caption. "Next" and step buttons are pressed until they
     // disappear.
-    let figures: [(&str, &[&str], [&str; 2]); 9] = [
+    let figures: [(&str, &[&str], [&str; 2]); 10] = [
         ("first", &["choose-1", "send", "switch-1", "switch-1"], ["Broker 1 is back", "1번 브로커가 돌아왔고"]),
         ("log", &["send", "again"], ["The bookmark goes back", "책갈피를 0번으로"]),
         ("alone", &["switch-1", "send", "switch-1", "send"], ["plum is stored and read", "plum 레코드가 저장되고"]),
@@ -104,6 +104,7 @@ fn whole_story(lang: Lang, options: &Options) -> TestResult {
         ("no-key", &["send", "choose-1", "send"], ["Each went to another", "모두 다른 파티션으로"]),
         ("groups", &["step", "send"], ["Billing got each order once", "billing도 shipping도"]),
         ("acks", &["step"], ["plum is gone for good", "plum은 완전히"]),
+        ("poison", &["step", "choose-1", "step"], ["fig and plum got through", "fig와 plum이 처리됐습니다"]),
     ];
     let (browser, _site) = open(&Options { reduced_motion: true, ..options.clone() })?;
     axe::inject(&browser)?;
@@ -245,7 +246,7 @@ fn the_story_can_be_read_without_javascript() -> TestResult {
              const preview = document.querySelector('[property=\"og:image\"]').content.endsWith(`preview-${{document.documentElement.lang}}.png`);
              return [pictures.length, all('button').length, document.title.startsWith('{title}'), document.body.innerText.includes('{caption}'), preview]"
         ))?;
-        ensure(found == json!([9, 0, true, true, true]), || format!("/{address}: {found}"))?;
+        ensure(found == json!([10, 0, true, true, true]), || format!("/{address}: {found}"))?;
     }
     Ok(())
 }

@@ -33,7 +33,7 @@ fn both_languages_tell_the_same_story() {
         (figures, article.chapters.iter().map(|chapter| chapter.blocks.len()).collect::<Vec<_>>())
     };
     assert_eq!(outline(Lang::En), outline(Lang::Ko));
-    assert_eq!(outline(Lang::En).0.len(), 9);
+    assert_eq!(outline(Lang::En).0.len(), 10);
 }
 
 #[test]

@@ -241,6 +241,36 @@ impl FigureFrame<'_> {
             ("acks", "returning") => ensure!(leader == Some(3) && !self.is_off(2)),
             ("acks", "end") if is_acks_1 => ensure!(holders.is_empty() && self.status() == Some(LastRecordStatus::Stored)),
             ("acks", "end") => ensure!((1..=3).all(|broker| self.keys(broker) == ["apple", "lime", "plum"])),
+            ("poison", _) => return self.check_poison_caption(key, is_over),
+            _ => return Err("a sentence whose claim this test doesn't know".into()),
+        }
+        Ok(())
+    }
+
+    fn check_poison_caption(&self, key: &str, is_over: bool) -> Result<(), String> {
+        let sets_aside = self.playback.figure().choices[self.playback.choice()] == "aside";
+        let handled: Vec<&str> = self.picture.reads[0].1.iter().filter_map(Option::as_deref).collect();
+        let dead_letters = self.picture.dead_letters.iter().flat_map(|partition| &partition.logs).flat_map(|log| &log.cells);
+        let dead_letters: Vec<&str> = dead_letters.filter_map(|cell| cell.key.as_deref()).collect();
+        let failure = self.picture.failure.as_ref().filter(|failure| failure.key.as_deref() == Some("lime"));
+        let attempts = failure.map_or(0, |failure| failure.attempts);
+        let is_blocked =
+            failure.is_some_and(|failure| failure.is_blocking && failure.offset == 1) && handled == ["apple"] && dead_letters.is_empty();
+        let has_all = self.keys(1) == ["apple", "lime", "fig", "plum"];
+        // While the records behind lime wait, they must not be seen on their way to the consumer.
+        for token in self.tokens.iter().filter(|token| is_blocked && token.from == NodeId(1)) {
+            if let MessageTokenPayload::Records { keys, .. } = &token.load {
+                ensure!(keys.iter().all(|key| key.as_deref() == Some("lime")));
+            }
+        }
+        match key {
+            "sending" => ensure!(attempts == 0 && (!is_over || handled == ["apple"])),
+            "first" => ensure!(attempts == 1 && is_blocked && (!is_over || has_all)),
+            "second" => ensure!(attempts == 2 && is_blocked && has_all),
+            "third" if sets_aside => ensure!(attempts == 3 && (!is_over || dead_letters == ["lime"])),
+            "end" if sets_aside => ensure!(has_all && handled == ["apple", "fig", "plum"] && dead_letters == ["lime"]),
+            "third" => ensure!(attempts >= 3 && is_blocked),
+            "end" => ensure!(attempts > 3 && is_blocked && has_all),
             _ => return Err("a sentence whose claim this test doesn't know".into()),
         }
         Ok(())
@@ -610,6 +640,32 @@ fn every_chapter_tells_the_truth() {
     for worded in front_page(Lang::En).figures().skip(1) {
         let seeds = short_or_long(8, 100);
         visit(&worded.figure.name, 0..if worded.figure.switches.is_empty() { seeds } else { 4 * seeds });
+    }
+}
+
+#[test]
+fn a_record_that_always_fails_is_seen_on_each_of_its_ways() {
+    // Random presses may miss one of the two endings. The retries and the copy have to be drawn in flight, or the picture only jumps.
+    let start = start_figure(&front_page(Lang::En), "poison");
+    for (choice, attempts, is_set_aside) in [(0, 6, false), (1, 3, true)] {
+        let mut visit = Visit::new(start.clone());
+        visit.press(ControlPress::Choose(choice));
+        visit.press(ControlPress::Action(0));
+        let (mut fetched_after, mut is_copy_seen) = (BTreeSet::new(), false);
+        while visit.playback.needs_frames() {
+            visit.watch(FRAME);
+            let screen = FigureFrame::of(&visit.playback);
+            for token in &screen.tokens {
+                match &token.load {
+                    MessageTokenPayload::DeadLetters(_) => is_copy_seen |= screen.picture.cluster.consumer(token.from).is_some(),
+                    MessageTokenPayload::Records { offset: Some(1), .. } => {
+                        fetched_after.insert(screen.picture.failure.as_ref().map_or(0, |failure| failure.attempts));
+                    }
+                    _ => {}
+                }
+            }
+        }
+        assert_eq!((fetched_after, is_copy_seen), ((0..attempts).collect(), is_set_aside));
     }
 }
 

@@ -66,6 +66,9 @@ pub(super) fn broker(layout: &FigureLayout, picture: &FigureView, broker: &Broke
     let logs: Vec<_> = picture.cluster.partitions().filter_map(|partition| Some((partition, partition.replica_on(broker.id)?))).collect();
     let described = logs.iter().map(|(partition, log)| describe(layout, partition, log, role(layout, broker, partition), lang));
     let heading = state.map_or(name.clone(), |(_, label)| format!("{name}, {}", label.text(lang)));
+    let dead_letters = picture.dead_letters.as_ref().and_then(|partition| Some((partition, partition.replica_on(broker.id)?)));
+    let described =
+        described.chain(dead_letters.map(|(partition, log)| describe(layout, partition, log, Some(StoryLabel::DeadLetterTopic), lang)));
     let description = std::iter::once(heading).chain(described).collect::<Vec<_>>().join(". ");
     let lit = picture.lane.filter(|_| layout.has_lanes() && !is_off).map(|lane| {
         let (lane, top) = (layout.lane(lane), layout.pick(row.y - 1.0, wire));
@@ -85,6 +88,11 @@ pub(super) fn broker(layout: &FigureLayout, picture: &FigureView, broker: &Broke
             { text("name", name_x, name_y, layout.pick(lang.pick(18.0, 17.0), 14.0), name) }
             { for state_text }
             { for logs.iter().map(|(partition, log)| replica(layout, picture, broker, partition, log, lang)) }
+            if let Some((partition, log)) = dead_letters {
+                <g class="dead-letters" transform={format!("translate(0 {})", svg_number(layout.dead_letter_shift()))}>
+                    { replica(layout, picture, broker, partition, log, lang) }
+                </g>
+            }
         </g>
     }
 }
@@ -158,12 +166,15 @@ fn replica(
     });
     let has_free_places = !is_off && log.cells.iter().all(|cell| cell.mark.is_none());
     let free = (layout.slots_before(&window, log.end_offset)..layout.slot_count() as i64).filter(|_| has_free_places);
+    let blocking = picture.failure.as_ref().filter(|failure| failure.is_blocking && failure.partition == partition.partition);
+    let top = area.bottom() + layout.offsets_height() + 3.0;
     let bookmark = picture.cluster.consumers().flat_map(|consumer| &consumer.positions).find(|at| at.partition == partition.partition);
     let bookmark = bookmark.and_then(|position| position.next).filter(|_| layout.shows_detail(FigureDetail::Bookmark) && leads).map(|next| {
+        // The position is past a failing record during each attempt, and is then set back.
+        let next = blocking.map_or(next, |failure| failure.offset);
         let place = layout.cell(log, &window, next).0;
         // If the position is before the first visible record, point at the marker that represents the hidden earlier records.
         let x = if next < window.first { area.x } else { place.center().x };
-        let top = area.bottom() + layout.pick(25.0, 19.0);
         html! {
             <g class="bookmark">
                 <path d={format!("M{}l6 8h-12z", Point::new(x, top))} />
@@ -171,13 +182,27 @@ fn replica(
             </g>
         }
     });
+    let behind = blocking.map(|failure| failure.offset + 1).filter(|first| *first < log.end_offset);
+    let waiting = behind.filter(|_| layout.shows_detail(FigureDetail::Bookmark) && leads).map(|first| {
+        let (left, right) = (layout.cell(log, &window, first).0.x, layout.cell(log, &window, log.end_offset - 1).0.right());
+        html! {
+            <g class="held-up">
+                <path d={format!("M{}v6H{}v-6", Point::new(left, top + 2.0), svg_number(right))} />
+                { text("state is-off centered", (left + right) / 2.0, top + layout.pick(19.0, 17.0), layout.pick(14.0, 12.0), StoryLabel::Waiting.text(lang)) }
+            </g>
+        }
+    });
+    let topic = picture.dead_letters.as_ref().map(|dead_letters| {
+        let noun = if dead_letters.partition == partition.partition { StoryLabel::DeadLetterTopic } else { StoryLabel::Topic };
+        format!("{} {}", noun.text(lang), partition.partition.topic)
+    });
     let band = Rect { height: layout.band_height(), ..area };
     html! {
         <g class={classes!("replica", if leads { "is-leader" } else { "is-follower" })}>
             { rect("frame", area, if leads { 3.0 } else { layout.pick(14.0, 10.0) }) }
-            if let Some(role) = role {
+            if let Some(heading) = topic.or_else(|| role.map(|role| role.text(lang).to_owned())) {
                 if leads { { rect("band", band, 3.0) } }
-                { text("role", area.x + layout.pick(11.0, 7.0), band.center().y + if leads { -0.5 } else { 1.5 }, layout.pick(14.0, 12.0), role.text(lang)) }
+                { text("role", area.x + layout.pick(11.0, 7.0), band.center().y + if leads { -0.5 } else { 1.5 }, layout.pick(14.0, 12.0), heading) }
             }
             { for free.map(|place| rect("free", layout.slot_rect(broker.id, number, place, 1), radius)) }
             { for cells }
@@ -185,6 +210,7 @@ fn replica(
                 { path("earlier", format!("M{}l-4 4 4 4", Point::new(area.x + layout.pick(6.0, 3.0), layout.slot_rect(broker.id, number, 0, 1).center().y - 4.0))) }
             }
             { for bookmark }
+            { for waiting }
         </g>
     }
 }

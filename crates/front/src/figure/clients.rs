@@ -1,11 +1,12 @@
 //! Draws the clients of a figure: the producer, the consumers with their groups, and their connections to the brokers.
 
 use super::brokers::noun_with_name;
-use super::layout::{FigureLayout, Rect};
+use super::layout::{FAILURE_HEIGHT, FigureLayout, Rect};
 use super::shapes::{check_mark, circle, cross, path, record, rect, text};
 use kafka_playground::scene::path::Point;
 use kafka_playground::scene::view::{BrokerStatus, ConsumerView};
-use kafka_playground::story::picture::{FigureView, LastRecordStatus, RecordKey};
+use kafka_playground::story::FigureDetail;
+use kafka_playground::story::picture::{FailedRecordView, FigureView, LastRecordStatus, RecordKey};
 use kafka_playground::text::story::{self, StoryLabel};
 use kafka_playground::text::{Lang, format_list};
 use yew::prelude::*;
@@ -19,7 +20,8 @@ pub(super) fn connection_lines(layout: &FigureLayout, picture: &FigureView) -> H
         let consumers =
             layout.consumers.iter().filter(|(node, _)| cluster.groups.is_empty() || cluster.consumer(*node).is_some_and(reads_here));
         let d = consumers.fold(layout.producer_link(broker.id).d, |d, (_, card)| d + &layout.consumer_link(broker.id, *card).d);
-        path(class, d)
+        let writers = layout.consumers.iter().filter(|_| layout.has_dead_letters);
+        path(class, writers.fold(d, |d, (_, card)| d + &layout.dead_letter_link(broker.id, *card).d))
     });
     html! { <g aria-hidden="true">{ for lines }</g> }
 }
@@ -81,12 +83,21 @@ pub(super) fn consumers(layout: &FigureLayout, picture: &FigureView, lang: Lang)
     let cards = layout.consumers.iter().filter_map(|(node, card)| {
         let reads = picture.reads.iter().find(|(reader, _)| reader == node).map(|(_, keys)| keys)?;
         let group = picture.cluster.groups.iter().find(|group| group.members.iter().any(|member| member.node == *node));
-        Some(consumer(layout, *card, picture.cluster.consumer(*node)?, group.map(|group| &*group.name), reads, lang))
+        let failure = picture.failure.as_ref().filter(|failure| failure.consumer == *node && layout.shows_detail(FigureDetail::Attempts));
+        Some(consumer(layout, *card, picture.cluster.consumer(*node)?, group.map(|group| &*group.name), reads, failure, lang))
     });
     html! { <>{ for groups }{ for cards }</> }
 }
 
-fn consumer(layout: &FigureLayout, card: Rect, consumer: &ConsumerView, group: Option<&str>, reads: &[RecordKey], lang: Lang) -> Html {
+fn consumer(
+    layout: &FigureLayout,
+    card: Rect,
+    consumer: &ConsumerView,
+    group: Option<&str>,
+    reads: &[RecordKey],
+    failure: Option<&FailedRecordView>,
+    lang: Lang,
+) -> Html {
     let numbers: Vec<i32> = consumer.positions.iter().map(|position| position.partition.partition).collect();
     let partitions = group.map(|_| story::partitions_label(lang, &numbers));
     let is_flat = layout.is_narrow && group.is_none();
@@ -96,7 +107,8 @@ fn consumer(layout: &FigureLayout, card: Rect, consumer: &ConsumerView, group: O
         (true, _) => Rect::new(card.x + 86.0, card.y + 6.0, card.width - 92.0, height),
         (false, has_group) => {
             let top = card.y + layout.pick(if has_group { 57.0 } else { 52.0 }, 45.0);
-            Rect::new(card.x + inset, top, card.width - 2.0 * inset, card.bottom() - top)
+            let below = if layout.shows_detail(FigureDetail::Attempts) { layout.pick(FAILURE_HEIGHT, 0.0) } else { 0.0 };
+            Rect::new(card.x + inset, top, card.width - 2.0 * inset, card.bottom() - below - top)
         }
     };
     let columns = ((records_area.width + gap) / 46.0).floor().clamp(1.0, if is_flat { 4.0 } else { 2.0 });
@@ -112,6 +124,27 @@ fn consumer(layout: &FigureLayout, card: Rect, consumer: &ConsumerView, group: O
     let parts = [Some(name.to_owned()), group.map(|group| format!("{} {group}", StoryLabel::Group.text(lang))), partitions.clone()];
     let description =
         format_list(parts.into_iter().flatten().chain((!shown.is_empty()).then(|| format!("{}: {keys}", StoryLabel::HasRead.text(lang)))));
+    let attempt = failure.map(|failure| (failure, story::failed_attempt_label(lang, failure.attempts)));
+    let description = match &attempt {
+        Some((failure, words)) if failure.attempts > 0 => {
+            format!("{description}. {}: {words}", failure.key.as_deref().unwrap_or(StoryLabel::NoKey.text(lang)))
+        }
+        _ => description,
+    };
+    let attempt = attempt.map(|(failure, words)| {
+        let corner = layout.pick(Point::new(records_area.x, records_area.bottom()), Point::new(card.center().x, records_area.y));
+        let chip = Rect::new(corner.x, corner.y, width, height);
+        if failure.attempts == 0 {
+            return record("record is-committed", chip, 3.0, &failure.key);
+        }
+        html! {
+            <>
+                { record("record is-failed", chip, 3.0, &failure.key) }
+                { cross(Point::new(chip.right() + 14.0, chip.center().y), 5.0) }
+                { text("state is-off", chip.x, chip.bottom() + layout.pick(16.0, 14.0), 13.5, words) }
+            </>
+        }
+    });
     let name_y = if is_flat { card.center().y } else { card.y + layout.pick(if group.is_some() { 20.0 } else { 28.0 }, 15.0) };
     html! {
         <g class="consumer" role="img" aria-label={description}>
@@ -122,6 +155,7 @@ fn consumer(layout: &FigureLayout, card: Rect, consumer: &ConsumerView, group: O
             }
             if shown.is_empty() { { rect("vacant", place(0), 3.0) } }
             { for shown.iter().enumerate().map(|(index, key)| record("record is-read", place(index), 3.0, key)) }
+            { for attempt }
             if !layout.is_narrow { { circle("port", Point::new(card.x, card.center().y), 3.3) } }
         </g>
     }

@@ -10,6 +10,8 @@ use kafka_playground::story::{Figure, FigureDetail};
 
 /// The number of log slots that a record occupies when its key is drawn. Applies to figures with several partitions.
 const SLOTS_PER_KEYED_RECORD: usize = 3;
+/// The height of a failed record with its attempt count, on a consumer's card in the broad layout.
+pub(super) const FAILURE_HEIGHT: f64 = 62.0;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct Rect {
@@ -58,6 +60,8 @@ pub(super) struct FigureLayout {
     pub(super) partitions: usize,
     /// Whether replicas are labelled as leader or follower.
     pub(super) has_roles: bool,
+    /// Whether a dead-letter log is drawn below the broker's log. Both are then labelled with their topics.
+    pub(super) has_dead_letters: bool,
     /// The number of record keys that the user can choose from on the producer's card.
     pub(super) key_choices: usize,
     pub(super) has_send_button: bool,
@@ -84,6 +88,7 @@ impl FigureLayout {
             is_narrow,
             partitions: cluster.partitions().count(),
             has_roles: cluster.partitions().any(|partition| partition.replicas.len() > 1),
+            has_dead_letters: picture.dead_letters.is_some(),
             key_choices: if figure.choice_restarts { 0 } else { figure.choices.len() },
             has_send_button: figure.send_button_index().is_some(),
             has_switches: !figure.switches.is_empty(),
@@ -115,10 +120,27 @@ impl FigureLayout {
         self.shows_detail(FigureDetail::Controller) || self.shows_detail(FigureDetail::Heartbeats)
     }
 
-    /// The height reserved below a replica for the offset labels and the consumer's bookmark.
+    /// The height of the offset labels below a replica.
+    pub(super) fn offsets_height(&self) -> f64 {
+        if self.shows_detail(FigureDetail::Offsets) { self.pick(22.0, 16.0) } else { 0.0 }
+    }
+
+    fn bookmark_height(&self) -> f64 {
+        if self.shows_detail(FigureDetail::Bookmark) { 26.0 } else { 0.0 }
+    }
+
+    fn replica_height(&self) -> f64 {
+        self.pick(69.0, 46.0)
+    }
+
+    /// How far the dead-letter log is below the broker's other log.
+    pub(super) fn dead_letter_shift(&self) -> f64 {
+        self.replica_height() + self.offsets_height() + self.bookmark_height() + self.pick(18.0, 12.0)
+    }
+
+    /// The height reserved below a replica for the offset labels, the consumer's bookmark and the dead-letter log.
     fn room_below(&self) -> f64 {
-        let offsets = if self.shows_detail(FigureDetail::Offsets) { self.pick(22.0, 16.0) } else { 0.0 };
-        offsets + if self.shows_detail(FigureDetail::Bookmark) { self.pick(26.0, 26.0) } else { 0.0 }
+        self.offsets_height() + if self.has_dead_letters { self.dead_letter_shift() } else { self.bookmark_height() }
     }
 
     fn stack_rows(&mut self, picture: &FigureView, first: Rect, gap: f64) -> f64 {
@@ -134,7 +156,8 @@ impl FigureLayout {
         let (producer_width, left) = if is_large { (184.0, 244.0) } else { (160.0, 220.0) };
         (self.name_width, self.column_width) = match (self.has_lanes(), has_consumers) {
             (true, _) => (140.0, 164.0),
-            (false, true) => (140.0, 410.0),
+            // A group's box takes its room from the log.
+            (false, true) => (140.0, if cluster.groups.is_empty() { 410.0 } else { 380.0 }),
             (false, false) => (140.0, 590.0),
         };
         let top = if self.has_lanes() { 62.0 } else { 0.0 } + if self.has_controller() && !self.has_lanes() { 52.0 } else { 0.0 };
@@ -153,6 +176,7 @@ impl FigureLayout {
         let mut y = if cluster.groups.is_empty() { 0.0 } else { (top - 44.0).max(0.0) };
         for group in &cluster.groups {
             let (group_top, height) = (y, if group.members.len() > 1 { 96.0 } else { 128.0 });
+            let height = height + if self.shows_detail(FigureDetail::Attempts) { FAILURE_HEIGHT } else { 0.0 };
             y += 40.0;
             for member in &group.members {
                 self.consumers.push((member.node, Rect::new(x, y, width, height)));
@@ -226,12 +250,12 @@ impl FigureLayout {
     pub(super) fn replica(&self, broker: i32, partition: i32) -> Rect {
         let (row, margin) = (self.row(broker), self.pick(8.0, if self.has_lanes() { 3.0 } else { 6.0 }));
         let x = row.x + self.name_width + f64::from(partition) * self.column_width;
-        Rect::new(x + margin, row.y + self.pick(28.0, 36.0), self.column_width - 2.0 * margin, self.pick(69.0, 46.0))
+        Rect::new(x + margin, row.y + self.pick(28.0, 36.0), self.column_width - 2.0 * margin, self.replica_height())
     }
 
-    /// The height of the strip that shows a replica's role (leader or follower).
+    /// The height of the strip that shows a replica's role (leader or follower) or its topic.
     pub(super) fn band_height(&self) -> f64 {
-        if self.has_roles { self.pick(24.0, 18.0) } else { 0.0 }
+        if self.has_roles || self.has_dead_letters { self.pick(24.0, 18.0) } else { 0.0 }
     }
 
     pub(super) fn slot_count(&self) -> usize {
@@ -250,7 +274,7 @@ impl FigureLayout {
     pub(super) fn slot_rect(&self, broker: i32, partition: i32, first: i64, count: i64) -> Rect {
         let (replica, inset, gap) = (self.replica(broker, partition), self.pick(8.0, 4.0), if self.has_lanes() { 2.5 } else { 5.0 });
         let pitch = (replica.width - 2.0 * inset + gap) / self.slot_count() as f64;
-        let height = if self.has_roles { self.pick(30.0, 19.0) } else { self.pick(44.0, 32.0) };
+        let height = if self.band_height() > 0.0 { self.pick(30.0, 19.0) } else { self.pick(44.0, 32.0) };
         let y = replica.y + self.band_height() + (replica.height - self.band_height() - height) / 2.0;
         Rect::new(replica.x + inset + first as f64 * pitch, y, count as f64 * pitch - gap, height)
     }
@@ -300,6 +324,16 @@ impl FigureLayout {
             true => start.corner(2.0, from.y, 2.0, y, 8.0).corner(2.0, y, x, y, 8.0),
             false => start.curve(((from.x + x) / 2.0, from.y), ((from.x + x) / 2.0, y), (x, y)),
         }
+    }
+
+    /// The line from a consumer's card to the dead-letter log.
+    pub(super) fn dead_letter_link(&self, broker: i32, card: Rect) -> Path {
+        let y = self.slot_rect(broker, 0, 0, 1).center().y + self.dead_letter_shift();
+        if self.is_narrow {
+            return Path::from(card.center().x, card.y).line(card.center().x, y);
+        }
+        let (from, x) = (Point::new(card.x, card.center().y), self.row(broker).right());
+        Path::from(from.x, from.y).curve(((from.x + x) / 2.0, from.y), ((from.x + x) / 2.0, y), (x, y))
     }
 
     /// The line from the right end of a broker's row to a consumer's card.

@@ -22,14 +22,23 @@ fn draw(token: &MessageToken, layout: &FigureLayout, picture: &FigureView, lang:
         let offset = offset.unwrap_or(log.end_offset);
         Some(layout.cell(log, &layout.visible_records(partition, log, offset + 1), offset).0.center())
     };
+    let card_of = |client| layout.consumers.iter().find(|(node, _)| *node == client).map(|(_, card)| *card);
     Some(match &token.load {
         MessageTokenPayload::Ack | MessageTokenPayload::Refusal => {
-            let at = layout.producer_link(from).reversed().at(share);
+            let way = card_of(token.to).map_or_else(|| layout.producer_link(from), |card| layout.dead_letter_link(from, card));
+            let at = way.reversed().at(share);
             if token.load == MessageTokenPayload::Ack {
                 check_mark(at)
             } else {
                 html! { <>{ circle("cut-mark", at, 9.0) }{ cross(at, 3.5) }</> }
             }
+        }
+        MessageTokenPayload::DeadLetters(keys) => {
+            let partition = picture.dead_letters.as_ref()?;
+            let log = partition.replica_on(to)?;
+            let end = layout.cell(log, &layout.visible_records(partition, log, log.end_offset + 1), log.end_offset).0.center();
+            let way = layout.dead_letter_link(to, card_of(token.from)?).line(end.x, end.y + layout.dead_letter_shift());
+            records_on_path("record is-failed", layout, &way, share, keys)
         }
         MessageTokenPayload::Fetch { partition } => {
             let (follower, leader) = (layout.replica(from, *partition), layout.replica(to, *partition));
@@ -67,7 +76,7 @@ fn draw(token: &MessageToken, layout: &FigureLayout, picture: &FigureView, lang:
         }
         MessageTokenPayload::Records { partition, offset, keys, .. } => {
             let (start, wire) = (cell(from, *partition, *offset)?, layout.wire_y(from));
-            let card = layout.consumers.iter().find(|(node, _)| *node == token.to)?.1;
+            let card = card_of(token.to)?;
             let way = Path::from(start.x, start.y).corner(start.x, wire, layout.row(from).right(), wire, 12.0);
             records_on_path("record is-committed", layout, &way.then(&layout.consumer_link(from, card)), share, keys)
         }
