@@ -13,13 +13,11 @@ use crate::lab::facts::Facts;
 use crate::lab::samples::Sample;
 use crate::sim::{MILLISECOND, Micros, SECOND, SortedMap};
 use crate::world::World;
-use std::collections::VecDeque;
 use std::ops::Range;
 use std::rc::Rc;
 
 /// The maximum number of points kept for a meter. Beyond this limit, the older half of the points is merged in pairs.
 const MAX_METER_POINTS: usize = 20_000;
-const MAX_IN_FLIGHT: usize = 100;
 /// The time over which a meter's rate is averaged.
 const RATE_WINDOW: Micros = 10 * SECOND;
 
@@ -36,8 +34,8 @@ pub enum Metric {
     FencedBrokerCount,
     /// The records after the committed offsets of all groups.
     ConsumerGroupLag,
-    /// The longest time in milliseconds that a producer has waited for a response, within a second.
-    RequestLatencyMax,
+    /// The average time in milliseconds that the slowest producer waits for the response to a write.
+    RequestLatencyAvg,
     BytesInPerSec,
     BytesOutPerSec,
     ReplicationBytesInPerSec,
@@ -63,7 +61,7 @@ impl Metric {
         Metric::ActiveControllerCount,
         Metric::FencedBrokerCount,
         Metric::ConsumerGroupLag,
-        Metric::RequestLatencyMax,
+        Metric::RequestLatencyAvg,
         Metric::BytesInPerSec,
         Metric::BytesOutPerSec,
         Metric::ReplicationBytesInPerSec,
@@ -90,7 +88,7 @@ impl Metric {
             Metric::ActiveControllerCount => ("ActiveControllerCount", CONTROLLER),
             Metric::FencedBrokerCount => ("FencedBrokerCount", CONTROLLER),
             Metric::ConsumerGroupLag => ("kafka_consumergroup_lag", "kafka_exporter"),
-            Metric::RequestLatencyMax => ("request-latency-max", "kafka.producer:type=producer-metrics"),
+            Metric::RequestLatencyAvg => ("request-latency-avg", "kafka.producer:type=producer-metrics"),
             Metric::BytesInPerSec => ("BytesInPerSec", TOPICS),
             Metric::BytesOutPerSec => ("BytesOutPerSec", TOPICS),
             Metric::ReplicationBytesInPerSec => ("ReplicationBytesInPerSec", TOPICS),
@@ -103,7 +101,7 @@ impl Metric {
         }
     }
 
-    /// The value of each broker or group at the later of two samples. `None` for a metric that is not sampled.
+    /// The value of each broker, group or producer at the later of two samples. `None` for a metric that is not sampled.
     pub fn parts(self, before: &Sample, sample: &Sample) -> Option<Vec<(String, i64)>> {
         let rates = |bytes: fn(&Traffic) -> i64| {
             let rate = |(id, traffic, _): &(i32, Traffic, i64)| {
@@ -116,6 +114,17 @@ impl Metric {
         };
         Some(match self {
             Metric::ConsumerGroupLag => sample.lags.iter().map(|(group, lag)| (group.to_string(), *lag)).collect(),
+            Metric::RequestLatencyAvg => {
+                let average = |(name, (count, time)): &(Rc<str>, (i64, Micros))| {
+                    let earlier = before
+                        .producers
+                        .iter()
+                        .find(|(other, (earlier, _))| other == name && earlier <= count)
+                        .map_or((0, 0), |(_, it)| *it);
+                    Some((name.to_string(), (time - earlier.1).checked_div(count - earlier.0)? / MILLISECOND))
+                };
+                sample.producers.iter().filter_map(average).collect()
+            }
             Metric::BytesInPerSec => rates(|traffic| traffic.bytes_in),
             Metric::BytesOutPerSec => rates(|traffic| traffic.bytes_out),
             Metric::ReplicationBytesInPerSec => rates(|traffic| traffic.replication_bytes_in),
@@ -140,7 +149,7 @@ impl Metric {
 
     pub const fn unit(self) -> Unit {
         match self {
-            Metric::RequestLatencyMax => Unit::Milliseconds,
+            Metric::RequestLatencyAvg => Unit::Milliseconds,
             Metric::BytesInPerSec | Metric::BytesOutPerSec | Metric::ReplicationBytesInPerSec => Unit::BytesPerSecond,
             Metric::LogSize => Unit::Bytes,
             _ => Unit::Count,
@@ -218,8 +227,6 @@ pub struct Metrics {
     fenced: Vec<i32>,
     /// The time of the latest fact that may have changed a gauge. Reset to `None` when the gauges are sampled.
     changed_at: Option<Micros>,
-    /// When each producer has sent the batches of a partition that have no response yet.
-    in_flight: SortedMap<(i32, TopicPartition), VecDeque<Micros>>,
     /// The number of samples that have been read, and the time of the last.
     sampled: (usize, Micros),
     points: [Vec<(Micros, i64)>; Metric::ALL.len()],
@@ -280,19 +287,14 @@ impl Metrics {
             return;
         }
         for metric in Metric::ALL {
-            let total = |pair: &[Rc<Sample>]| Some((pair[1].at, metric.parts(&pair[0], &pair[1])?.iter().map(|(_, value)| value).sum()));
+            let total = |pair: &[Rc<Sample>]| {
+                let values = metric.parts(&pair[0], &pair[1])?.into_iter().map(|(_, value)| value);
+                Some((pair[1].at, if metric == Metric::RequestLatencyAvg { values.max().unwrap_or(0) } else { values.sum() }))
+            };
             if let Some(mut points) = samples.windows(2).map(total).collect::<Option<Vec<_>>>().filter(|points| !points.is_empty()) {
                 points.dedup_by_key(|(_, value)| *value);
                 self.points[metric as usize] = points;
             }
-        }
-    }
-
-    fn on_response(&mut self, at: Micros, latency: Micros) {
-        let (points, value) = (&mut self.points[Metric::RequestLatencyMax as usize], latency / MILLISECOND);
-        match points.last_mut() {
-            Some((since, longest)) if at - *since < SECOND => *longest = value.max(*longest),
-            _ => points.push((at, value)),
         }
     }
 
@@ -348,16 +350,6 @@ impl Metrics {
                 self.count(Metric::MessagesInPerSec, at, last_offset - base_offset + 1);
                 return;
             }
-            Fact::BatchSent { partition, .. } => {
-                let sent = self.in_flight.entry((node, partition.clone())).or_insert_with(VecDeque::new);
-                // With acks=0, there is never a response.
-                sent.drain(..sent.len().saturating_sub(MAX_IN_FLIGHT));
-                return sent.push_back(at);
-            }
-            Fact::BatchAcknowledged { partition, .. } | Fact::RequestFailed { partition: Some(partition), .. } => {
-                let sent_at = self.in_flight.get_mut(&(node, partition.clone())).and_then(VecDeque::pop_front);
-                return sent_at.into_iter().for_each(|sent_at| self.on_response(at, at - sent_at));
-            }
             Fact::MarkerAppended { .. } => {
                 self.count(Metric::MessagesInPerSec, at, 1);
                 return;
@@ -411,7 +403,6 @@ impl Metrics {
                 }
             }
             Fact::Killed | Fact::Stopped | Fact::PowerLost | Fact::DiskLost => {
-                self.in_flight.retain(|(producer, _), _| *producer != node);
                 set_membership(&mut self.down, node, true);
                 set_membership(&mut self.active, node, false);
             }

@@ -356,7 +356,7 @@ fn replica(
         base,
         behind: if is_far_behind { (leader_end - log.end_offset()).max(0) } else { 0 },
         has_older_records: log.start_offset() < base && log.end_offset() > log.start_offset(),
-        copy: live.filter(|_| is_far_behind && is_fetching).and_then(|replica| strain::copy(world, replica, leader_end)),
+        copy: live.filter(|_| is_far_behind && is_fetching).and_then(|replica| strain::copy(world, partition, replica)),
         failing: if role == DisplayedRole::Leader && with_cells { strain::failing_offsets(world, partition) } else { Vec::new() },
         cells,
     }

@@ -19,10 +19,11 @@ pub(super) fn disk_use(world: &World, broker: &Broker) -> Option<u8> {
     broker.disk.directories.iter().map(|directory| percent(broker.used_bytes(world.now, directory), capacity)).max()
 }
 
-pub(super) fn copy(world: &World, replica: &Replica, leader_end: i64) -> Option<CopyView> {
-    let (start, end) = (replica.log.start_offset(), replica.log.end_offset());
-    let forecast = replica.catch_up.0.forecast(world.now, leader_end - end).filter(|_| end < leader_end)?;
-    Some(CopyView { percent: percent(end - start, leader_end - start), forecast })
+pub(super) fn copy(world: &World, partition: &TopicPartition, replica: &Replica) -> Option<CopyView> {
+    let leader = world.brokers.get(&world.leader(partition)?)?.log(partition)?;
+    let missing = leader.bytes_between(replica.log.end_offset(), leader.end_offset());
+    let forecast = replica.catch_up.0.forecast(world.now, leader, missing).filter(|_| missing > 0)?;
+    Some(CopyView { percent: percent(leader.size_bytes() - missing, leader.size_bytes()), forecast })
 }
 
 impl FailureView {

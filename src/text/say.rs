@@ -259,9 +259,9 @@ pub fn explain_metric(lang: Lang, metric: Metric) -> &'static str {
             "The records after a group's committed offsets, as LAG in kafka-consumer-groups. Brokers have no such metric, so an exporter computes it.",
             "그룹의 커밋 오프셋 뒤에 남은 레코드 수로, kafka-consumer-groups의 LAG와 같습니다. 브로커에는 이 메트릭이 없어 익스포터가 계산합니다.",
         ),
-        Metric::RequestLatencyMax => (
-            "The longest time that a simulated producer waited for the response to a write, in the last second that had one.",
-            "시뮬레이션 프로듀서가 쓰기 응답을 가장 오래 기다린 시간입니다. 응답이 있었던 마지막 1초가 기준입니다.",
+        Metric::RequestLatencyAvg => (
+            "The average time that a simulated producer waits for the response to a write. The chart shows the slowest producer.",
+            "시뮬레이션 프로듀서가 쓰기 응답을 기다리는 평균 시간입니다. 차트는 가장 느린 프로듀서를 보여 줍니다.",
         ),
         Metric::BytesInPerSec => ("The bytes that leaders append to their logs.", "리더가 로그에 저장하는 바이트입니다."),
         Metric::BytesOutPerSec => (

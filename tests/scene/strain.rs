@@ -26,7 +26,7 @@ fn a_disk_has_a_gauge_only_if_it_has_a_size() {
 
 #[test]
 fn a_copy_says_how_far_it_is_and_how_long_it_needs() {
-    assert_eq!(copy_label(&run(&format!("{COPY} · wait 41s"))).as_deref(), Some("40% copied · 60 s left"));
+    assert_eq!(copy_label(&run(&format!("{COPY} · wait 41s"))).as_deref(), Some("39% copied · 64 s left"));
     assert_eq!(copy_label(&run(&format!("{COPY} · wait in-sync t"))), None);
 }
 
@@ -54,13 +54,13 @@ fn a_failing_record_is_marked_until_it_has_moved_on() {
 fn metrics_show_lag_bytes_and_the_time_of_a_write() {
     let stuck =
         "service app topics=t fails=bad attempts=always · producer p · wait 5s · produce p t value=bad count=1 · produce p t count=6";
-    let player = run(&format!("{COPY} · {stuck} · slow p 1 latency=100ms · produce p t · wait 5s"));
+    let player = run(&format!("{COPY} · {stuck} · slow p 1 latency=100ms · rate p t 2/s · wait 5s"));
     let (lab, mut metrics) = (&player.lab, Metrics::default());
     metrics.catch_up(lab.facts(), lab.world());
     metrics.read_samples(lab.samples());
     let value = |metric| metrics.value_at(metric, lab.now());
-    assert_eq!(value(Metric::ConsumerGroupLag), 8);
-    assert!((200..1_000).contains(&value(Metric::RequestLatencyMax)), "{}", value(Metric::RequestLatencyMax));
+    assert!((14..18).contains(&value(Metric::ConsumerGroupLag)), "{}", value(Metric::ConsumerGroupLag));
+    assert!((200..1_000).contains(&value(Metric::RequestLatencyAvg)), "{}", value(Metric::RequestLatencyAvg));
     assert!((8_000_000..12_000_000).contains(&value(Metric::ReplicationBytesInPerSec)), "{}", value(Metric::ReplicationBytesInPerSec));
     let [.., before, last] = lab.samples() else { panic!("too few samples") };
     let sizes = Metric::LogSize.parts(before, last).expect("a sampled metric");

@@ -295,5 +295,5 @@ fn pasted_sizes_say_how_long_a_new_disk_takes_to_fill() {
     let (lab, failure) = (paste(&text, ""), Failure { duration: Some(10 * SECOND), ..CRASH });
     assert_eq!(measure(&lab, failure, &[1]).backlog, None);
     let backlog = measure(&lab, Failure { mode: FailureMode::DiskLoss, ..failure }, &[1]).backlog.expect("a backlog");
-    assert_eq!(describe_backlog(Lang::En, backlog).text(), "Once it is back, broker-1 has to copy 99.4 GB, which takes at least 13 min.");
+    assert_eq!(describe_backlog(Lang::En, backlog).text(), "Once it is back, broker-1 has to copy 99.5 GB, which takes at least 13 min.");
 }

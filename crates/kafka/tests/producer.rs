@@ -145,6 +145,7 @@ impl ProducerHarness {
         let results = batches(&call.2)
             .iter()
             .map(|(p, _)| ProducedPartition {
+                throttle_time: 0,
                 partition: p.clone(),
                 error: ErrorCode::None,
                 base_offset,

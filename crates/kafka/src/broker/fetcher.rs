@@ -242,7 +242,7 @@ impl Broker {
         if end > first && !is_unreported() {
             out.fact(Fact::Replicated { partition: asked.partition.clone(), base_offset: first, last_offset: end - 1 });
         }
-        r.catch_up.0.record(now, fetched.high_watermark - end);
+        r.catch_up.0.record(now, end, fetched.high_watermark);
         let from = r.high_watermark;
         r.high_watermark = fetched.high_watermark.clamp(r.log.start_offset(), end);
         r.log.producers.on_high_watermark_updated(r.high_watermark);

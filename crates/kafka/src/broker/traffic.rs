@@ -1,5 +1,6 @@
 //! What a broker measures for its operator: the bytes that pass through it, and how a follower is catching up.
 
+use crate::log::Log;
 use crate::sim::{Micros, SECOND};
 
 /// A follower's pace is measured over one to two of these intervals. Throttled replication comes in bursts, up to 11 s apart.
@@ -15,21 +16,23 @@ pub struct Traffic {
     pub replication_bytes_in: i64,
 }
 
-/// Two earlier instants since a follower has fallen behind the high watermark, each with the number of records that it lacked then.
+/// Two earlier instants since a follower has fallen behind the high watermark, each with the offsets from and to which it lacked records.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct CatchUp(Option<[(Micros, i64); 2]>);
+pub struct CatchUp(Option<[(Micros, i64, i64); 2]>);
 
 impl CatchUp {
-    pub(super) fn record(&mut self, now: Micros, lag: i64) {
-        let [older, newer] = self.0.unwrap_or([(now, lag); 2]);
-        self.0 = (lag > 0).then_some(if now - newer.0 >= PACE_INTERVAL { [newer, (now, lag)] } else { [older, newer] });
+    pub(super) fn record(&mut self, now: Micros, end: i64, high_watermark: i64) {
+        let present = (now, end, high_watermark);
+        let [older, newer] = self.0.unwrap_or([present; 2]);
+        self.0 = (end < high_watermark).then_some(if now - newer.0 >= PACE_INTERVAL { [newer, present] } else { [older, newer] });
     }
 
-    /// What the follower's recent pace means for `lag` records. `None` if it has not been behind for long.
-    pub fn forecast(&self, now: Micros, lag: i64) -> Option<Forecast> {
-        let [(since, before), _] = self.0.filter(|[(since, _), _]| now - since >= MIN_PACE_INTERVAL)?;
-        let left = || (i128::from(now - since) * i128::from(lag) / i128::from(before - lag)).min((Micros::MAX / 2).into()) as Micros;
-        Some(match before > lag {
+    /// What the follower's recent pace means for the `missing` bytes of its leader's log. `None` if it has not been behind for long.
+    pub fn forecast(&self, now: Micros, leader: &Log, missing: i64) -> Option<Forecast> {
+        let [(since, from, to), _] = self.0.filter(|[(since, ..), _]| now - since >= MIN_PACE_INTERVAL)?;
+        let gained = leader.bytes_between(from, to) - missing;
+        let left = || (i128::from(now - since) * i128::from(missing) / i128::from(gained)).min((Micros::MAX / 2).into()) as Micros;
+        Some(match gained > 0 {
             true => Forecast::SecondsLeft(left() / SECOND + 1),
             false if now - since < PACE_INTERVAL / 2 => Forecast::Unknown,
             false => Forecast::Never,

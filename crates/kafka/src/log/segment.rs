@@ -4,6 +4,7 @@ use super::Log;
 use crate::record::RecordBatch;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
+use std::rc::Rc;
 
 /// A segment's metadata. Its records are stored in the log's chunks.
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
@@ -57,6 +58,12 @@ impl Log {
     /// The size of all segments.
     pub fn size_bytes(&self) -> i64 {
         self.segments().map(|segment| segment.bytes).sum()
+    }
+
+    /// The size of the batches with offsets in `from..to`.
+    pub fn bytes_between(&self, from: i64, to: i64) -> i64 {
+        let size = |batch: &Rc<RecordBatch>| batch.history_within(from, to).as_ref().unwrap_or(batch).size_bytes();
+        self.batches(from, to).map(|batch| i64::from(size(batch))).sum()
     }
 
     /// Whether an offset is in the active segment.

@@ -1,4 +1,4 @@
-//! Readings of a run at regular intervals, for the metrics that its facts do not tell: lag, bytes and disk use.
+//! Readings of a run at regular intervals, for the metrics that its facts do not tell: lag, bytes, disk use and latency.
 
 use crate::kafka::broker::traffic::Traffic;
 use crate::sim::{Micros, NodeId, SECOND};
@@ -16,6 +16,8 @@ pub struct Sample {
     pub brokers: Vec<(i32, Traffic, i64)>,
     /// The records after each group's committed offsets.
     pub lags: Vec<(Rc<str>, i64)>,
+    /// Each simulated producer with the number of responses to its writes, and the time that they have taken.
+    pub producers: Vec<(Rc<str>, (i64, Micros))>,
 }
 
 impl Sample {
@@ -32,6 +34,8 @@ impl Sample {
             }
         }
         sample.lags.sort();
+        let running = world.producers().filter(|(node, _)| world.is_up(**node));
+        sample.producers.extend(running.map(|(_, producer)| (producer.name.clone(), producer.client.responses.0)));
         sample
     }
 }

@@ -17,7 +17,7 @@ use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
 use crate::protocol::CallError;
 use crate::record::{BATCH_HEADER_BYTES, Headers, ProducerRecord, Record, RecordId, Topic, TopicPartition};
-use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use crate::sim::{MILLISECOND, Micros, NodeId, Observed, SortedMap};
 use crate::timer::{Alarm, ProducerTimer, Timer};
 use accumulator::{Accumulator, BatchId, BatchedRecord, ProducerBatch};
 pub use config::{Partitioner, ProducerConfig};
@@ -59,6 +59,9 @@ pub struct Producer {
     /// When each tracked topic was last used.
     topic_used_at: BTreeMap<Topic, Micros>,
     accumulator: Accumulator,
+    /// The number of responses to Produce requests, and the time that they have taken together.
+    #[serde(skip)]
+    pub responses: Observed<(i64, Micros)>,
     identity: IdempotenceState,
     /// The transaction manager, or `None` if the producer has no `transactional.id`.
     transactions: Option<TransactionManager>,
@@ -103,6 +106,7 @@ impl Producer {
             node,
             metadata: ClientMetadata::new(ClientConfig { allow_auto_create_topics: true, ..config.client.clone() }, bootstrap),
             topic_used_at: BTreeMap::new(),
+            responses: Observed::default(),
             accumulator: Accumulator::new(config.batch_size_bytes.max(1), config.buffer_memory),
             identity: IdempotenceState::default(),
             transactions: config.transactional_id.clone().map(TransactionManager::new),

@@ -187,6 +187,10 @@ impl Producer {
     }
 
     pub(super) fn on_produce_response(&mut self, now: Micros, in_flight: InFlightProduce, reply: &Reply, out: &mut Effects) {
+        let attempt = in_flight.batches.first().and_then(|(_, id)| self.accumulator.get_mut(*id)?.requests.last());
+        if let (Some(attempt), Ok(Response::Produce(_))) = (attempt, &reply.result) {
+            self.responses.0 = (self.responses.0.0 + 1, self.responses.0.1 + now - attempt.sent_at);
+        }
         for (partition, id) in in_flight.batches {
             self.accumulator.unmute(&partition);
             let without_offset = |error| ProducedPartition::failed(partition.clone(), error);

@@ -146,8 +146,7 @@ fn describe_quotas(tool: &mut Tool, options: &Options, wanted: Option<&ConfigRes
     {
         let ConfigResource::Client(id) = resource else { continue };
         let entity = id.as_ref().map_or_else(|| "the default client-id".to_owned(), |id| format!("client-id '{id}'"));
-        let quotas = in_name_map_order(quotas.iter(), DEFAULT_CAPACITY, |(name, _)| name);
-        let quotas = Vec::from_iter(quotas.into_iter().map(|(name, value)| format!("{name}={}", java_double(value))));
+        let quotas = Vec::from_iter(quotas.iter().map(|(name, value)| format!("{name}={}", java_double(value))));
         tool.print(format_args!("Quota configs for {entity} are {}", quotas.join(", ")));
     }
     Ok(())
