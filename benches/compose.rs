@@ -36,8 +36,16 @@ fn synthetic_flights(view: &ClusterView, count: u64) -> Vec<FlightView> {
             let pick = |list: &[NodeId], salt: u64| list[((id / 7 + salt) % list.len() as u64) as usize];
             let (broker, other) = (pick(&brokers, 0), pick(&brokers, 1));
             let partition = partitions[(id % partitions.len() as u64) as usize].clone();
-            let load =
-                |offset| vec![RecordSpan { partition: partition.clone(), offset, records: 1, committed: false, has_manual_record: false }];
+            let load = |offset| {
+                vec![RecordSpan {
+                    is_bulk: false,
+                    partition: partition.clone(),
+                    offset,
+                    records: 1,
+                    committed: false,
+                    has_manual_record: false,
+                }]
+            };
             let (from, to, payload) = match id % 7 {
                 0 => (producer, broker, Payload::Produce(load(None))),
                 1 => (broker, producer, Payload::ProduceResponse { error: false }),

@@ -3,9 +3,12 @@
 
 use super::health::counted_partitions;
 use super::journey::{self, Journey, JourneyStep};
-use super::view::{AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, GroupView, HealthCounter, OutsideView, PartitionView};
+use super::view::{
+    AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, FailureView, GroupView, HealthCounter, OutsideView, PartitionView,
+};
 use super::waiting::{self, WaitReason};
 use crate::cluster::trace::TraceEntry;
+use crate::kafka::broker::traffic::Forecast;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::fault::RequestFault;
@@ -87,6 +90,12 @@ pub enum Caption {
     InternalOffline { partitions: usize, cause: Option<Cause> },
     /// A reassignment waits for the replicas in `adding`.
     Reassigning { partition: TopicPartition, adding: Vec<i32> },
+    /// A broker is down, and its disk is full.
+    DiskFull { broker: i32 },
+    /// A follower is copying a long log.
+    Copying { partition: TopicPartition, broker: i32, is_gaining: bool },
+    /// An application keeps failing on the record at `offset`.
+    Failing { consumer: Rc<str>, partition: TopicPartition, offset: i64 },
     /// A broker is paused.
     Paused { broker: i32 },
     /// A broker is starting. `waits` is true if it must wait for the session of its previous process to expire.
@@ -169,6 +178,7 @@ impl Caption {
             | Caption::Unfenced { broker }
             | Caption::Unnoticed { broker, .. }
             | Caption::Paused { broker }
+            | Caption::DiskFull { broker }
             | Caption::Starting { broker, .. }
             | Caption::Stopping { broker } => WhyTarget::Node(NodeId(*broker)),
             Caption::Down { brokers, .. } => WhyTarget::Node(NodeId(*brokers.first()?)),
@@ -404,6 +414,7 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     }));
     for broker in &view.brokers {
         found.extend(match broker.state {
+            BrokerStatus::Down if broker.disk_use == Some(100) => Some(Caption::DiskFull { broker: broker.id }),
             BrokerStatus::Down => unnoticed(world, view, broker),
             BrokerStatus::Starting => {
                 let registration = world.metadata().and_then(|metadata| metadata.brokers.get(&broker.id));
@@ -415,6 +426,10 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
             BrokerStatus::Alive | BrokerStatus::Fenced => None,
         });
     }
+    found.extend(view.consumers().find_map(|consumer| {
+        let FailureView { partition, offset, .. } = consumer.failure.clone().filter(FailureView::is_blocking)?;
+        Some(Caption::Failing { consumer: consumer.name.clone(), partition, offset })
+    }));
     let rebalancing = |group: &Rc<GroupView>| Caption::Rebalancing { group: group.name.clone(), missing: group.missing.clone() };
     found.extend(view.groups.iter().filter(|g| g.is_rebalancing()).map(rebalancing));
     found.extend(view.partitions().find_map(|p| offline(view, p)));
@@ -451,6 +466,10 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
         return vec![Caption::NoTopic];
     }
     found.extend(view.groups.iter().filter(|g| g.state.is_none()).map(rebalancing));
+    found.extend(view.partitions().flat_map(|column| &column.logs).find_map(|log| {
+        let copy = log.copy.filter(|_| !log.in_isr)?;
+        Some(Caption::Copying { partition: log.partition.clone(), broker: log.broker, is_gaining: copy.forecast != Forecast::Never })
+    }));
     if view.health.under_replicated > 0 {
         found.push(Caption::UnderReplicated { partitions: view.health.under_replicated, internal });
     }

@@ -278,6 +278,7 @@ fn dwell_for(fact: &Fact) -> Option<(PaceReason, Micros)> {
         | Fact::ControllerActivated { .. }
         | Fact::GroupStable { .. } => (PaceReason::JustHappened, DWELL_DURATION),
         Fact::RecordsRead { .. } => (PaceReason::Reading, DWELL_DURATION),
+        Fact::DirectoryOffline { .. } => (PaceReason::JustHappened, LONG_DWELL_DURATION),
         _ => return None,
     })
 }

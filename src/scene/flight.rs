@@ -1,13 +1,18 @@
 //! Reads the messages in flight from the network, with only the details needed to draw them.
 
 use crate::kafka::errors::ErrorCode;
+use crate::kafka::protocol::FetchedPartition;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::zk::{ControlRequest, ControlRequestBody, ZkRequest};
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::{RecordBatch, TopicPartition, is_internal};
+use crate::sim::network::Payload as _;
 use crate::sim::network::{Flight, FlightBody};
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
+use std::rc::Rc;
+
+const MIN_BULK_BYTES: i64 = 256 << 10;
 
 /// The records of one partition in a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +25,8 @@ pub struct RecordSpan {
     pub committed: bool,
     /// Whether the user sent any of the records manually.
     pub has_manual_record: bool,
+    /// Whether this is one of the many responses in which a long log is read.
+    pub is_bulk: bool,
 }
 
 /// The content of a message. Each variant is drawn with its own shape on the canvas.
@@ -72,7 +79,7 @@ impl FlightView {
         match &self.payload {
             Payload::Produce(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic)),
             Payload::ProduceResponse { .. } => true,
-            Payload::FetchResponse(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic)),
+            Payload::FetchResponse(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic) && !l.is_bulk),
             Payload::Fetch { advances } => *advances,
             Payload::Control { decides } => *decides,
             Payload::Heartbeat => false,
@@ -102,10 +109,12 @@ pub(super) fn read(world: &World, flight: &Flight<Request, Response>) -> Option<
         FlightBody::Response { request, response, .. } => response_payload(world, request, response),
     };
     let link = world.network.link(flight.from, flight.to);
+    // The producer of a service has no card of its own.
+    let card = |node: NodeId| if world.producer(node).is_some() { world.process_of(node) } else { node };
     Some(FlightView {
         id: flight.id,
-        from: flight.from,
-        to: flight.to,
+        from: card(flight.from),
+        to: card(flight.to),
         sent_at: flight.sent_at,
         arrives_at: flight.arrives_at,
         held: flight.held,
@@ -126,6 +135,7 @@ fn request_payload(world: &World, to: NodeId, request: &Request) -> Payload {
                     records: batch.records.len() as i64,
                     committed: false,
                     has_manual_record: contains_manual_record(world, batch, 0),
+                    is_bulk: false,
                 })
                 .collect(),
         ),
@@ -149,6 +159,12 @@ fn request_payload(world: &World, to: NodeId, request: &Request) -> Payload {
         Request::Vote { .. } | Request::EndQuorumEpoch { .. } => Payload::Control { decides: true },
         _ => Payload::Control { decides: false },
     }
+}
+
+/// Whether a response has history, or stops short of the high watermark although it is large.
+pub(super) fn is_bulk(fetched: &FetchedPartition) -> bool {
+    let is_partial = |last: &Rc<RecordBatch>| last.next_offset() < fetched.high_watermark && fetched.record_bytes() >= MIN_BULK_BYTES;
+    fetched.batches.last().is_some_and(|last| last.is_history() || is_partial(last))
 }
 
 /// Whether a batch has a manually sent record at or after offset `from`.
@@ -176,6 +192,7 @@ fn response_payload(world: &World, request: &Request, response: &Response) -> Pa
                         records: last.last_offset - offset + 1,
                         committed: fetch.replica.is_none() || last.last_offset < p.high_watermark,
                         has_manual_record: p.batches.iter().any(|batch| contains_manual_record(world, batch, offset)),
+                        is_bulk: is_bulk(p),
                     })
                 })
                 .collect(),

@@ -237,7 +237,7 @@ fn in_flight(world: &World, sent: Option<&LedgerSend>) -> Option<Journey> {
                 }
             }
             (Request::Fetch(fetch), Some(Response::Fetch(fetched))) if world.is_up(to) => {
-                for fetched in fetched.iter().filter(|fetched| is_wanted(&fetched.partition)) {
+                for fetched in fetched.iter().filter(|fetched| is_wanted(&fetched.partition) && !super::flight::is_bulk(fetched)) {
                     let (partition, Some(batch)) = (&fetched.partition, fetched.batches.iter().find(|batch| carries(batch))) else {
                         continue;
                     };

@@ -437,7 +437,7 @@ fn producers(world: &World) -> Vec<Rc<ProducerView>> {
             rate: p.rate.as_ref().map(|stream| RateView { count: stream.rate.count, per: stream.rate.per }),
         })
     };
-    world.producers().map(of).collect()
+    world.producers().filter(|(node, _)| world.process_of(**node) == **node).map(of).collect()
 }
 
 type Members<'a> = Vec<(NodeId, &'a ConsumerNode)>;

@@ -36,7 +36,7 @@ impl FailureView {
 /// The latest failure in each partition of a consumer with its time, unless a later attempt has succeeded.
 pub(super) fn failures(consumer: &ConsumerNode) -> impl Iterator<Item = (Micros, FailureView)> {
     let failed = consumer.client.listener().into_iter().flat_map(|listener| listener.failed.iter());
-    failed.filter_map(|(partition, FailedRecord { offset, attempts, recovery, at })| {
+    failed.filter_map(|(partition, FailedRecord { offset, attempts, recovery, at, .. })| {
         let failure = FailureView { partition: partition.clone(), offset: *offset, attempts: *attempts, recovery: recovery.clone() };
         let position = consumer.client.positions().find(|(of, _)| *of == partition).map(|(_, position)| position.valid_offset());
         // A consumer that crashes has no position until it is back.

@@ -498,6 +498,23 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             let waiting = WaitReason::Reassignment { partition: partition.clone(), adding: adding.clone() };
             (super::describe_wait_reason(lang, &waiting), Rich::default())
         }
+        Caption::DiskFull { broker } => told(
+            ["%0 is down, and its disk is full.", "It needs more space before it can start."],
+            ["%0|이 꺼져 있고 디스크가 꽉 찼습니다.", "공간이 생겨야 다시 시작할 수 있습니다."],
+            &[Broker(*broker)],
+        ),
+        Caption::Copying { partition, broker, is_gaining } => {
+            let (en, ko) = match is_gaining {
+                true => ("It is in sync only once it has the whole log.", "로그를 모두 받아야 동기화됩니다."),
+                false => ("The log grows at least as fast as the copy.", "로그가 늘어나는 속도를 복제가 앞서지 못합니다."),
+            };
+            told(["%0 is copying %1.", en], ["%0|이 %1|을 복제하고 있습니다.", ko], &[Broker(*broker), Code(partition)])
+        }
+        Caption::Failing { consumer, partition, offset } => told(
+            ["%0 has failed on %1.", "The records behind it wait for the next attempt."],
+            ["%0|이 %1 처리에 실패했습니다.", "뒤의 레코드는 다음 시도를 기다립니다."],
+            &[Name(consumer), Code(&format_position(partition, *offset))],
+        ),
         Caption::Paused { broker } => told(
             ["%0 is paused.", "Its connections stay open, so other nodes notice only when a timeout expires."],
             ["%0|이 멈춰 있습니다.", "연결이 유지되므로 다른 노드는 타임아웃이 나야 알 수 있습니다."],

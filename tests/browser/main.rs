@@ -23,6 +23,7 @@ mod server;
 mod space_time;
 mod storage;
 mod story;
+mod strain;
 mod terminal;
 mod what_if;
 

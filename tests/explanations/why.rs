@@ -487,7 +487,7 @@ const SCENES: &[&str] = &[
 ];
 
 /// Kafka terms, names and units that Korean engineers write in Latin letters.
-const LATIN_WORDS_IN_KOREAN: &[&str] = &["ISR", "ID", "ZooKeeper", "ack", "acks", "fence", "fetch", "poll", "min", "ms", "TCP"];
+const LATIN_WORDS_IN_KOREAN: &[&str] = &["kB", "MB", "ISR", "ID", "ZooKeeper", "ack", "acks", "fence", "fetch", "poll", "min", "ms", "TCP"];
 
 /// Returns the sentence if it is empty or contains words of the other language. Names and code are exempt in Korean, because they are not
 /// translated.

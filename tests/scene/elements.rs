@@ -656,7 +656,8 @@ fn metrics_count_like_kafkas() {
         let lab = &page.player.lab;
         let mut metrics = Metrics::default();
         metrics.catch_up(lab.facts(), lab.world());
-        Metric::ALL.map(|metric| metrics.value_at(metric, lab.now()))
+        let is_counted = |metric: &Metric| *metric as usize <= Metric::FencedBrokerCount as usize || metric.is_meter();
+        Vec::from_iter(Metric::ALL.into_iter().filter(is_counted).map(|metric| metrics.value_at(metric, lab.now())))
     };
     // In the order of `Metric::ALL`: under-replicated, under min ISR, offline, controllers, fenced, shrinks, expands, unclean.
     assert_eq!(read(&["1s"])[..8], [0, 0, 0, 1, 0, 0, 0, 0], "healthy");

@@ -39,7 +39,7 @@ fn counts(player: &Player) -> [usize; 3] {
     counts
 }
 
-fn caption(player: &Player) -> String {
+pub(crate) fn caption(player: &Player) -> String {
     let caption = fallback_caption(player.lab.world(), &view(player), &|_| false);
     let (headline, because) = text::describe_caption(Lang::En, &caption, false);
     Rich::join_sentences([headline, because]).text()

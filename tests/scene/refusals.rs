@@ -29,7 +29,7 @@ fn a_refusal_names_the_valid_values() {
             ("topic t partitions=1 replication=4", "from 1 to 3"),
             ("partitions orders 2", "at least 5"),
             ("config orders min.insync.replicas=0", "at least 1"),
-            ("reassign orders-0 1,2,9", "out of 1,2,3"),
+            ("reassign orders-0 1,2,9", "brokers are 1,2,3"),
             ("send p1 orders partition=4", "last partition is 3"),
             ("send small orders value=1", "max.request.size"),
             ("send tx orders value=1", "begin tx"),

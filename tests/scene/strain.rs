@@ -1,6 +1,6 @@
 //! Tests what the page shows of disks that fill up, replicas that are being copied, and records that an application fails on.
 
-use super::health::view;
+use super::health::{caption, view};
 use kafka_playground::lab::player::Player;
 use kafka_playground::scene::metrics::{Metric, Metrics};
 use kafka_playground::text::Lang;
@@ -68,4 +68,17 @@ fn metrics_show_lag_bytes_and_the_time_of_a_write() {
         Vec::from_iter(sizes.iter().map(|(name, bytes)| (&**name, (bytes + 50_000_000) / 100_000_000))),
         [("broker-1", 10), ("broker-2", 1)]
     );
+}
+
+#[test]
+fn the_caption_names_a_copy_a_full_disk_and_a_failing_record() {
+    let begins = |scenario: &str, expected: &str| {
+        let said = caption(&run(scenario));
+        assert!(said.starts_with(expected), "{said}");
+    };
+    begins(&format!("{COPY} · wait 5s"), "kafka-2 is copying t-0.");
+    let setup = "cluster brokers=2 · topic t replicas=1,2 · producer p";
+    begins(&format!("{setup} · disk 2 size=1MB · produce p t size=600kB count=2 · wait 1s"), "kafka-2 is down, and its disk is full.");
+    let service = "service app topics=t fails=bad backoff=5s · wait 5s · produce p t value=bad · wait 2s";
+    begins(&format!("{setup} · {service}"), "app-1 has failed on t-0@0.");
 }

@@ -124,7 +124,7 @@ fn a_combined_node_is_exported_under_the_id_of_its_broker() {
 // When you add a command to the scenario language, add an example of the command to the `tried` list below.
 #[test]
 fn every_command_has_a_block() {
-    let silent = ["world", "wait", "await", "read", "producer", "outside", "reseed"];
+    let silent = ["world", "wait", "await", "read", "producer", "outside", "reseed", "clock"];
     let tried = [
         "cluster brokers=3 ids=7,8,9 racks=a,b,c",
         "broker 4 rack=a",
@@ -167,6 +167,10 @@ fn every_command_has_a_block() {
         "expire c1",
         "kill leader:t-0",
         "disk 1 latency=50ms",
+        "network 1 rate=1MB/s",
+        "fill t 1GB",
+        "lose-segment 1 t-0@0",
+        "service app topics=t",
         "elect unclean t-0",
         "reassign cancel t-0",
         "after 2m start 1",

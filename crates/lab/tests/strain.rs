@@ -57,3 +57,17 @@ fn records_in_deleted_segments_are_lost_for_that_cause() {
     let cause = Cause::of_loss(world, result.facts.iter(), &partition, lost[1]);
     assert_eq!(cause, Some(Cause::SegmentDeleted { partition, broker: 1 }));
 }
+
+#[test]
+fn a_restart_begins_the_attempts_again() {
+    let restarted =
+        format!("{SERVICE} · service app attempts=3 backoff=5s · wait 9s · produce p t value=bad · wait 6s · $ docker compose restart app");
+    assert_eq!(output(&format!("{restarted} · wait 40s · $ docker compose logs app | grep -c 'Could not process'")), "5");
+}
+
+#[test]
+fn a_service_is_refused_without_topics_or_with_the_name_of_the_brokers() {
+    assert!(runner::run("cluster brokers=1\nservice kafka topics=t").stopped.is_some());
+    let replaced = format!("{SERVICE} · $ echo on-error=skip > app/application.properties · $ docker compose restart app");
+    assert_eq!(output(&replaced), "app/application.properties: missing setting: topics");
+}

@@ -144,6 +144,7 @@ fn sender(known: &Option<Rc<str>>, fields: &FormFields) -> Option<Rc<str>> {
 /// Builds a `SendSpec` for one record from the form's fields.
 fn record(fields: &FormFields) -> Option<SendSpec> {
     Some(SendSpec {
+        size: None,
         topic: fields.non_empty("topic")?,
         partition: fields.number("partition"),
         key: fields.non_empty("key"),

@@ -54,7 +54,7 @@ impl Broker {
     /// The cache for the present configurations.
     pub(super) fn limits(&mut self) -> &LogConfigCache {
         if !Rc::ptr_eq(&self.log_configs.source, &self.image.configs) {
-            let [leader, follower] = ["leader", "follower"].map(|side| Throttle::new(&self.image, self.id, side).map(Rc::new));
+            let [leader, follower] = Throttle::both(&self.image, self.id).map(|throttle| throttle.map(Rc::new));
             self.log_configs = LogConfigCache { source: self.image.configs.clone(), topics: SortedMap::new(), leader, follower };
         }
         &self.log_configs

@@ -21,13 +21,19 @@ pub struct Throttle {
 }
 
 impl Throttle {
-    /// Reads a broker's throttle. `side` is `leader` or `follower`. Returns `None` unless both a rate and replicas are set.
-    pub fn new(image: &MetadataImage, broker: i32, side: &str) -> Option<Throttle> {
-        let rate = image.broker_config(Some(broker), &format!("{side}.replication.throttled.rate"))?.parse().ok()?;
-        let name = format!("{side}.replication.throttled.replicas");
+    /// Reads a broker's throttles as a leader and as a follower. Each is `None` unless both a rate and replicas are set.
+    pub fn both(image: &MetadataImage, broker: i32) -> [Option<Throttle>; 2] {
+        [
+            Throttle::new(image, broker, "leader.replication.throttled.rate", "leader.replication.throttled.replicas"),
+            Throttle::new(image, broker, "follower.replication.throttled.rate", "follower.replication.throttled.replicas"),
+        ]
+    }
+
+    fn new(image: &MetadataImage, broker: i32, rate_config: &str, replicas_config: &str) -> Option<Throttle> {
+        let rate = image.broker_config(Some(broker), rate_config)?.parse().ok()?;
         let own = |pair: &str| pair.trim().split_once(':').filter(|(_, id)| id.parse() == Ok(broker))?.0.parse().ok();
         let partitions = image.configs.keys().filter_map(|resource| {
-            let (ConfigResource::Topic(topic), list) = (resource, image.config(resource, &name)?) else { return None };
+            let (ConfigResource::Topic(topic), list) = (resource, image.config(resource, replicas_config)?) else { return None };
             Some((topic.clone(), (list != "*").then(|| list.split(',').filter_map(own).collect())))
         });
         Some(Throttle { rate, partitions: partitions.collect() }).filter(|throttle| !throttle.partitions.is_empty())

@@ -114,6 +114,10 @@ impl ServiceSettings {
 impl Cluster {
     /// Executes the `service` command. Running instances restart if the settings have changed.
     pub(super) fn change_service(&mut self, name: &Rc<str>, instances: Option<u32>, changes: &ServiceSettings) -> Result<(), Refusal> {
+        // The instances would have the names of the servers.
+        if ["kafka", "broker", "controller"].contains(&&**name) {
+            return Err(Refusal::Taken { found: name.to_string() });
+        }
         let before = self.services.get(name).cloned();
         let settings = before.as_ref().map_or_else(|| changes.clone(), |before| before.settings.changed_by(changes));
         if settings.topics.is_none() {

@@ -129,7 +129,7 @@ impl fmt::Display for ExpectedSyntax {
             ExpectedSyntax::Client => r#"a client name, such as "p1""#,
             ExpectedSyntax::Duration => r#"a duration in us, ms, s, m or h, such as "250ms" or "1.5s", of at most 100 years"#,
             ExpectedSyntax::Rate => r#"a rate of 1 to 10000 records per duration, such as "5/s""#,
-            ExpectedSyntax::Size => r#"a size in B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as "10GB""#,
+            ExpectedSyntax::Size => r#"a size from 1B to 1000TB, with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as "10GB""#,
             ExpectedSyntax::ByteRate => r#"a size per second, such as "100MB/s", or "off""#,
             ExpectedSyntax::Fraction => r#"a fraction up to 1, such as "1/10""#,
             ExpectedSyntax::Instant => r#"a time, such as "@9.5" or "@9.427123+2""#,

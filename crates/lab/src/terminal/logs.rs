@@ -4,6 +4,7 @@ use super::process::{Activity, INTERRUPTED, Io, Program};
 use super::{History, Subject, files, names};
 use crate::cluster::Cluster;
 use crate::cluster::trace::TraceEntry;
+use crate::kafka::clients::consumer::listener::ErrorHandler;
 use crate::kafka::errors::{ErrorCode, error_message};
 use crate::kafka::fact::{Fact, FactSubject, Recovery, RemovalReason, StorageFailure};
 use crate::kafka::group::partition_for;
@@ -413,12 +414,18 @@ impl LogReader {
             }
             Fact::ListenerFailed { partition, offset, attempt, recovery } => {
                 let record = format!("{partition}@{offset}");
+                let is_logging = |node| {
+                    cluster.consumer(node).and_then(|it| it.client.listener()).is_some_and(|it| it.config.handler == ErrorHandler::Skip)
+                };
                 out.at(entry.node, "ERROR", &format!("Could not process {record}, attempt {attempt}"), "Listener");
                 let (level, message, logger) = match recovery {
                     Recovery::Retry => ("INFO", "Record in retry and not yet recovered".to_owned(), "KafkaMessageListenerContainer"),
+                    Recovery::Skip if is_logging(entry.node) => {
+                        ("ERROR", format!("Error occurred while processing: {record}"), "CommonLoggingErrorHandler")
+                    }
                     Recovery::Skip => ("ERROR", format!("Backoff exhausted for {record}"), "DefaultErrorHandler"),
                     Recovery::Forward(topic) => ("INFO", format!("Publishing {record} to {topic}"), "DeadLetterPublishingRecoverer"),
-                    Recovery::Crash => return,
+                    Recovery::Crash => return out.at(entry.node, "ERROR", "Exiting with status 1", "Listener"),
                 };
                 return out.at(entry.node, level, &message, &format!("org.springframework.kafka.listener.{logger}"));
             }

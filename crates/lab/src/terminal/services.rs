@@ -42,6 +42,9 @@ pub(super) fn apply_file(tool: &mut Tool, service: &Rc<str>) -> Run {
         words.retain(|(earlier, _)| *earlier != name);
         words.push((name, value));
     }
+    if words.iter().all(|(name, _)| name != "topics") {
+        return fail(format_args!("{service}/{SETTINGS_FILE}: missing setting: topics"));
+    }
     let line = String::from_iter(words.iter().map(|(name, value)| format!(" {name}={}", QuoteIfNeeded(value))));
     let command = Command::parse(&format!("service {service}{line}"));
     let command = command.or_else(|error| fail(format_args!("{service}/{SETTINGS_FILE}: invalid setting: {}", error.found)))?;

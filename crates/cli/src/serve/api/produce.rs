@@ -88,7 +88,7 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &RequestContext) -> Req
         let node_endpoints = endpoints.collect();
         let topics =
             topics.into_iter().map(|((name, topic_id), partition_responses)| TopicProduceResponse { name, topic_id, partition_responses });
-        wire::ProduceResponse { responses: topics.collect(), node_endpoints, throttle_time_ms, ..Default::default() }
+        wire::ProduceResponse { responses: topics.collect(), node_endpoints, throttle_time_ms }
     })
 }
 

@@ -64,6 +64,8 @@ pub struct ListenerConfig {
 pub struct FailedRecord {
     pub offset: i64,
     pub attempts: u32,
+    /// How many of the attempts an earlier process made. The error handler does not know of them.
+    pub earlier: u32,
     pub recovery: Recovery,
     pub at: Micros,
 }
@@ -107,7 +109,8 @@ fn header(record: &Record, name: &str) -> Option<i64> {
 }
 
 impl Listener {
-    pub fn new(config: ListenerConfig, failed: SortedMap<TopicPartition, FailedRecord>) -> Listener {
+    pub fn new(config: ListenerConfig, mut failed: SortedMap<TopicPartition, FailedRecord>) -> Listener {
+        failed.iter_mut().for_each(|(_, record)| record.earlier = record.attempts);
         Listener { config, failed, work: None, processed: BTreeSet::new() }
     }
 
@@ -147,7 +150,7 @@ impl Listener {
         found.map(|(offset, record, due_at)| Obstacle { records, offset, record, due_at, polled_to: polled.next_offset })
     }
 
-    fn recovery(&self, topic: &Topic, attempt: u32) -> Recovery {
+    fn recovery(&self, topic: &Topic, attempt: u32, earlier: u32) -> Recovery {
         let ListenerConfig { handler, attempts, reads_retry_topics, .. } = self.config;
         let original = topic.strip_suffix(RETRY_SUFFIX).filter(|_| reads_retry_topics).unwrap_or(topic);
         let forward = |suffix: &str| Recovery::Forward(format!("{original}{suffix}").into());
@@ -156,7 +159,7 @@ impl Listener {
             ErrorHandler::Skip => Recovery::Skip,
             ErrorHandler::RetryTopics => forward(if attempt < attempts { RETRY_SUFFIX } else { DEAD_LETTER_SUFFIX }),
             // If the record comes back after its last attempt, the attempts begin again.
-            ErrorHandler::Retry | ErrorHandler::DeadLetter if !attempt.is_multiple_of(attempts) => Recovery::Retry,
+            ErrorHandler::Retry | ErrorHandler::DeadLetter if !attempt.saturating_sub(earlier).is_multiple_of(attempts) => Recovery::Retry,
             ErrorHandler::Retry => Recovery::Skip,
             ErrorHandler::DeadLetter => forward(DEAD_LETTER_SUFFIX),
         }
@@ -237,9 +240,12 @@ impl Consumer {
         let Some(work) = listener.work.take_if(|work| matches!(work, Work::Records | Work::Failing(..))) else { return };
         if let Work::Failing(partition, offset, record) = work {
             let attempt = listener.attempt(&partition, offset, &record);
-            let recovery = listener.recovery(&partition.topic, attempt);
+            let earlier = listener.failed.get(&partition).filter(|failed| failed.offset == offset).map_or(0, |failed| failed.earlier);
+            let recovery = listener.recovery(&partition.topic, attempt, earlier);
             out.fact(Fact::ListenerFailed { partition: partition.clone(), offset, attempt, recovery: recovery.clone() });
-            listener.failed.insert(partition.clone(), FailedRecord { offset, attempts: attempt, recovery: recovery.clone(), at: now });
+            listener
+                .failed
+                .insert(partition.clone(), FailedRecord { offset, attempts: attempt, earlier, recovery: recovery.clone(), at: now });
             match recovery {
                 Recovery::Crash => return listener.work = Some(Work::Crashed),
                 Recovery::Forward(_) => return listener.work = Some(Work::Forwarding(partition, offset, record)),
