@@ -195,7 +195,7 @@ impl RunView {
             picked_topics,
             named_topic: named_topic(&player.lab).filter(|_| !self.timeline.is_question_run),
             shows_text: has_own_text && !settings.has_details,
-            is_above_terminal: settings.has_terminal,
+            is_above_panel: settings.has_terminal || self.timeline.is_question_run,
             ..ViewOptions::default()
         };
         self.scene.refresh(&player.lab, fold, options);
@@ -518,7 +518,7 @@ impl RunView {
             let session = self.session.borrow();
             if is_waiting_for_clients(&session.player) {
                 Hint::Connect
-            } else if session.runs.is_from_default_scenario() && !view.is_above_terminal {
+            } else if session.runs.is_from_default_scenario() && !view.is_above_panel {
                 Hint::for_clicks(self.clicks)
             } else {
                 Hint::None

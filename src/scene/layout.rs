@@ -128,7 +128,7 @@ pub struct SceneCounts {
     pub names_consumed_topics: bool,
     /// Whether a record's cell must have room for a word.
     pub shows_text: bool,
-    pub is_above_terminal: bool,
+    pub is_above_panel: bool,
 }
 
 impl SceneCounts {
@@ -150,7 +150,7 @@ impl SceneCounts {
             ungrouped: view.ungrouped.iter().map(lines).collect(),
             names_consumed_topics: view.names_consumed_topics(),
             shows_text: view.shows_text,
-            is_above_terminal: view.is_above_terminal,
+            is_above_panel: view.is_above_terminal,
         }
     }
 
@@ -470,8 +470,8 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     const COLUMNS: f64 = WIDE_COLUMNS_WIDTH;
     const TOP: f64 = 76.0;
     let n = counts.brokers.max(1) as f64;
-    // Above a terminal, lower rows keep the text readable.
-    let is_low = counts.is_above_terminal && height < BOX.1 * (width / BOX.0).min(1.0);
+    // Above a terminal or a question, lower rows keep the text readable.
+    let is_low = counts.is_above_panel && height < BOX.1 * (width / BOX.0).min(1.0);
     let anatomy =
         |level: Zoom, rack: Rect| if is_low && level == Zoom::Cells { anatomy::LOW } else { anatomy(LayoutMode::Wide, level, rack) };
     let row_gap = |level: Zoom| if is_low && level == Zoom::Cells { (12.0, 30.0) } else { row_gap(level, LayoutMode::Wide) };

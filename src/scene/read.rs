@@ -54,7 +54,7 @@ pub struct ViewOptions {
     /// The topic that the user has named last. If the records of all topics can't be drawn, it comes first.
     pub named_topic: Option<Topic>,
     pub shows_text: bool,
-    pub is_above_terminal: bool,
+    pub is_above_panel: bool,
 }
 
 impl Default for ViewOptions {
@@ -69,7 +69,7 @@ impl Default for ViewOptions {
             picked_topics: None,
             named_topic: None,
             shows_text: false,
-            is_above_terminal: false,
+            is_above_panel: false,
         }
     }
 }
@@ -122,7 +122,7 @@ pub fn build_cluster_view(world: &World, memory: &SceneHistory, options: &ViewOp
         topics,
         has_topic_picker,
         shows_text: options.shows_text,
-        is_above_terminal: options.is_above_terminal,
+        is_above_panel: options.is_above_terminal,
     };
     super::terminal::adapt_clients(world, &mut view);
     view.links = links(world, &view);

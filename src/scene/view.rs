@@ -576,8 +576,8 @@ pub struct ClusterView {
     pub has_topic_picker: bool,
     /// Whether records are labelled with their values, and not with their offsets.
     pub shows_text: bool,
-    /// Whether an open terminal takes the lower part of the stage.
-    pub is_above_terminal: bool,
+    /// Whether a terminal or a question takes the lower part of the stage.
+    pub is_above_panel: bool,
     pub producers: Vec<Rc<ProducerView>>,
     /// All external clients, by application. Active applications come first.
     pub applications: Vec<Rc<ApplicationView>>,

@@ -14,8 +14,8 @@ const MAX_LISTED_BROKERS: usize = 12;
 pub fn describe_supported_outputs(lang: Lang) -> Rich {
     say(
         lang,
-        "the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`, `kafka-features.sh describe`",
-        "`kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`, `kafka-features.sh describe`의 출력",
+        "the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`, `kafka-features.sh describe`, `kafka-log-dirs.sh --describe`",
+        "`kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe --replication`, `kafka-features.sh describe`, `kafka-log-dirs.sh --describe`의 출력",
         &[],
     )
 }

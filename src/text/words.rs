@@ -752,7 +752,7 @@ words! {
     HeldBack "The last run crashed the program, so it was not reopened. It is still in the list." "지난 실행에서 프로그램이 멈춰 다시 열지 않았습니다. 실행은 목록에 남아 있습니다.",
     // ---- import and export
     InOut "Import/export" "가져오기·내보내기",
-    PastedKeeps "A pasted cluster keeps its ids, racks, leaders and ISR. The pasted output has no records, so the logs start empty. Time stands still until you act." "붙여넣은 클러스터는 id, 랙, 리더, ISR을 그대로 유지합니다. 출력에는 레코드가 없으므로 로그는 빈 상태로 시작합니다. 조작하기 전까지 시간은 멈춰 있습니다.",
+    PastedKeeps "A pasted cluster keeps its ids, racks, leaders and ISR. The logs start empty, unless the output of kafka-log-dirs.sh gives their sizes. Time stands still until you act." "붙여넣은 클러스터는 id, 랙, 리더, ISR을 그대로 유지합니다. kafka-log-dirs.sh 출력으로 크기를 알려 주지 않으면 로그는 빈 상태로 시작합니다. 조작하기 전까지 시간은 멈춰 있습니다.",
     OldRunStays "The run you came from stays in the list of runs." "이전 실행은 실행 목록에 그대로 남아 있습니다.",
     PasteCluster "Paste a cluster" "클러스터 붙여넣기",
     PastedText "Pasted text" "붙여넣은 텍스트",

@@ -141,7 +141,7 @@ fn every_form_shows_a_refusal_and_keeps_its_input() -> TestResult {
     refuses(browser, "document.querySelector('[list]')?.form", &json!({"name": "retention.ms", "value": "1d"}), "milliseconds")?;
 
     select(browser, "hit('p/orders/0')")?;
-    refuses(browser, &with_field("reassign"), &json!({"value": "1,2,9"}), "out of 1,2,3")?;
+    refuses(browser, &with_field("reassign"), &json!({"value": "1,2,9"}), "brokers are 1,2,3")?;
 
     select(browser, "hit('b/1')")?;
     refuses(browser, "one('button', 'Back to normal')?.form", &json!({"value": "slow"}), "250ms")?;

@@ -168,7 +168,7 @@ fn a_run_that_panicked_is_listed_but_not_reopened() -> TestResult {
 /// Opens a scenario as a file with this name, and goes to its end unless it has a report.
 pub(super) fn open_file(browser: &Browser, name: &str, scenario: &str) -> TestResult {
     choose_file(browser, name, scenario)?;
-    let to_end = "const notice = one('alert', 'paused at'); \
+    let to_end = "const notice = all('alert').find((alert) => alert.textContent.includes('paused at')); \
                   if (notice) { playground.seek(playground.state().end); one('button', 'Close', notice).click() }";
     browser.js(to_end).map(drop)
 }
@@ -179,7 +179,7 @@ fn a_file_opens_before_its_first_action() -> TestResult {
     let (browser, _site) = open_paused()?;
     choose_file(&browser, "failover", "cluster brokers=3\ntopic orders replicas=1,2,3\nkill 1\nwait 12s\n")?;
     browser.wait_for("return playground.state().topics.orders[0].leader === 1")?;
-    browser.click("one('button', 'Play', one('alert', 'paused at'))")?;
+    browser.click("one('button', 'Play', one('alert', 'failover'))")?;
     browser.wait_for("return caption().textContent.includes('kafka-1') && playground.state().topics.orders[0].leader === 1")?;
     browser.wait_for("return playground.state().topics.orders[0].leader === 2").map(drop)
 }

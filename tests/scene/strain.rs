@@ -76,9 +76,9 @@ fn the_caption_names_a_copy_a_full_disk_and_a_failing_record() {
         let said = caption(&run(scenario));
         assert!(said.starts_with(expected), "{said}");
     };
-    begins(&format!("{COPY} · wait 5s"), "kafka-2 is copying t-0.");
+    begins(&format!("{COPY} · wait 5s"), "broker-2 is copying t-0.");
     let setup = "cluster brokers=2 · topic t replicas=1,2 · producer p";
-    begins(&format!("{setup} · disk 2 size=1MB · produce p t size=600kB count=2 · wait 1s"), "kafka-2 is down, and its disk is full.");
+    begins(&format!("{setup} · disk 2 size=1MB · produce p t size=600kB count=2 · wait 1s"), "broker-2 is down, and its disk is full.");
     let service = "service app topics=t fails=bad backoff=5s · wait 5s · produce p t value=bad · wait 2s";
     begins(&format!("{setup} · {service}"), "app-1 has failed on t-0@0.");
 }

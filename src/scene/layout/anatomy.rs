@@ -67,7 +67,7 @@ const WIDE: RowGeometry = RowGeometry {
     digits: 66.85,
     marks: 94.0,
 };
-/// The rows of a wide scene that shares its height with a terminal.
+/// The rows of a wide scene that shares its height with a terminal or a question.
 pub(super) const LOW: RowGeometry = RowGeometry {
     height: 74.0,
     wire: 8.0,
