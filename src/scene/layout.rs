@@ -150,7 +150,7 @@ impl SceneCounts {
             ungrouped: view.ungrouped.iter().map(lines).collect(),
             names_consumed_topics: view.names_consumed_topics(),
             shows_text: view.shows_text,
-            is_above_panel: view.is_above_terminal,
+            is_above_panel: view.is_above_panel,
         }
     }
 

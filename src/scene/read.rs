@@ -122,7 +122,7 @@ pub fn build_cluster_view(world: &World, memory: &SceneHistory, options: &ViewOp
         topics,
         has_topic_picker,
         shows_text: options.shows_text,
-        is_above_panel: options.is_above_terminal,
+        is_above_panel: options.is_above_panel,
     };
     super::terminal::adapt_clients(world, &mut view);
     view.links = links(world, &view);
