@@ -104,7 +104,7 @@ fn whole_story(lang: Lang, options: &Options) -> TestResult {
         ("no-key", &["send", "choose-1", "send"], ["Each went to another", "모두 다른 파티션으로"]),
         ("groups", &["step", "send"], ["Billing got each order once", "billing도 shipping도"]),
         ("acks", &["step"], ["plum is gone for good", "plum은 완전히"]),
-        ("poison", &["step", "choose-1", "step"], ["fig and plum got through", "fig와 plum이 처리됐습니다"]),
+        ("poison", &["choose-1"], ["fig and plum got through", "fig와 plum이 처리됐습니다"]),
     ];
     let (browser, _site) = open(&Options { reduced_motion: true, ..options.clone() })?;
     axe::inject(&browser)?;

@@ -100,7 +100,7 @@ fn pasted_lines_run_in_turn_and_the_picture_answers() -> TestResult {
     browser.js("one('button', 'kafka-topics.sh --bootstrap-server').click()")?;
     wait_for_output(&browser, 0, "Partition: 1\tLeader: 3")?;
     browser.click("[...all('log')[0].children].at(-1)")?;
-    browser.wait_for("return /kafka-3 leads partition 1.*in sync: kafka-2/.test(caption().textContent)")?;
+    browser.wait_for("return /kafka-3 leads partition 1.*it lacks kafka-2/.test(caption().textContent)")?;
     browser.click("hit('power/2')")?;
     wait_for_output(&browser, 0, "$ docker start kafka-2")?;
 

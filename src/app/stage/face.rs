@@ -55,7 +55,12 @@ impl BrokerGrid<'_> {
             label = format!("{label}, {}", disk_use_label(ui.lang, percent));
         }
         // The text may slightly exceed the header's width: the estimate assumes a wide font, and the first column has some spare room.
-        let room = if layout.mode == LayoutMode::Narrow { 140.0 } else { anatomy.face.w + 10.0 };
+        let room = match layout.mode {
+            LayoutMode::Narrow => 140.0,
+            // In a low row, the power button is beside the text.
+            _ if anatomy.power.w > 0.0 && anatomy.power.y < anatomy.leads => anatomy.power.x - anatomy.text_x,
+            _ => anatomy.face.w + 10.0,
+        };
         let duty = if estimate_text_width(&duty, FontFace::Sans, 10.5) <= room { duty } else { describe(&short_list) };
         let Rect { x, y, w, h } = anatomy.face;
         html! {
